@@ -65,6 +65,7 @@ func (h *handler) authorize(by *auth.Authorizer, action auth.Action, match wamp.
 	if known, ok := h.authorized.answers[request]; ok && (known.until.IsZero() || time.Now().Before(known.until)) {
 		return known.actions
 	}
+	h.session.Via().BeforeWait()
 	answer, err := h.askAuthorizer(by, action, match, uri, options)
 	if err != nil {
 		state.mu.Lock()

@@ -157,7 +157,7 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 // in the meantime must be accepted too, so the wait may be longer than for publishers on this
 // replica.
 func (s *subscription) WaitRoom(ctx context.Context) error {
-	s.throttle.Wait(ctx, s.client.session, remotePublisherWait)
+	s.throttle.Wait(ctx, nil, s.client.session, remotePublisherWait)
 	return nil
 }
 

@@ -97,6 +97,9 @@ func reuse(buffer []byte) []byte {
 	return buffer[:0]
 }
 
+// manySubscribers is the number of subscribers above which a delivery takes too long for an event loop.
+const manySubscribers = 256
+
 // to sends the event to the subscribers of one topic or pattern.
 func (d *delivery) to(t *topic) {
 	for f := range d.encoded {
@@ -104,6 +107,9 @@ func (d *delivery) to(t *topic) {
 	}
 	d.m.ID = t.id
 	subscribers := t.list()
+	if len(subscribers) > manySubscribers {
+		d.event.Via.BeforeWait()
+	}
 	for _, s := range subscribers {
 		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s.client.session) {
 			continue

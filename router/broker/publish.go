@@ -38,7 +38,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		}
 		return
 	}
-	c.event = cluster.Event{Topic: m.URI, Publication: wamp.RandomID(), Payload: m.Payload}
+	c.event = cluster.Event{Via: s.Via(), Topic: m.URI, Publication: wamp.RandomID(), Payload: m.Payload}
 	c.describe(&c.event, &o, m.Dict)
 	o.from = c
 	except := c
@@ -50,7 +50,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		_ = s.Send(&wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
 	if slow != nil {
-		slow.throttle.Wait(s.Context(), slow.client.session, subscriberWait)
+		slow.throttle.Wait(s.Context(), s.Via(), slow.client.session, subscriberWait)
 	}
 }
 

@@ -14,6 +14,7 @@ const eventOverhead = 400
 // cloneEvent copies an event, so that it outlives the call that brought it.
 func cloneEvent(e *cluster.Event) *cluster.Event {
 	own := *e
+	own.Via = nil
 	own.Topic = strings.Clone(e.Topic)
 	own.Details, own.Options, own.Payload = e.Details.Clone(), e.Options.Clone(), e.Payload.Clone()
 	own.Everywhere = true

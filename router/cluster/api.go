@@ -253,6 +253,8 @@ type Answer struct {
 
 // Event is a publication on its way to the subscribers of a topic.
 type Event struct {
+	// Via is where the PUBLISH arrived, or nil. It must not be kept with a copy of the event.
+	Via         *backlog.Via
 	Topic       string
 	Publication wamp.ID
 	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's

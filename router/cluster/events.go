@@ -48,11 +48,11 @@ func (r *Realm) Publish(e *Event) {
 	f := e.frame(frameEvent, r.name)
 	for _, m := range to {
 		if m != r.node.self {
-			awaitRoom(m)
+			awaitRoom(e.Via, m)
 			sendTo(m, &f)
 		}
 	}
-	r.node.slowTopics.wait(topicKey{r.name, e.Topic})
+	r.node.slowTopics.wait(e.Via, topicKey{r.name, e.Topic})
 }
 
 // RequestKeptEvents requests the events of the realm that the other replicas keep. They are passed to
@@ -68,7 +68,7 @@ func (r *Realm) RequestKeptEvents() {
 func (n *Node) sendKept(w control.KeptRequest) {
 	n.host.Kept(w.Realm, func(e *Event) bool {
 		f := e.frame(frameKeep, w.Realm)
-		awaitRoom(w.From)
+		awaitRoom(nil, w.From)
 		return sendTo(w.From, &f)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 )
 
 // publishWait is how long a publisher waits for room on the link to another replica.
@@ -37,8 +38,9 @@ func sendTo(m *registry.Member, f *frame) bool {
 }
 
 // awaitRoom waits while the link to a member is full.
-func awaitRoom(m *registry.Member) {
+func awaitRoom(via *backlog.Via, m *registry.Member) {
 	if m.Full() {
+		via.BeforeWait()
 		ctx, cancel := context.WithTimeout(context.Background(), publishWait)
 		_ = (*m.Link.Load()).WaitRoom(ctx) // a link without room for that long is closed anyway
 		cancel()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 )
 
 // topicWait is how long a publisher waits, per event, for slow subscribers on other replicas.
@@ -69,7 +70,7 @@ func (c *slowTopics) forget(by *registry.Member) {
 }
 
 // wait blocks while the topic has slow subscribers, but no longer than topicWait.
-func (c *slowTopics) wait(k topicKey) {
+func (c *slowTopics) wait(via *backlog.Via, k topicKey) {
 	if c.n.Load() == 0 {
 		return
 	}
@@ -79,6 +80,7 @@ func (c *slowTopics) wait(k topicKey) {
 	if t == nil {
 		return
 	}
+	via.BeforeWait()
 	timer := time.NewTimer(topicWait)
 	defer timer.Stop()
 	select {

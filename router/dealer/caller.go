@@ -27,10 +27,7 @@ const (
 // Call handles CALL.
 func (cl *Client) Call(m *wamp.Message) {
 	s := cl.session
-	if s.Full() {
-		s.Via().Flush()
-	}
-	cl.throttle.Wait(s.Context(), s, callerWait)
+	cl.throttle.Wait(s.Context(), s.Via(), s, callerWait)
 	if s.Continues() {
 		cl.continueCall(m)
 		return
@@ -111,7 +108,7 @@ func (cl *Client) wait(c *call, waiter cluster.Waiter, again func(*cluster.Call)
 		c.extras.setWake(cancel)
 	}
 	for waiter != nil && c.Open() {
-		cl.session.Via().Flush()
+		cl.session.Via().BeforeWait()
 		room, memory := waiter.(*budget.Room)
 		if !memory {
 			_ = waiter.WaitRoom(ctx)

@@ -63,7 +63,7 @@ func (cl *Client) hasInvocations() bool {
 func (cl *Client) awaitCallEnd(limit int64) bool {
 	cl.awaitsCallEnd.Store(true)
 	defer cl.awaitsCallEnd.Store(false)
-	cl.session.Via().Flush()
+	cl.session.Via().BeforeWait()
 	late := time.NewTimer(callEndWait)
 	defer late.Stop()
 	for cl.callsOpen.Load() >= limit {

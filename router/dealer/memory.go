@@ -72,7 +72,7 @@ func (l *Limits) memoryLimit() int64 {
 // call is to be refused.
 func (cl *Client) admitMemory() bool {
 	if !cl.skipMemoryWait && !cl.hasInvocations() {
-		cl.session.Via().Flush()
+		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), callEndWait)
 		defer cancel()
 		for cl.memory.Used() > cl.memoryLimit && ctx.Err() == nil {

@@ -28,7 +28,7 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
 		return
 	}
-	cl.session.Via().Flush() // a procedure may take a while
+	cl.session.Via().BeforeWait() // a procedure may take a while
 	cl.callsOpen.Add(1)
 	c := &call{client: cl, request: m.Request}
 	result, err := cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload)

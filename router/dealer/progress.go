@@ -27,12 +27,10 @@ func (cl *Client) progress(id wamp.ID) {
 	caller := inv.caller
 	cl.mu.Unlock()
 	caller.Answer(&cl.answer)
-	if caller.Room() != nil {
-		cl.session.Via().Flush()
-	}
 	if c, ok := caller.(*call); ok {
-		c.client.throttle.Wait(cl.session.Context(), c.client.session, callerWait)
+		c.client.throttle.Wait(cl.session.Context(), cl.session.Via(), c.client.session, callerWait)
 	} else if room := caller.Room(); room != nil {
+		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), callerWait)
 		_ = room.WaitRoom(ctx)
 		cancel()

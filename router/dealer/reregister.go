@@ -31,7 +31,7 @@ const (
 // be shared, the new callee is registered before the others are removed. The connection of the new
 // callee is not read meanwhile.
 func (cl *Client) forceRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions) {
-	cl.session.Via().Flush()
+	cl.session.Via().BeforeWait()
 	ctx, cancel := context.WithTimeout(cl.session.Context(), forceWait)
 	defer cancel()
 	for {

@@ -40,7 +40,6 @@ func (s *Session) authorize(by *auth.Authorizer, action auth.Action, match wamp.
 	if action == auth.Disclose {
 		return s.authorized
 	}
-	s.conn.Via().Flush()
 	s.authorized = s.Authorize(by, action, match, uri, s.in.Dict)
 	return s.authorized
 }

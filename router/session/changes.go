@@ -89,7 +89,7 @@ func (s *Session) awaitOpenChanges() {
 	if c.open.Load() == 0 { // it may have ended before there was a channel
 		return
 	}
-	s.conn.Via().Flush()
+	s.conn.Via().BeforeWait()
 	until := time.Now().Add(changesWait)
 	if !s.readAhead(until) {
 		late := time.NewTimer(time.Until(until))

@@ -119,8 +119,8 @@ type Session struct {
 	Identity auth.Identity
 	// Access is the current rules of the realm. It is replaced when they are reloaded.
 	Access *atomic.Pointer[auth.Realm]
-	// Authorize returns what an authorizer allows. It may take some seconds. Options are those of the
-	// request.
+	// Authorize returns what an authorizer allows. It may take some seconds, after it has called
+	// Via().BeforeWait. Options are those of the request.
 	Authorize func(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string, options wamp.Dict) auth.Action
 
 	cfg       Config
@@ -184,7 +184,7 @@ func (s *Session) run(router Router) (again bool) {
 	defer s.handshake.Stop()
 
 	farewell := s.serve(router)
-	s.conn.Via().Flush()
+	s.conn.Via().BeforeWait()
 	from := s.protocol.Closed()
 	s.leave()
 	if p, ok := s.handler.(GoodbyeObserver); ok {
@@ -205,8 +205,8 @@ func (s *Session) serve(router Router) *wamp.Message {
 	m := &s.in
 	for {
 		step, refusal := s.receive(m)
-		if !buffersReplies(m.Type) {
-			s.conn.Via().Flush()
+		if step != Ignore && !announcesWaits(m.Type) {
+			s.conn.Via().BeforeWait()
 		}
 		switch step {
 		case Ignore:
@@ -249,6 +249,7 @@ func (s *Session) serve(router Router) *wamp.Message {
 func (s *Session) leave() {
 	if s.handler != nil && !s.left {
 		s.left = true
+		s.conn.Via().BeforeWait()
 		s.handler.Leave()
 	}
 }
@@ -264,10 +265,10 @@ func (s *Session) forget() {
 	}
 }
 
-// buffersReplies reports whether the messages sent while handling a message of type t go through
-// Session.Via, which is flushed before the handler waits. All other messages are sent at once.
-func buffersReplies(t wamp.MessageType) bool {
-	return t == wamp.Call || t == wamp.Yield || t == wamp.Error
+// announcesWaits reports whether the handler of a message of type t calls Via().BeforeWait itself.
+// The others change the lists of the cluster, and may wait anywhere.
+func announcesWaits(t wamp.MessageType) bool {
+	return t == wamp.Call || t == wamp.Yield || t == wamp.Error || t == wamp.Publish
 }
 
 // receive reads one message. With a refusal the session is over.

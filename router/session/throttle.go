@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 )
 
 // Throttle slows a sender down to the speed of a receiver. A receiver that reads nothing does not
@@ -22,7 +24,8 @@ func (p *Throttle) Reset() {
 func (p *Throttle) Exhausted() bool { return p.exhausted.Load() }
 
 // Wait returns at once when the receiver has room. Otherwise it waits for room, at most for limit.
-func (p *Throttle) Wait(ctx context.Context, receiver *Session, limit time.Duration) {
+// via belongs to the calling goroutine, and may be nil.
+func (p *Throttle) Wait(ctx context.Context, via *backlog.Via, receiver *Session, limit time.Duration) {
 	if !receiver.Full() {
 		p.Reset()
 		return
@@ -30,6 +33,7 @@ func (p *Throttle) Wait(ctx context.Context, receiver *Session, limit time.Durat
 	if p.exhausted.Load() {
 		return
 	}
+	via.BeforeWait()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if receiver.WaitRoom(ctx) != nil {

@@ -44,8 +44,8 @@ type Conn interface {
 	// connection.
 	Left()
 	// Via returns where the messages of ReadMessage arrive, for the goroutine that calls
-	// ReadMessage. That goroutine must flush it before it waits for anything except ReadMessage,
-	// and when it ends.
+	// ReadMessage. That goroutine must call BeforeWait before it waits for anything except
+	// ReadMessage, and when it ends.
 	Via() *backlog.Via
 
 	// Send encodes m into the outbound buffer. It does not block. Nothing is sent when it returns

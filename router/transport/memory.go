@@ -55,7 +55,7 @@ func (p *conn) takeMemory(n int) error {
 		if !waited {
 			waited = true
 			p.stats.MemoryWaits.Add(1)
-			p.via.Flush()
+			p.via.BeforeWait()
 		}
 		if err := p.awaitMemory(room); err != nil {
 			return err

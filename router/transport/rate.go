@@ -50,7 +50,7 @@ func (p *conn) awaitRate() {
 		}
 		if !paused {
 			paused = true
-			p.via.Flush()
+			p.via.BeforeWait()
 			p.stats.Pauses.Add(1)
 		}
 		timer := time.NewTimer(wait)

@@ -27,6 +27,13 @@ type Via struct {
 	promised []Flusher
 	now      Moment // when the messages at hand were read; 0 if it is not known yet
 	number   uint32
+	loop     Loop // nil unless the goroutine runs an event loop
+}
+
+// Loop is an event loop, whose goroutine reads many connections and must not wait.
+type Loop interface {
+	// HandOver continues the loop in another goroutine.
+	HandOver()
 }
 
 var lastNumber atomic.Uint32
@@ -73,14 +80,41 @@ func (v *Via) Busy() { v.received = 2 }
 // flushed.
 func (v *Via) Promise(f Flusher) { v.promised = append(v.promised, f) }
 
-// Flush flushes the registered connections. The goroutine must call it before it may block, and
-// when it ends.
+// Flush flushes the registered connections. The goroutine must call it before it reads again, and
+// when it ends. Before any other wait it calls BeforeWait.
 func (v *Via) Flush() {
-	now := v.received <= 1
+	now := v.received <= 1 || v.loop != nil
 	v.received, v.now = 0, 0
 	for i, f := range v.promised {
 		v.promised[i] = nil
 		f.Flush(now)
 	}
 	v.promised = v.promised[:0]
+}
+
+// BeforeWait must be called before the goroutine waits, or begins long work. It flushes. A goroutine
+// that runs an event loop hands the loop over, and continues as an ordinary one. A nil Via does nothing.
+func (v *Via) BeforeWait() {
+	if v == nil {
+		return
+	}
+	v.Flush()
+	if loop := v.loop; loop != nil {
+		v.loop = nil
+		loop.HandOver()
+	}
+}
+
+// InLoop reports whether the goroutine runs an event loop.
+func (v *Via) InLoop() bool { return v != nil && v.loop != nil }
+
+// EnterLoop records that the goroutine of an event loop reads the next messages.
+func (v *Via) EnterLoop(loop Loop) { v.loop = loop }
+
+// LeaveLoop reverts EnterLoop. It appends the registered connections to dst, for the loop to flush.
+func (v *Via) LeaveLoop(dst []Flusher) []Flusher {
+	dst = append(dst, v.promised...)
+	clear(v.promised)
+	v.promised, v.received, v.now, v.loop = v.promised[:0], 0, 0, nil
+	return dst
 }

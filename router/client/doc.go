@@ -33,7 +33,8 @@
 //
 // A router that stops says so before it closes the connection. The client is at another router then before the
 // answers to its last calls have come. When the first router has answered every call that it had begun, the others are made
-// again at the other router. Should it end before that, they end with [ErrLost].
+// again at the other router. Should it end before that, they end with [ErrLost]. So they do at a router that is older
+// than this package, which does not confirm that it has answered all.
 //
 // All methods may be called by several goroutines at once.
 package client

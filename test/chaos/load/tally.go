@@ -139,3 +139,6 @@ func (w *World) Evidence() map[string][]history.Op {
 
 // Calls is how many calls have ended so far.
 func (w *World) Calls() int64 { return w.Tally.calls.Load() }
+
+// Lost returns how many of them were lost with the connection of their caller.
+func (w *World) Lost() int64 { return w.Tally.lost.Load() }

@@ -11,6 +11,9 @@ import (
 var (
 	one    = Work{1, 1, 1, 16}
 	many   = Work{8, 16, 4, 16}
+	crowd  = Work{64, 1, 4, 16}
+	large  = Work{8, 16, 4, 64 << 10}
+	plain  = Entry{NoLoop, wire.Raw, 1}
 	raw    = Entry{Ours, wire.Raw, 1}
 	web    = Entry{Ours, wire.Web, 1}
 	raw2   = Entry{Ours, wire.Raw, 2}
@@ -28,10 +31,13 @@ func printAims(out io.Writer, results Results) {
 	}
 	compare := func(w Work, a, b Entry, f figure, limit float64, what string) {
 		if v, ok := ratio(results.Works[w][a], results.Works[w][b], f); ok {
-			aim(v <= limit, "%s, %v: %.2f, at most %.1f", what, w, v, limit)
+			aim(v <= limit, "%s, %v: %.2f, at most %.2f", what, w, v, limit)
 		}
 	}
-	compare(many, raw, nats, cost, 0.5, "CPU per call of that of nats-server")
+	compare(many, raw, nats, cost, 0.36, "CPU per call of that of nats-server")
+	compare(crowd, raw, nats, cost, 0.4, "CPU per call of that of nats-server")
+	compare(one, raw, plain, cost, 1, "CPU per call of that without the event loop")
+	compare(large, raw, plain, cost, 1, "CPU per call of that without the event loop")
 	compare(many, raw, nexus, cost, 0.1, "CPU per call of that of nexus")
 	compare(one, raw, nats, p50, 1, "p50 of that of nats-server")
 	compare(many, raw2, raw, cost, 1.8, "CPU per call across two replicas of that of one")
@@ -48,9 +54,11 @@ func printAims(out io.Writer, results Results) {
 			}
 		}
 	}
-	if r := results.Idle; r != nil {
-		aim(perSession(r) < idleLimit, "memory of an idle session: %.1f KiB, below %d", perSession(r)/1024, idleLimit>>10)
-		aim(r.Busy < idleBusy, "CPU with %d idle sessions: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
+	for _, i := range idlers {
+		if r := results.Idle[i]; r != nil && i.limit > 0 {
+			aim(perSession(r)/1024 <= i.limit, "memory of an idle session, %v: %.1f KiB, at most %.0f", i, perSession(r)/1024, i.limit)
+			aim(r.Busy < idleBusy, "CPU with %d of them: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
+		}
 	}
 	if r := results.Hostile; r != nil {
 		r.aims(aim)

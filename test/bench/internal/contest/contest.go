@@ -35,7 +35,7 @@ func (w Work) String() string {
 var Works = []Work{
 	{1, 1, 1, 16}, {1, 1, 1, 1 << 10}, {1, 1, 1, 64 << 10},
 	{8, 16, 4, 16}, {8, 16, 4, 1 << 10}, {8, 16, 4, 64 << 10},
-	{8, 64, 8, 16},
+	{8, 64, 8, 16}, {64, 1, 4, 16},
 }
 
 // Entry is one who does the work: a server, the protocol of its clients, and whether callers and
@@ -59,8 +59,8 @@ func (e Entry) String() string {
 
 // Entries are all, in the order in which they take turns. nexus has no cluster.
 var Entries = []Entry{
-	{Ours, wire.Raw, 1}, {Ours, wire.Web, 1}, {NATS, wire.NATS, 1}, {Nexus, wire.Raw, 1}, {Nexus, wire.Web, 1},
-	{Ours, wire.Raw, 2}, {Ours, wire.Web, 2}, {NATS, wire.NATS, 2},
+	{Ours, wire.Raw, 1}, {NoLoop, wire.Raw, 1}, {Ours, wire.Web, 1}, {NATS, wire.NATS, 1}, {Nexus, wire.Raw, 1}, {Nexus, wire.Web, 1},
+	{Ours, wire.Raw, 2}, {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, {NATS, wire.NATS, 2},
 	{Relay, wire.Raw, 1},
 }
 
@@ -83,7 +83,7 @@ type Config struct {
 // for.
 type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
-	Idle    *load.IdleReport
+	Idle    map[idler]*load.IdleReport
 	Hostile *hostileResults
 	Clients map[Work]map[string][]*load.Report // by library
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"text/tabwriter"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
@@ -11,35 +13,75 @@ import (
 )
 
 const (
-	idleHold  = 20 * time.Second
-	idleLimit = 12 << 10 // bytes of a session
-	idleBusy  = 0.02     // of one processor
+	idleHold = 20 * time.Second
+	idleBusy = 0.02 // of one processor
 )
 
+// idler is a router that holds idle sessions.
+type idler struct {
+	server string
+	tls    bool
+	limit  float64 // KiB of a session; 0 without an aim
+}
+
+var idlers = []idler{{Ours, false, 6}, {Ours, true, 15}, {NoLoop, false, 0}, {NoLoop, true, 0}}
+
+func (i idler) String() string {
+	if i.tls {
+		return i.server + ", TLS"
+	}
+	return i.server
+}
+
 // idle holds sessions that do nothing, and prints their cost.
-func (cfg Config) idle(ctx context.Context) (*load.IdleReport, error) {
+func (cfg Config) idle(ctx context.Context) (map[idler]*load.IdleReport, error) {
+	fmt.Fprintf(cfg.Out, "\nidle: %d WebSocket sessions that do nothing for %v\n\n", cfg.Idle, idleHold)
+	t := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(t, "\ta session\tbefore\twith them\tof one processor\tjoining\t")
+	reports := map[idler]*load.IdleReport{}
+	for _, i := range idlers {
+		if !cfg.Entries.MatchString(i.String()) {
+			continue
+		}
+		r, err := cfg.hold(ctx, i)
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", i, err)
+		}
+		reports[i] = r
+		fmt.Fprintf(t, "%v\t%.1f KiB\t%.1f MiB\t%.1f MiB\t%.2f %%\t%.1f s\t\n",
+			i, perSession(r)/1024, mebi(r.Before), mebi(r.After), 100*r.Busy, r.Joining.Seconds())
+	}
+	return reports, t.Flush()
+}
+
+// hold measures one router with idle sessions.
+func (cfg Config) hold(ctx context.Context, i idler) (*load.IdleReport, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	s, err := cfg.start(ctx, Ours, dir, 1)
-	if err != nil {
+	spec, more := load.IdleSpec{Protocol: wire.Web, Sessions: cfg.Idle, Hold: idleHold}, ""
+	if i.server == NoLoop {
+		more = noLoop
+	}
+	if i.tls {
+		file := filepath.Join(dir, "tls.pem")
+		if spec.Certificate, err = writeCertificate(file); err != nil {
+			return nil, err
+		}
+		more += fmt.Sprintf("tls: {certFile: %q, keyFile: %q}\n", file, file)
+	}
+	s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
+	defer s.stop()
+	if err := startRouters(ctx, cfg.Bin, dir, 1, more, s); err != nil {
 		return nil, err
 	}
-	defer s.stop()
-	spec := load.IdleSpec{Protocol: wire.Web, Address: s.address[wire.Web][0], Sessions: cfg.Idle, Hold: idleHold, Server: s.pids[0]}
+	spec.Address, spec.Server = s.address[wire.Web][0], s.pids[0]
 	report := &load.IdleReport{}
 	if err := generate(ctx, spec, report, "idle"); err != nil {
 		return nil, fmt.Errorf("%w; wamp-router logged:\n%s", err, s.servers[0].Log())
 	}
-	fmt.Fprintf(cfg.Out, `
-idle: %d WebSocket sessions that do nothing, on wamp-router
-
-  memory   %.1f KiB a session (%.1f MiB before, %.1f MiB with them)
-  CPU      %.2f %% of one processor, over %v
-  joining  %.1f s
-`, report.Sessions, perSession(report)/1024, mebi(report.Before), mebi(report.After), 100*report.Busy, idleHold, report.Joining.Seconds())
 	return report, nil
 }
 

@@ -19,10 +19,11 @@ import (
 
 // The names of what is compared, as the table has them.
 const (
-	Ours  = "wamp-router"
-	Nexus = "nexus"
-	NATS  = "nats-server"
-	Relay = "bare relay"
+	Ours   = "wamp-router"
+	NoLoop = "no event loop" // wamp-router with eventLoop: Disabled
+	Nexus  = "nexus"
+	NATS   = "nats-server"
+	Relay  = "bare relay"
 )
 
 // set is one or two processes that serve as one.
@@ -51,7 +52,7 @@ func (s *set) stop() {
 // starter starts replicas of one kind of server. dir is for files, bin has the programs.
 type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
 
-var starters = map[string]starter{Ours: startOurs, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
+var starters = map[string]starter{Ours: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
 	s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
@@ -98,6 +99,16 @@ spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + wire.Proce
 // startOurs starts wamp-router as a pod runs it.
 func startOurs(ctx context.Context, bin, dir string, replicas int, s *set) error {
 	return startRouters(ctx, bin, dir, replicas, "", s)
+}
+
+const noLoop = "eventLoop: Disabled\n"
+
+func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *set) error {
+	dir, err := os.MkdirTemp(dir, "no-loop")
+	if err != nil {
+		return err
+	}
+	return startRouters(ctx, bin, dir, replicas, noLoop, s)
 }
 
 // startRouters is startOurs with more in the configuration.

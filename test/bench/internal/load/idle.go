@@ -1,10 +1,14 @@
 package load
 
 import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"runtime"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/loop"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
@@ -17,6 +21,8 @@ type IdleSpec struct {
 	Sessions int
 	Hold     time.Duration
 	Server   int // process
+	// Certificate is that of a server with TLS, in PEM.
+	Certificate []byte
 }
 
 // IdleReport is what they cost the server.
@@ -45,11 +51,7 @@ func Idle(spec IdleSpec) (*IdleReport, error) {
 	}
 	began := time.Now()
 	for i := range spec.Sessions {
-		conn, err := g.dial(i, spec.Address)
-		if err == nil {
-			_, err = g.add(conn, g.callee(conn.Codec))
-		}
-		if err != nil {
+		if err := g.joinIdle(i, spec); err != nil {
 			return nil, fmt.Errorf("session %d: %w", i, err)
 		}
 		if i%100 == 0 { // those that wait may have been pinged
@@ -69,4 +71,22 @@ func Idle(spec IdleSpec) (*IdleReport, error) {
 	r.Busy = (process.CPU(spec.Server) - before).Seconds() / time.Since(since).Seconds()
 	r.After, err = process.Memory(spec.Server)
 	return r, err
+}
+
+// joinIdle opens a session that lasts as long as the process. The generator's loop has no TLS, so
+// router/client holds those sessions.
+func (g *generator) joinIdle(i int, spec IdleSpec) error {
+	if spec.Certificate != nil {
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(spec.Certificate)
+		_, err := client.Dial(context.Background(), client.Config{
+			Addresses: []string{"wss://" + spec.Address + "/ws"}, Realm: wire.Realm, TLS: &tls.Config{RootCAs: roots},
+		})
+		return err
+	}
+	conn, err := g.dial(i, spec.Address)
+	if err == nil {
+		_, err = g.add(conn, g.callee(conn.Codec))
+	}
+	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -28,7 +29,7 @@ func TestMain(m *testing.M) {
 	}
 	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
 	// within the timeout of a connection.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+	goleak.VerifyTestMain(looptest.Main{M: m}, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
 // patience is how long a test waits for what has to happen. No outcome depends on it, so it is long enough for a
@@ -51,6 +52,9 @@ func start(t testing.TB, replicas int, change ...func(*router.DevConfig)) *route
 	}
 	configure := cfg.Configure
 	cfg.Configure = func(i int, c *v1alpha1.RouterConfiguration) {
+		if c.EventLoop = v1alpha1.EventLoopDisabled; looptest.Enabled() {
+			c.EventLoop = v1alpha1.EventLoopEnabled
+		}
 		if configure != nil {
 			configure(i, c)
 		}

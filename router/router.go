@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"reflect"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -150,6 +151,7 @@ func (r *Router) start() error {
 		Source: r, Gatherer: r.registry, Token: token, Pprof: r.cfg.Pprof, Logger: r.log, Page: r.cfg.Page,
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
+	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, runtime.GOMAXPROCS(0))
 	r.http = r.newHTTP()
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.refused}
 	if c.TLS != nil {
@@ -263,7 +265,7 @@ func (r *Router) serve() {
 	r.wg.Go(r.releaseMemory)
 }
 
-// connected serves one connection, in its own goroutine.
+// connected serves one connection.
 func (r *Router) connected(conn transport.Conn) {
 	session.New(r.ctx, r.sessions, conn).Run(r)
 }

@@ -46,6 +46,8 @@ type RouterConfiguration struct {
 	// drains: at least as long as load balancers go on sending them. /readyz says at once that it is stopping,
 	// /servingz when the time is over. Default 0s.
 	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
+	// EventLoop is Auto, Enabled or Disabled. Only Linux has an event loop. Default Auto.
+	EventLoop EventLoopMode `json:"eventLoop,omitempty"`
 }
 
 // RouterTLS names a certificate chain and its key, both PEM; they are read again on change.

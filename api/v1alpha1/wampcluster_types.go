@@ -260,6 +260,12 @@ type WampClusterSpec struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('1h')",message="write a duration from 0s to 1h, for example 30s"
 	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
+	// eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
+	// goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
+	// change restarts the routers, one at a time. Routers that are older than this field do not start with
+	// Enabled or Disabled.
+	// +optional
+	EventLoop EventLoopMode `json:"eventLoop,omitempty"`
 	// service shapes the Service for clients.
 	// +optional
 	// +kubebuilder:default={type: ClusterIP}

@@ -50,6 +50,9 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 	if delay := drainDelay(cluster); delay > 0 {
 		config.DrainDelay = &metav1.Duration{Duration: delay}
 	}
+	if mode := cluster.Spec.EventLoop; mode != v1alpha1.EventLoopAuto { // the default restarts no router
+		config.EventLoop = mode
+	}
 	clientOptions(config, cluster)
 	return config
 }

@@ -86,7 +86,7 @@ func (r *routing) fail(uri, text string) {
 	if r.lost > 0 {
 		uri, text = wamp.ErrCanceled, "the call was lost with its callee, and could not be sent to another one: "+text
 	}
-	answerError(r.caller, uri, text)
+	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: sentence(text)})
 }
 
 func answerError(caller Caller, uri, text string) {

@@ -134,6 +134,11 @@ func validateRouter(cfg *v1alpha1.RouterConfiguration) error {
 	if d := cfg.DrainDelay; d != nil && d.Duration < 0 {
 		wrong(field.NewPath("drainDelay"), d.Duration, "write how long to go on serving before the drain, for example 30s")
 	}
+	switch cfg.EventLoop {
+	case "", v1alpha1.EventLoopAuto, v1alpha1.EventLoopEnabled, v1alpha1.EventLoopDisabled:
+	default:
+		wrong(field.NewPath("eventLoop"), cfg.EventLoop, "write Auto, Enabled or Disabled")
+	}
 	for i, path := range cfg.Documents {
 		if path == "" {
 			wrong(field.NewPath("documents").Index(i), path, "write the path of a file or of a folder")

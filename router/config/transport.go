@@ -43,6 +43,14 @@ func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 	return c
 }
 
+// maxLoopProcessors is the largest number of processors with which the event loop is the default.
+const maxLoopProcessors = 4
+
+// EventLoop reports whether a router that may use this many processors reads its clients in an event loop.
+func EventLoop(mode v1alpha1.EventLoopMode, processors int) bool {
+	return mode == v1alpha1.EventLoopEnabled || mode != v1alpha1.EventLoopDisabled && processors <= maxLoopProcessors
+}
+
 // ListenUnix listens on the Unix socket of a configuration with its defaults filled in.
 func ListenUnix(u *v1alpha1.RouterUnixSocket) (net.Listener, error) {
 	mode, err := fileMode(u.Mode)

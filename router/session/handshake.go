@@ -36,6 +36,9 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 		return refusal
 	}
 	s.handshake.Stop()
+	if c, ok := s.conn.(transport.Suspender); ok {
+		s.suspender, s.resume = c, func() { s.Run(router) }
+	}
 	s.cfg.Logger.Debug("session joined", "realm", s.Realm, "session", s.ID, "role", s.Identity.Role.Name, "agent", hello.Agent)
 	return nil
 }
@@ -50,7 +53,7 @@ func (s *Session) sendWelcome() *Refusal {
 	// Before WELCOME, since the client may send a large message right after it. The limit stays until the
 	// client has sent GOODBYE, so that messages in transit are read.
 	s.conn.Joined()
-	err := s.conn.Send(&wamp.Message{Type: wamp.Welcome, ID: s.ID, Dict: s.welcome()})
+	err := s.conn.SendVia(s.conn.Via(), &wamp.Message{Type: wamp.Welcome, ID: s.ID, Dict: s.welcome()})
 	switch {
 	case errors.Is(err, transport.ErrTooLarge):
 		return tooLargeForClient("WELCOME")

@@ -25,6 +25,8 @@ const (
 	Farewell
 	// Close the connection: the client answered the router's GOODBYE or aborted the session.
 	Close
+	// Suspend: there is no message, and the event loop resumes the session later.
+	Suspend
 )
 
 // phase is the state of a session (WAMP basic profile, "Session Lifecycle").

@@ -48,6 +48,9 @@ func (s *Session) readMessage() ([]byte, error) {
 	if len(s.ahead.frames) > 0 {
 		return s.ahead.next(), nil
 	}
+	if s.suspender != nil {
+		return s.suspender.ReadOrSuspend(s.resume)
+	}
 	return s.conn.ReadMessage()
 }
 

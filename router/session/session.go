@@ -139,11 +139,13 @@ type Session struct {
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
 	deadline    time.Time
 	handshake   *time.Timer
-	joinContext context.Context // nil outside of Router.Join
-	handler     Handler         // nil before the client is admitted
-	left        bool            // handler.Leave was called
-	finishBy    time.Time       // see awaitCalls
-	reused      bool            // the connection had a session before
+	joinContext context.Context     // nil outside of Router.Join
+	handler     Handler             // nil before the client is admitted
+	suspender   transport.Suspender // nil before WELCOME
+	resume      func()
+	left        bool      // handler.Leave was called
+	finishBy    time.Time // see awaitCalls
+	reused      bool      // the connection had a session before
 	// fault is the close frame for a client on a WebSocket that violated the protocol.
 	fault           transport.CloseError
 	rules           *auth.Realm
@@ -169,21 +171,28 @@ func newSession(ctx context.Context, cfg Config, conn Conn, again bool) *Session
 	return s
 }
 
-// Run serves the connection until it ends, and closes it.
+// Run serves the connection until it ends, and closes it. After WELCOME, a connection in an event loop
+// suspends reading instead of waiting. Then Run returns, and the loop calls it again.
 func (s *Session) Run(router Router) {
-	defer s.conn.Close()
-	for s.run(router) {
-		s = s.nextSession()
+	for ; ; s = s.nextSession() {
+		if s.handshake == nil {
+			s.deadline = time.Now().Add(s.firstMessageTimeout())
+			s.handshake = time.AfterFunc(s.firstMessageTimeout(), s.handshakeExpired)
+		}
+		farewell, suspended := s.serve(router)
+		if suspended {
+			return
+		}
+		if !s.end(farewell) {
+			s.conn.Close()
+			return
+		}
 	}
 }
 
-// run serves one session, and reports whether another may follow.
-func (s *Session) run(router Router) (again bool) {
-	s.deadline = time.Now().Add(s.firstMessageTimeout())
-	s.handshake = time.AfterFunc(s.firstMessageTimeout(), s.handshakeExpired)
-	defer s.handshake.Stop()
-
-	farewell := s.serve(router)
+// end ends the session with a last message, if there is one. It reports whether another may follow.
+func (s *Session) end(farewell *wamp.Message) (again bool) {
+	s.handshake.Stop()
 	s.conn.Via().BeforeWait()
 	from := s.protocol.Closed()
 	s.leave()
@@ -200,11 +209,15 @@ func (s *Session) run(router Router) (again bool) {
 	return farewell.Type == wamp.Goodbye && s.ctx.Err() == nil
 }
 
-// serve handles messages until the session is over, and returns the message that ends it.
-func (s *Session) serve(router Router) *wamp.Message {
+// serve handles messages until reading is suspended or the session is over. It returns the message
+// that ends it.
+func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) {
 	m := &s.in
 	for {
 		step, refusal := s.receive(m)
+		if step == Suspend {
+			return nil, true
+		}
 		if step != Ignore && !announcesWaits(m.Type) {
 			s.conn.Via().BeforeWait()
 		}
@@ -228,18 +241,18 @@ func (s *Session) serve(router Router) *wamp.Message {
 			refusal = s.admit(router, m)
 		case Farewell:
 			if err := s.URIFits(m.URI); err != nil {
-				return s.abort(&Refusal{URI: wamp.ErrInvalidURI, Message: "GOODBYE: " + err.Error()})
+				return s.abort(&Refusal{URI: wamp.ErrInvalidURI, Message: "GOODBYE: " + err.Error()}), false
 			}
-			return goodbye(wamp.CloseGoodbyeAndOut)
+			return goodbye(wamp.CloseGoodbyeAndOut), false
 		case Close:
-			return nil
+			return nil, false
 		}
 		if refusal != nil && refusal.Temporary && s.stopsAtGoodbye {
 			s.conn.CloseWith(transport.CloseGoingAway, refusal.Message)
-			return nil
+			return nil, false
 		}
 		if refusal != nil {
-			return s.abort(refusal)
+			return s.abort(refusal), false
 		}
 	}
 }
@@ -274,6 +287,9 @@ func announcesWaits(t wamp.MessageType) bool {
 // receive reads one message. With a refusal the session is over.
 func (s *Session) receive(m *wamp.Message) (Step, *Refusal) {
 	frame, err := s.readMessage()
+	if errors.Is(err, transport.ErrSuspended) {
+		return Suspend, nil
+	}
 	if errors.Is(err, transport.ErrWoken) {
 		return Ignore, nil
 	}

@@ -45,8 +45,8 @@ type Config struct {
 	MaxPerAddress int
 	// MessageRate is the sustained number of messages a second that a peer may send, and
 	// MessageBurst how many it may send at once. A connection that exceeds them is read more
-	// slowly, which is back-pressure to the peer; no message is refused. Rate 0 is no limit; burst
-	// defaults to the messages of one second.
+	// slowly, which is back-pressure to the peer; no message is refused. Pings and pongs count as
+	// messages. Rate 0 is no limit; burst defaults to the messages of one second.
 	MessageRate, MessageBurst int
 
 	// Origins are the web origins whose pages may connect, see [CheckOrigins]. Requests without an
@@ -66,6 +66,8 @@ type Config struct {
 	// Memory is the budget for large messages that have arrived in part, and for messages that wait
 	// for slow peers. Nil is no limit. Servers only.
 	Memory *budget.Budget
+	// EventLoop reads TCP connections in an event loop, see [Suspender]. Servers on Linux only.
+	EventLoop bool
 
 	early, usual sizeLimit // limits for received messages, see setSizes
 }

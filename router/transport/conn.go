@@ -95,8 +95,9 @@ type conn struct {
 	kind    Kind
 	format  wamp.Format
 	framing framing
-	nc      net.Conn       // a *tls.Conn under TLS
-	sock    *socket.Socket // reads from nc and writes to it
+	nc      net.Conn // a *tls.Conn under TLS
+	sock    stream   // reads from nc and writes to it
+	loop    *looped  // nil outside of an event loop
 	packing *packing
 	header  http.Header
 	request atomic.Pointer[http.Header] // see Info.Request
@@ -162,22 +163,29 @@ type connParams struct {
 	remote  net.Addr
 	state   *tls.ConnectionState // where nc is not the TLS connection itself
 	dialed  bool                 // this side is the client
+	loop    *looped
 }
 
 // newConn returns a connection whose handshake is done.
 func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 	p := &conn{
-		kind: l.kind, format: l.format, framing: l.framing, nc: l.nc, sock: socket.New(l.nc), packing: l.packing, header: l.header,
+		kind: l.kind, format: l.format, framing: l.framing, nc: l.nc, loop: l.loop, packing: l.packing, header: l.header,
 		remote: l.remote, state: l.state, cfg: cfg, stats: stats, watcher: w, done: make(chan struct{}),
 	}
 	p.readLimit.Store(&cfg.early)
 	if l.request != nil {
-		p.request.Store(&l.request)
+		p.request.Store(new(l.request))
 	}
 	p.out.code = CloseNormal
 	p.in.limiter, p.in.free, p.in.writes = newRateLimiter(cfg), freeEarly, l.dialed
-	if l.dialed && p.sock.Direct() {
-		p.sock.BeforeWait = p.writeDeferred
+	if p.loop != nil {
+		p.loop.conn, p.sock = p, &p.loop.stream
+	} else {
+		sock := socket.New(l.nc)
+		if l.dialed {
+			sock.BeforeWait = p.writeDeferred
+		}
+		p.sock = sock
 	}
 	p.in.start(l.early)
 	w.add(p)

@@ -2,19 +2,22 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 
 // startServer serves h on loopback until the test ends.
 func startServer(t testing.TB, s *Server) (address string) {
 	t.Helper()
 	ln := listen(t)
+	s.Config.EventLoop = looptest.Enabled() && !bubbled.Load()
 	setDefault(&s.Config.HandshakeTimeout, patience)
 	setDefault(&s.Config.WriteTimeout, patience)
 	served := make(chan error, 1)
@@ -35,18 +38,25 @@ func startServer(t testing.TB, s *Server) (address string) {
 // echo answers every CALL with a RESULT that has its payload.
 func echo(c Conn) {
 	var m wamp.Message
+	resume := func() { echo(c) }
 	for {
-		b, err := c.ReadMessage()
+		b, err := c.(Suspender).ReadOrSuspend(resume)
+		if errors.Is(err, ErrWoken) {
+			continue
+		}
 		if err != nil {
 			return
 		}
 		if wamp.Decode(c.Format(), b, &m) != nil {
 			return
 		}
-		if c.Full() && c.WaitRoom(context.Background()) != nil {
-			return
+		if c.Full() {
+			c.Via().BeforeWait()
+			if c.WaitRoom(context.Background()) != nil {
+				return
+			}
 		}
-		if c.Send(&wamp.Message{Type: wamp.Result, Request: m.Request, Payload: m.Payload}) != nil {
+		if c.SendVia(c.Via(), &wamp.Message{Type: wamp.Result, Request: m.Request, Payload: m.Payload}) != nil {
 			return
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/gobwas/ws"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
 )
 
 const (
@@ -33,7 +35,8 @@ type inbound struct {
 	messages int          // since the last read, not yet in the stats
 	err      error        // the first error, which is returned from then on
 	limiter  *rateLimiter // nil without a message rate limit
-	frames   int          // number of frames in the last read, so far
+	frames   int          // work since the last read or the start of the step, see framesAtOnce
+	begun    bool         // the last ReadMessage was interrupted, and the next one continues it
 	free     int          // size up to which a buffer is not counted, see memory.go
 	gained   int          // bytes of a counted message since its progress was last recorded
 	writes   bool         // messages from other goroutines may be left to the reading goroutine
@@ -53,15 +56,16 @@ func (p *conn) ReadMessage() ([]byte, error) {
 		var message []byte
 		if message, in.err = p.readMessage(); in.err == nil {
 			in.messages++
+			in.begun = false
 			if p.progressAt.Load() != 0 {
 				p.progressAt.Store(0)
 			}
 			p.via.Received()
 			return message, nil
 		}
-		if errors.Is(in.err, ErrWoken) {
+		if err := in.err; errors.Is(err, ErrSuspended) || errors.Is(err, ErrWoken) {
 			in.err = nil
-			return nil, ErrWoken
+			return nil, err
 		}
 		p.endReading()
 	}
@@ -70,7 +74,7 @@ func (p *conn) ReadMessage() ([]byte, error) {
 
 // endReading records the reason for the close frame and releases the input.
 func (p *conn) endReading() {
-	p.via.Flush()
+	p.via.BeforeWait()
 	p.writeDeferred()
 	p.countMessages()
 	p.dropInput()
@@ -90,16 +94,30 @@ var (
 	errNothingContinued = protocolError(CloseProtocolError, "a WebSocket message is continued that never began")
 )
 
+// beginMessage is called once between two messages. batched is whether the next one has arrived with
+// the last.
+func (p *conn) beginMessage(batched bool) {
+	p.in.begun = true
+	if p.in.frame.length >= flushAfter && !batched && p.loop != nil {
+		p.via.Flush()
+	}
+	p.awaitRate()
+	if !batched && p.inputMemory.Load() > 0 {
+		p.releaseMessage()
+	}
+}
+
 func (p *conn) readMessage() ([]byte, error) {
 	in := &p.in
-	if in.limiter != nil {
-		p.awaitRate()
+	batched := p.packing != nil && len(p.packing.rest) > 0
+	if !in.begun {
+		p.beginMessage(batched)
 	}
-	if p.packing != nil && len(p.packing.rest) > 0 {
+	if batched {
+		if err := p.countFrame(0); err != nil {
+			return nil, err
+		}
 		return p.nextOfBatch(p.packing.rest)
-	}
-	if p.inputMemory.Load() > 0 {
-		p.releaseMessage()
 	}
 	if p.closing.Load() {
 		return nil, p.failed(ErrClosed)
@@ -136,7 +154,9 @@ func (p *conn) readMessage() ([]byte, error) {
 			}
 		case framePing:
 			p.pong(payload)
+			p.awaitRate()
 		case framePong:
+			p.awaitRate()
 		case frameClose:
 			return nil, parseClose(payload)
 		}
@@ -180,9 +200,11 @@ func (p *conn) readFrame() ([]byte, error) {
 		}
 		total := f.header + f.length
 		if ok && in.w-in.r >= total {
+			if err := p.countFrame(f.length); err != nil {
+				return nil, err
+			}
 			payload := in.buf[in.r+f.header : in.r+total : in.r+total]
 			in.r += total
-			p.yield()
 			if f.masked {
 				ws.Cipher(payload, f.mask, 0)
 			}
@@ -200,23 +222,34 @@ func (p *conn) readFrame() ([]byte, error) {
 // framesAtOnce is how many frames of one read are handled before the goroutine yields the
 // processor. Clients that wait for answers rarely send that many at once. Clients that send
 // continuously would otherwise keep the processor until the scheduler preempts them after ten
-// milliseconds.
+// milliseconds. It also bounds a step in an event loop.
 const framesAtOnce = 64
 
-// yield is called for each frame.
-func (p *conn) yield() {
-	if p.in.frames++; p.in.frames%framesAtOnce == 0 {
+// bytesOfFrame is how many bytes of payload count as a further frame.
+const bytesOfFrame = 4 << 10
+
+// countFrame is called before each frame, and each message of a batch. It returns ErrSuspended when
+// other connections of the event loop are next.
+func (p *conn) countFrame(length int) error {
+	if p.in.frames >= framesAtOnce {
+		if p.maySuspend() {
+			p.loop.next = eventloop.Later
+			return ErrSuspended
+		}
+		p.in.frames = 0
 		p.via.Flush()
 		p.writeDeferred()
 		runtime.Gosched()
 		p.handling.Store(p.in.writes)
 	}
+	p.in.frames += 1 + length/bytesOfFrame
+	return nil
 }
 
 // fill reads once. total is the size of the frame that begins at r, 0 when it is not known yet.
 func (p *conn) fill(total int) error {
 	in := &p.in
-	if p.sock.BeforeWait == nil {
+	if p.loop == nil && (!in.writes || !p.sock.Direct()) { // otherwise Step or the socket does this
 		in.frames = 0
 		p.writeDeferred()
 	}
@@ -228,8 +261,8 @@ func (p *conn) fill(total int) error {
 		in.compact(total)
 	}
 	p.countMessages()
-	p.via.Flush()
 	if p.woken.Load() {
+		p.via.Flush()
 		p.woken.Store(false)
 		return ErrWoken
 	}
@@ -240,7 +273,10 @@ func (p *conn) fill(total int) error {
 		p.progressAt.CompareAndSwap(0, p.watcher.now())
 	}
 	p.readSince.Store(in.began)
-	n, err := p.sock.Read(in.buf[in.w:])
+	n, err := p.read(in.buf[in.w:], total)
+	if errors.Is(err, ErrSuspended) { // the wait for the peer goes on
+		return err
+	}
 	p.readSince.Store(0)
 	if n > 0 {
 		if in.writes {

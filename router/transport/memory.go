@@ -32,6 +32,9 @@ func (p *conn) chargeBuffer(old, size int) error {
 	case n < 0:
 		p.cfg.Memory.Give(-n)
 	case n > 0:
+		if size > maxLoopMessage {
+			p.via.BeforeWait()
+		}
 		if err := p.takeMemory(n); err != nil {
 			return err
 		}

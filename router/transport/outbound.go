@@ -142,7 +142,7 @@ func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 }
 
 // sendControl queues a control frame. Called with mu held, which it releases.
-func (p *conn) sendControl(kind frameKind, payload []byte) {
+func (p *conn) sendControl(via *backlog.Via, kind frameKind, payload []byte) {
 	if p.packing != nil {
 		p.sealBatch()
 	}
@@ -150,18 +150,18 @@ func (p *conn) sendControl(kind frameKind, payload []byte) {
 	start, head := len(p.out.buf.Last), p.framing.headerSize(len(payload))
 	p.out.buf.Last = append(append(p.out.buf.Last, zeros[:head]...), payload...)
 	p.framing.seal(p.out.buf.Last[start:], kind, len(payload))
-	p.wakeAndUnlock(nil, head+len(payload))
+	p.wakeAndUnlock(via, head+len(payload))
 }
 
 // ping sends a ping to a silent peer.
-func (p *conn) ping() {
+func (p *conn) ping(via *backlog.Via) {
 	p.out.mu.Lock()
 	if p.closing.Load() {
 		p.out.mu.Unlock()
 		return
 	}
-	p.out.brief = p.out.writer == writerAbsent
-	p.sendControl(framePing, nil)
+	p.out.brief = p.out.writer == writerAbsent && !p.sock.Direct()
+	p.sendControl(via, framePing, nil)
 }
 
 // pong answers a ping, unless so much data is queued that it shows the peer that this side is
@@ -172,7 +172,11 @@ func (p *conn) pong(payload []byte) {
 		p.out.mu.Unlock()
 		return
 	}
-	p.sendControl(framePong, payload)
+	var via *backlog.Via
+	if p.maySuspend() {
+		via = &p.via
+	}
+	p.sendControl(via, framePong, payload)
 }
 
 // Full implements Conn.
@@ -182,7 +186,12 @@ func (p *conn) Full() bool {
 }
 
 // PeerClosed implements Conn.
-func (p *conn) PeerClosed() bool { return socket.PeerClosed(rawConn(p.nc)) }
+func (p *conn) PeerClosed() bool {
+	if p.loop != nil {
+		return p.loop.stream.raw.PeerClosed()
+	}
+	return socket.PeerClosed(rawConn(p.nc))
+}
 
 // WaitRoom implements Conn.
 func (p *conn) WaitRoom(ctx context.Context) error {
@@ -243,7 +252,7 @@ func (p *conn) close(code CloseCode, reason string, last *wamp.Message, within t
 	p.startClosing()
 	p.closeBy.Store(p.watcher.now() + int64(within))
 	if p.kind == WebSocket {
-		p.sendControl(frameClose, closePayload(code, reason))
+		p.sendControl(nil, frameClose, closePayload(code, reason))
 		return
 	}
 	n := 0

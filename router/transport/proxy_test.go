@@ -119,7 +119,7 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 	}
 	cert, pool := certificate(t)
 	secure := startServer(t, &Server{Handler: func(c Conn) {
-		if _, ok := rawConn(c.(*conn).nc).(*net.TCPConn); !ok { // PeerClosed asks its socket
+		if _, ok := rawConn(c.(*conn).nc).(*net.TCPConn); !ok && c.(*conn).loop == nil { // PeerClosed asks its socket
 			t.Errorf("%s: the network connection is hidden", c.Info().Protocol)
 		}
 		handler(c)

@@ -43,7 +43,7 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 // when the connection ends.
 func (p *conn) awaitRate() {
 	paused := false
-	for {
+	for p.in.limiter != nil {
 		wait := p.in.limiter.take(time.Now)
 		if wait == 0 {
 			return

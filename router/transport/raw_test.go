@@ -54,11 +54,15 @@ func reads(t testing.TB, s *Server) (address string, messages chan string, faile
 	messages, failed = make(chan string, 100), make(chan error, 1)
 	s.Handler = func(c Conn) {
 		for {
-			b, err := c.ReadMessage()
+			b, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) })
+			if errors.Is(err, ErrSuspended) {
+				return
+			}
 			if err != nil {
 				failed <- err
 				return
 			}
+			c.Via().BeforeWait()
 			messages <- string(b)
 		}
 	}

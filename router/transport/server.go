@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
 )
 
 // Server accepts WebSocket and RawSocket connections, and long-poll sessions if they are enabled.
@@ -20,7 +22,7 @@ import (
 // sockets have neither TLS nor a PROXY header.
 type Server struct {
 	// Handler is called for each connection in its own goroutine. When it returns, the connection
-	// is closed as by Conn.Close.
+	// is closed as by Conn.Close, unless reading is suspended: see Suspender.
 	Handler func(Conn)
 	Config  Config
 	// TLS is nil for unencrypted connections. GetCertificate or GetConfigForClient can change
@@ -42,6 +44,7 @@ type Server struct {
 	cfg         *Config
 	tls         *tls.Config
 	watcher     *watcher
+	loop        *eventloop.Loop // nil without one
 	http        *http.Server
 	httpConns   *connQueue
 	handlers    sync.WaitGroup // connections, from Accept to the end of their handler
@@ -69,6 +72,7 @@ func (s *Server) init() {
 			s.tls.NextProtos = []string{"http/1.1"}
 		}
 		s.startHTTP()
+		s.startLoop()
 	})
 }
 
@@ -119,7 +123,7 @@ func (s *Server) secure(a *pendingConn) error {
 		return nil
 	}
 	nc := a.nc
-	if len(a.early) > 0 {
+	if len(a.early) > 0 || s.loop != nil { // adopt replaces the connection below TLS
 		nc, a.early = &prefixedConn{Conn: nc, early: a.early}, nil
 	}
 	tc := tls.Server(nc, s.tls)
@@ -176,15 +180,23 @@ func (s *Server) handshake(a *pendingConn) error {
 // serve starts the handler of a connection whose handshake is done.
 func (s *Server) serve(a *pendingConn, l connParams) {
 	s.Stats.Accepted.Add(1)
+	s.adopt(&l)
 	p := newConn(l, s.cfg, &s.Stats, s.watcher)
 	p.from = a.from
 	s.endHandshake(a)
+	if s.isClosed() { // Shutdown may have missed it
+		p.Abort()
+	}
 	go s.run(p)
 }
 
 // run has its own goroutine, so that the memory of the handshake is free while the session runs.
 func (s *Server) run(p *conn) {
 	s.Handler(p)
+	if l := p.loop; l != nil && l.next != eventloop.Never {
+		l.stream.raw.Start(l, l.next)
+		return
+	}
 	s.finish(p)
 }
 
@@ -223,5 +235,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	s.stopHTTP()
 	s.watcher.each((*conn).Abort)
+	if s.loop != nil {
+		s.loop.Close()
+	}
 	return ctx.Err()
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 )
 
@@ -60,6 +61,7 @@ func (w *watcher) remove(p *conn) {
 func (w *watcher) run(stop chan struct{}) {
 	t := time.NewTicker(w.interval)
 	defer t.Stop()
+	var via backlog.Via
 	for {
 		select {
 		case <-stop:
@@ -71,12 +73,19 @@ func (w *watcher) run(stop chan struct{}) {
 		}
 		now := monotonic()
 		w.clock.Store(now)
+		var silent []*conn
 		w.mu.Lock()
 		for p := range w.conns {
-			p.check(now)
+			if p.check(now) {
+				silent = append(silent, p)
+			}
 		}
 		w.dropStalled(now)
 		w.mu.Unlock()
+		for _, p := range silent {
+			p.ping(&via)
+			via.Flush()
+		}
 	}
 }
 
@@ -89,12 +98,12 @@ func (w *watcher) each(f func(*conn)) {
 	}
 }
 
-// check performs the periodic checks of one connection.
-func (p *conn) check(now int64) {
+// check performs the periodic checks of one connection. It reports whether a ping is due.
+func (p *conn) check(now int64) bool {
 	if since := p.takeSince.Load(); since != 0 && now-since > int64(p.cfg.WriteTimeout) && p.failure.Load() == nil {
 		p.stats.Stalls.Add(1)
 		p.fail(ErrStalled)
-		return
+		return false
 	}
 	if by := p.closeBy.Load(); by != 0 {
 		if now > by {
@@ -102,7 +111,7 @@ func (p *conn) check(now int64) {
 			p.closeBy.Store(math.MaxInt64)
 			p.Abort()
 		}
-		return
+		return false
 	}
 	p.stopIdleWriter()
 	// The silence of the peer only counts while this side reads: a reader that is blocked by
@@ -112,7 +121,7 @@ func (p *conn) check(now int64) {
 		p.reclaim()
 	}
 	if p.cfg.KeepAlive <= 0 || since == 0 {
-		return
+		return false
 	}
 	switch pings := p.pinged.Load(); {
 	case now-since < int64(pings+1)*int64(p.cfg.KeepAlive):
@@ -121,8 +130,9 @@ func (p *conn) check(now int64) {
 		p.fail(ErrSilent)
 	default:
 		p.pinged.Add(1)
-		p.ping()
+		return true
 	}
+	return false
 }
 
 func errPtr(err error) *error { return &err }

@@ -152,10 +152,14 @@ func (p *conn) end(err error) {
 	p.startClosing()
 	p.giveBacklog(p.out.buf.Drop())
 	p.out.mu.Unlock()
-	if half, ok := p.nc.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
-		drain(p.nc)
+	nc := p.nc
+	if p.loop != nil {
+		nc = &p.loop.stream
 	}
-	_ = p.nc.Close()
+	if half, ok := nc.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
+		drain(nc)
+	}
+	_ = nc.Close()
 }
 
 const (

@@ -114,6 +114,12 @@ func (t *transfer) send(fd uintptr) bool {
 	return true
 }
 
+// ReadFD reads once from a non-blocking descriptor. b must not be empty.
+func ReadFD(fd int, b []byte) (int, syscall.Errno) { return again(read, uintptr(fd), b) }
+
+// WriteFD writes once to a non-blocking descriptor. b must not be empty.
+func WriteFD(fd int, b []byte) (int, syscall.Errno) { return again(write, uintptr(fd), b) }
+
 // again repeats a system call that was interrupted by a signal.
 func again(call func(uintptr, []byte) (int, syscall.Errno), fd uintptr, b []byte) (int, syscall.Errno) {
 	for {

@@ -220,6 +220,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: uri
       type:
         scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventLoopMode
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.GossipKeyStatus
   map:
     fields:
@@ -729,6 +731,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
       default: 20s
+    - name: eventLoop
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventLoopMode
     - name: image
       type:
         scalar: string

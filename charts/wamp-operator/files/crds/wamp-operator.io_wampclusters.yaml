@@ -171,6 +171,17 @@ spec:
                 - message: write a duration from 0s to 1h, for example 20s or 1m30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('1h')
+              eventLoop:
+                description: |-
+                  eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
+                  goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
+                  change restarts the routers, one at a time. Routers that are older than this field do not start with
+                  Enabled or Disabled.
+                enum:
+                - Auto
+                - Enabled
+                - Disabled
+                type: string
               image:
                 description: image of the router; the operator's own version when
                   absent.

@@ -43,6 +43,11 @@ type WampClusterSpecApplyConfiguration struct {
 	// tells any to go; drainTimeout begins then. Load balancers outside of Kubernetes go on sending clients
 	// for that long: see docs/network.md. A duration from 0s to 1h; 0s when absent.
 	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
+	// eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
+	// goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
+	// change restarts the routers, one at a time. Routers that are older than this field do not start with
+	// Enabled or Disabled.
+	EventLoop *apiv1alpha1.EventLoopMode `json:"eventLoop,omitempty"`
 	// service shapes the Service for clients.
 	Service *ServiceShapeApplyConfiguration `json:"service,omitempty"`
 	// networkPolicy says who may reach the ports of the routers.
@@ -141,6 +146,14 @@ func (b *WampClusterSpecApplyConfiguration) WithDrainTimeout(value metav1.Durati
 // If called multiple times, the DrainDelay field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithDrainDelay(value metav1.Duration) *WampClusterSpecApplyConfiguration {
 	b.DrainDelay = &value
+	return b
+}
+
+// WithEventLoop sets the EventLoop field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the EventLoop field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithEventLoop(value apiv1alpha1.EventLoopMode) *WampClusterSpecApplyConfiguration {
+	b.EventLoop = &value
 	return b
 }
 

@@ -1,0 +1,15 @@
+package v1alpha1
+
+// EventLoopMode is whether a router reads its clients' TCP connections in an event loop, or each in a
+// goroutine of its own.
+// +kubebuilder:validation:Enum=Auto;Enabled;Disabled
+type EventLoopMode string
+
+const (
+	// EventLoopAuto uses the event loop where the router may use at most 4 processors.
+	EventLoopAuto EventLoopMode = "Auto"
+	// EventLoopEnabled uses it with any number of processors.
+	EventLoopEnabled EventLoopMode = "Enabled"
+	// EventLoopDisabled reads each connection in a goroutine.
+	EventLoopDisabled EventLoopMode = "Disabled"
+)

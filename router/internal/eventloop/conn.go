@@ -1,0 +1,214 @@
+package eventloop
+
+import (
+	"io"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+// ErrWouldBlock is the error of Conn.Read when no input has arrived. It is a temporary net.Error, so
+// a tls.Conn can be read again after it.
+var ErrWouldBlock error = wouldBlock{}
+
+type wouldBlock struct{}
+
+func (wouldBlock) Error() string   { return "no input has arrived" }
+func (wouldBlock) Timeout() bool   { return false }
+func (wouldBlock) Temporary() bool { return true }
+
+// Conn is a connection of a loop. It is a net.Conn whose Read and Write never wait, so a tls.Conn
+// above it never waits while it holds a lock. AwaitInput and AwaitWritten wait.
+type Conn struct {
+	loop          *Loop
+	id            uint64 // events have it in place of the descriptor, which the system reuses
+	fd            int    // used with mu or out.mu held
+	local, remote net.Addr
+	reader        Reader
+	queued        *Conn // the next one in a queue; guarded by Loop.mu
+	hungUp        atomic.Bool
+
+	mu       sync.Mutex
+	input    sync.Cond
+	deadline *time.Timer
+	readable bool // there was an event since the socket was last found empty
+	expired  bool // the read deadline has passed
+	parked   bool // the reader waits for input
+	closed   bool // set with mu and out.mu held
+
+	out output
+}
+
+// Start leaves further input to the steps of r. The caller must not use the Via of r afterwards.
+func (c *Conn) Start(r Reader, next Next) {
+	c.reader = r
+	r.Via().Flush()
+	c.park(next)
+}
+
+// park arranges the next step.
+func (c *Conn) park(next Next) {
+	if next == Never {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if next == Later || c.ready() {
+		c.schedule(next)
+	} else {
+		c.parked = true
+	}
+}
+
+// ready reports whether Read may have a result. Called with mu held.
+func (c *Conn) ready() bool { return c.readable || c.expired || c.closed }
+
+// schedule has a step run soon. Called with mu held.
+func (c *Conn) schedule(next Next) {
+	if c.closed { // the loop may have ended
+		go func() { c.Start(c.reader, c.reader.Step()) }()
+		return
+	}
+	c.loop.enqueue(c, next)
+}
+
+// signal ends all waits for input. Called with mu held.
+func (c *Conn) signal() {
+	c.input.Broadcast()
+	if c.parked {
+		c.parked = false
+		c.schedule(OnInput)
+	}
+}
+
+func (c *Conn) notify(e event) {
+	if e.writable && c.Pending() {
+		c.out.mu.Lock()
+		c.writePending()
+		c.out.mu.Unlock()
+	}
+	if e.hungUp {
+		c.hungUp.Store(true)
+	}
+	if e.readable {
+		c.mu.Lock()
+		c.readable = true
+		c.signal()
+		c.mu.Unlock()
+	}
+}
+
+// Read implements net.Conn. It returns ErrWouldBlock instead of waiting.
+func (c *Conn) Read(b []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.closed:
+		return 0, net.ErrClosed
+	case c.expired:
+		return 0, os.ErrDeadlineExceeded
+	case len(b) == 0:
+		return 0, nil
+	case !c.readable:
+		return 0, ErrWouldBlock
+	}
+	n, errno := socket.ReadFD(c.fd, b)
+	switch {
+	case errno == syscall.EAGAIN:
+		c.readable = false
+		return 0, ErrWouldBlock
+	case errno != 0:
+		return 0, os.NewSyscallError("read", errno)
+	case n == 0:
+		return 0, io.EOF
+	}
+	// A short read has emptied the socket (epoll(7)), which saves a system call. But the end of the
+	// stream has no event of its own when it arrived with the last bytes.
+	c.readable = n == len(b) || c.hungUp.Load()
+	return n, nil
+}
+
+// AwaitInput blocks until Read is worth another try.
+func (c *Conn) AwaitInput() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.ready() {
+		c.input.Wait()
+	}
+}
+
+// PeerClosed reports whether either side has closed the connection, even while input is unread.
+func (c *Conn) PeerClosed() bool { return c.hungUp.Load() }
+
+// SetReadDeadline implements net.Conn. A Reader that waits for input gets a step at the deadline.
+func (c *Conn) SetReadDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return net.ErrClosed
+	}
+	c.clearDeadline()
+	switch left := time.Until(t); {
+	case t.IsZero():
+	case left <= 0:
+		c.expired = true
+		c.signal()
+	default:
+		var timer *time.Timer
+		timer = time.AfterFunc(left, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if c.deadline == timer {
+				c.expired = true
+				c.signal()
+			}
+		})
+		c.deadline = timer
+	}
+	return nil
+}
+
+func (c *Conn) clearDeadline() {
+	if c.deadline != nil {
+		c.deadline.Stop()
+	}
+	c.deadline, c.expired = nil, false
+}
+
+// SetWriteDeadline implements net.Conn. It has no effect, since Write does not wait.
+func (c *Conn) SetWriteDeadline(time.Time) error { return nil }
+
+// SetDeadline implements net.Conn.
+func (c *Conn) SetDeadline(t time.Time) error { return c.SetReadDeadline(t) }
+
+// LocalAddr implements net.Conn.
+func (c *Conn) LocalAddr() net.Addr { return c.local }
+
+// RemoteAddr implements net.Conn.
+func (c *Conn) RemoteAddr() net.Addr { return c.remote }
+
+// Close implements net.Conn. It drops pending output and ends all waits.
+func (c *Conn) Close() error {
+	c.mu.Lock()
+	c.out.mu.Lock()
+	again := c.closed
+	c.closed = true
+	c.out.finish(net.ErrClosed)
+	c.out.mu.Unlock()
+	c.hungUp.Store(true)
+	c.clearDeadline()
+	c.signal()
+	c.mu.Unlock()
+	if again {
+		return net.ErrClosed
+	}
+	c.loop.poller.remove(c.fd)
+	closeSocket(c.fd)
+	c.loop.remove(c)
+	return nil
+}

@@ -1,0 +1,162 @@
+package eventloop
+
+import (
+	"net"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+// Reader handles the input of one connection. Its steps do not overlap.
+type Reader interface {
+	// Via returns the Via of the messages that Step handles.
+	Via() *backlog.Via
+	// Step handles a bounded amount of input.
+	Step() Next
+}
+
+// Next is when a Reader wants its next step.
+type Next uint8
+
+const (
+	// Never ends the steps.
+	Never Next = iota
+	// OnInput is as soon as Conn.Read would not return ErrWouldBlock.
+	OnInput
+	// Later is after other connections have had a step. The reader has input left.
+	Later
+)
+
+// stallCheck is how often a loop that has work is checked for a blocked step.
+const stallCheck = 5 * time.Millisecond
+
+// Loop is an event loop. Its methods may be called from any goroutine.
+type Loop struct {
+	poller   *poller
+	watchdog *time.Timer
+
+	mu     sync.Mutex // locked after Conn.mu
+	conns  map[uint64]*Conn
+	lastID uint64
+	schedule
+	flushes  []backlog.Flusher // at the end of the turn
+	runners  int
+	polling  bool   // a runner uses the poller,
+	asleep   bool   // and has to be woken for other work than events
+	progress uint64 // grows with each piece of work
+	checked  uint64 // progress at the last check of the watchdog
+	watched  bool   // the watchdog is set
+	closing  bool
+	ended    bool
+}
+
+// New starts a loop. It returns errors.ErrUnsupported on other systems than Linux.
+func New() (*Loop, error) {
+	p, err := newPoller()
+	if err != nil {
+		return nil, err
+	}
+	l := &Loop{poller: p, conns: map[uint64]*Conn{}, watched: true}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.watchdog = time.AfterFunc(stallCheck, l.checkStall)
+	l.addRunner()
+	return l, nil
+}
+
+// Adopt moves the socket of nc to the loop and closes nc, which must not be in use. After an error nc is
+// unchanged.
+func (l *Loop) Adopt(nc *net.TCPConn) (*Conn, error) {
+	fd, err := duplicate(nc)
+	if err != nil {
+		return nil, err
+	}
+	c := &Conn{loop: l, fd: fd, local: nc.LocalAddr(), remote: nc.RemoteAddr(), readable: true}
+	c.input.L = &c.mu
+	if !l.add(c) {
+		closeSocket(fd)
+		return nil, net.ErrClosed
+	}
+	if err := l.poller.add(fd, c.id); err != nil {
+		_ = c.Close()
+		return nil, err
+	}
+	_ = nc.Close()
+	return c, nil
+}
+
+func (l *Loop) add(c *Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closing {
+		return false
+	}
+	l.lastID++
+	c.id = l.lastID
+	l.conns[c.id] = c
+	return true
+}
+
+func (l *Loop) remove(c *Conn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.conns, c.id)
+	if l.closing {
+		l.wake()
+	}
+}
+
+// Close ends the loop as soon as its connections are closed. It returns at once.
+func (l *Loop) Close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closing = true
+	l.wake()
+}
+
+// enqueue schedules a step of an open connection.
+func (l *Loop) enqueue(c *Conn, next Next) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.push(c, next)
+	l.wake()
+}
+
+// wake ends the wait for events. Called with mu held.
+func (l *Loop) wake() {
+	if l.asleep {
+		l.asleep = false
+		l.poller.wake()
+	}
+}
+
+// addRunner starts a goroutine. Called with mu held.
+func (l *Loop) addRunner() {
+	l.runners++
+	go (&runner{Loop: l}).run()
+}
+
+// watch sets the watchdog. Called with mu held.
+func (l *Loop) watch() {
+	if !l.watched {
+		l.watched = true
+		l.watchdog.Reset(stallCheck)
+	}
+}
+
+// checkStall adds a runner when no work has begun since the last check.
+func (l *Loop) checkStall() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.watched = false
+	still := l.progress == l.checked
+	if l.ended || still && l.polling {
+		return
+	}
+	if still {
+		l.addRunner()
+	}
+	l.checked = l.progress
+	l.watch()
+}

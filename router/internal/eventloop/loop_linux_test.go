@@ -1,0 +1,235 @@
+package eventloop_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
+
+// patience bounds waits for what has to happen.
+const patience = time.Minute
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func eventually(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for end, tick := time.Now().Add(patience), time.Tick(time.Millisecond); !condition(); <-tick {
+		if time.Now().After(end) {
+			t.Fatalf("not within %v: %s", patience, what)
+		}
+	}
+}
+
+func newLoop(t *testing.T) *eventloop.Loop {
+	t.Helper()
+	l, err := eventloop.New()
+	must(t, err)
+	t.Cleanup(l.Close)
+	return l
+}
+
+func sockets(t *testing.T) (server, client *net.TCPConn) {
+	t.Helper()
+	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	must(t, err)
+	defer ln.Close()
+	client, err = net.DialTCP("tcp", nil, ln.Addr().(*net.TCPAddr))
+	must(t, err)
+	must(t, client.SetDeadline(time.Now().Add(patience)))
+	server, err = ln.AcceptTCP()
+	must(t, err)
+	t.Cleanup(func() { _, _ = client.Close(), server.Close() })
+	return server, client
+}
+
+func connect(t *testing.T, l *eventloop.Loop) (c *eventloop.Conn, peer *net.TCPConn) {
+	t.Helper()
+	server, peer := sockets(t)
+	c, err := l.Adopt(server)
+	must(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	return c, peer
+}
+
+// echo writes its input back, after it has called before.
+type echo struct {
+	conn   *eventloop.Conn
+	via    backlog.Via
+	before func(*backlog.Via)
+	ended  chan error
+}
+
+func startEcho(c *eventloop.Conn, before func(*backlog.Via)) (ended chan error) {
+	e := &echo{conn: c, before: before, ended: make(chan error, 1)}
+	c.Start(e, eventloop.OnInput)
+	return e.ended
+}
+
+func (e *echo) Via() *backlog.Via { return &e.via }
+
+func (e *echo) Step() eventloop.Next {
+	var b [8]byte
+	n, err := e.conn.Read(b[:])
+	if errors.Is(err, eventloop.ErrWouldBlock) {
+		return eventloop.OnInput
+	}
+	if err != nil {
+		e.ended <- err
+		return eventloop.Never
+	}
+	if e.before != nil {
+		e.before(&e.via)
+	}
+	_, _ = e.conn.Write(b[:n])
+	return eventloop.Later
+}
+
+func send(t *testing.T, peer net.Conn, text string) {
+	t.Helper()
+	if _, err := io.WriteString(peer, text); err != nil {
+		t.Error(err)
+	}
+}
+
+func expect(t *testing.T, peer net.Conn, want string) {
+	t.Helper()
+	got := make([]byte, len(want))
+	if n, err := io.ReadFull(peer, got); string(got) != want {
+		t.Errorf("read %d bytes %.40q and %v, want %d bytes %.40q", n, got, err, len(want), want)
+	}
+}
+
+func TestNoInputIsMissed(t *testing.T) {
+	l := newLoop(t)
+	var wg sync.WaitGroup
+	for i := range 200 { // more than one poll returns
+		c, peer := connect(t, l)
+		startEcho(c, []func(*backlog.Via){nil, (*backlog.Via).BeforeWait}[i%2])
+		wg.Go(func() {
+			for n := 1; n <= 26 && !t.Failed(); n++ {
+				text := "abcdefghijklmnopqrstuvwxyz"[:n]
+				send(t, peer, text)
+				expect(t, peer, text)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func TestInputAndEndBeforeAdopt(t *testing.T) {
+	server, peer := sockets(t)
+	send(t, peer, "early")
+	must(t, peer.CloseWrite())
+	c, err := newLoop(t).Adopt(server)
+	must(t, err)
+	defer c.Close()
+	eventually(t, "the end is seen before the input is read", c.PeerClosed)
+	ended := startEcho(c, nil)
+	expect(t, peer, "early")
+	if err := <-ended; !errors.Is(err, io.EOF) {
+		t.Errorf("reading ended with %v", err)
+	}
+}
+
+// A step that waits delays no other connection. Without BeforeWait, its stack is reported.
+func TestStepThatWaits(t *testing.T) {
+	for _, announced := range []bool{true, false} {
+		l := newLoop(t)
+		waits, release := make(chan struct{}), make(chan struct{})
+		slow, slowPeer := connect(t, l)
+		startEcho(slow, func(via *backlog.Via) {
+			if announced {
+				via.BeforeWait()
+			}
+			close(waits)
+			<-release
+		})
+		send(t, slowPeer, "slow")
+		<-waits
+		other, peer := connect(t, l)
+		startEcho(other, nil)
+		send(t, peer, "other")
+		expect(t, peer, "other")
+		if !announced {
+			eventually(t, "the wait is reported", func() bool {
+				return strings.Contains(strings.Join(looptest.TakeWaits(), ""), "TestStepThatWaits")
+			})
+		}
+		close(release)
+		expect(t, slowPeer, "slow")
+	}
+}
+
+func TestWaitForInputEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  func(*eventloop.Conn) error
+		want error
+	}{
+		"close":           {(*eventloop.Conn).Close, net.ErrClosed},
+		"past deadline":   {func(c *eventloop.Conn) error { return c.SetDeadline(time.Unix(1, 0)) }, os.ErrDeadlineExceeded},
+		"future deadline": {func(c *eventloop.Conn) error { return c.SetDeadline(time.Now().Add(time.Millisecond)) }, os.ErrDeadlineExceeded},
+	} {
+		l := newLoop(t)
+		conn, peer := connect(t, l)
+		l.Close() // open connections are still served
+		ended := startEcho(conn, nil)
+		send(t, peer, "x")
+		expect(t, peer, "x")
+		must(t, c.end(conn))
+		conn.AwaitInput()
+		if err := <-ended; !errors.Is(err, c.want) {
+			t.Errorf("%s: reading ended with %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestPendingOutputIsWritten(t *testing.T) {
+	c, peer := connect(t, newLoop(t))
+	var sent bytes.Buffer
+	for i := 0; !c.Pending(); i++ {
+		_, err := io.MultiWriter(c, &sent).Write(bytes.Repeat([]byte{byte(i)}, 10_000))
+		must(t, err)
+	}
+	expect(t, peer, sent.String())
+	must(t, c.AwaitWritten())
+}
+
+func TestPendingOutputIsBounded(t *testing.T) {
+	c, _ := connect(t, newLoop(t))
+	for range 10_000 {
+		if _, err := c.Write(make([]byte, 16<<10)); err != nil {
+			return
+		}
+	}
+	t.Error("160 MiB were accepted for a peer that reads nothing")
+}
+
+func TestClosedLoopLeavesConnectionUsable(t *testing.T) {
+	l := newLoop(t)
+	l.Close()
+	server, peer := sockets(t)
+	if _, err := l.Adopt(server); !errors.Is(err, net.ErrClosed) {
+		t.Fatalf("Adopt returned %v", err)
+	}
+	send(t, server, "open")
+	expect(t, peer, "open")
+}

@@ -1,0 +1,111 @@
+// Package looptest finds code that waits inside an event loop, for tests.
+package looptest
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+)
+
+// Enabled reports whether the servers of tests use an event loop. ROUTER_TEST_EVENT_LOOP=off runs the
+// tests without one.
+func Enabled() bool { return eventloop.Supported && os.Getenv("ROUTER_TEST_EVENT_LOOP") != "off" }
+
+// checkEvery is how often loops are checked. Shorter waits are missed.
+const checkEvery = 20 * time.Millisecond
+
+// waiting matches the stack of a goroutine that waits for something other than a lock or a processor.
+var waiting = regexp.MustCompile(`^goroutine \d+ \[(select|chan |sleep|IO wait|sync\.Cond|sync\.WaitGroup)`)
+
+var (
+	runners sync.Map // *runner
+	mu      sync.Mutex
+	found   []string
+)
+
+type runner struct {
+	name []byte // the beginning of its stack: "goroutine 7 "
+	work *atomic.Uint64
+	last uint64
+}
+
+// Main is a testing.M that also fails when a loop has waited, and prints the stacks.
+type Main struct{ M *testing.M }
+
+// Run runs the tests.
+func (m Main) Run() int {
+	eventloop.Observe = observe
+	stop := make(chan struct{})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for tick := time.Tick(checkEvery); ; {
+			select {
+			case <-tick:
+				check()
+			case <-stop:
+				return
+			}
+		}
+	})
+	code := m.M.Run()
+	close(stop)
+	wg.Wait()
+	for _, stack := range TakeWaits() {
+		fmt.Fprintf(os.Stderr, "FAIL: wait inside an event loop; call Via.BeforeWait first:\n%s\n\n", stack)
+		code = 1
+	}
+	return code
+}
+
+// TakeWaits returns the stacks of the waits that were found since its last call.
+func TakeWaits() []string {
+	mu.Lock()
+	defer mu.Unlock()
+	stacks := found
+	found = nil
+	return stacks
+}
+
+func observe(work *atomic.Uint64) (ended func()) {
+	head := make([]byte, 64)
+	name, _, _ := bytes.Cut(head[:runtime.Stack(head, false)], []byte("["))
+	r := &runner{name: name, work: work}
+	runners.Store(r, nil)
+	return func() { runners.Delete(r) }
+}
+
+// check looks at the stack of each runner that is at the same work as in the last check.
+func check() {
+	for key := range runners.Range {
+		r := key.(*runner)
+		work := r.work.Load()
+		if work != r.last || work%2 == 0 {
+			r.last = work
+			continue
+		}
+		if stack := stackOf(r.name); waiting.Match(stack) && r.work.Load() == work {
+			runners.Delete(r)
+			mu.Lock()
+			found = append(found, string(stack))
+			mu.Unlock()
+		}
+	}
+}
+
+func stackOf(name []byte) []byte {
+	all := make([]byte, runtime.NumGoroutine()*(4<<10))
+	for stack := range bytes.SplitSeq(all[:runtime.Stack(all, true)], []byte("\n\n")) {
+		if bytes.HasPrefix(stack, name) {
+			return stack
+		}
+	}
+	return nil
+}

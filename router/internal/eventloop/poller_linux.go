@@ -1,0 +1,114 @@
+package eventloop
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// Supported reports whether this system has event loops.
+const Supported = true
+
+// maxEvents bounds the connections with new input in one turn.
+const maxEvents = 128
+
+// poller is an edge-triggered epoll instance. One goroutine at a time may call poll.
+type poller struct {
+	fd      int
+	waker   int      // an eventfd, with the id 0
+	file    *os.File // of fd, in Go's poller
+	raw     syscall.RawConn
+	collect func(uintptr) bool // fetch; kept, so that a wait allocates nothing
+	n       int
+	fetched [maxEvents]unix.EpollEvent
+	events  [maxEvents]event
+}
+
+func newPoller() (*poller, error) {
+	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, os.NewSyscallError("epoll_create1", err)
+	}
+	waker, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	if err != nil {
+		closeSocket(fd)
+		return nil, os.NewSyscallError("eventfd", err)
+	}
+	nonblocking := unix.SetNonblock(fd, true) // NewFile adds only such descriptors to Go's poller
+	p := &poller{fd: fd, waker: waker, file: os.NewFile(uintptr(fd), "epoll")}
+	p.collect = p.fetch
+	p.raw, err = p.file.SyscallConn()
+	err = errors.Join(err, nonblocking,
+		p.file.SetReadDeadline(time.Time{}), // fails unless Go's poller has accepted the file
+		unix.EpollCtl(fd, unix.EPOLL_CTL_ADD, waker, &unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLET}))
+	if err != nil {
+		p.close()
+		return nil, fmt.Errorf("setting up epoll: %w", err)
+	}
+	return p, nil
+}
+
+func (p *poller) close() {
+	_ = p.file.Close()
+	closeSocket(p.waker)
+}
+
+func (p *poller) add(fd int, id uint64) error {
+	e := unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
+	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, unix.EPOLL_CTL_ADD, fd, &e))
+}
+
+func (p *poller) remove(fd int) { _ = unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, fd, nil) }
+
+// wake ends the current or the next wait. Each write is an edge, so the counter is never read.
+func (p *poller) wake() {
+	one := uint64(1)
+	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(p.waker), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
+}
+
+// poll returns the events since the last call. They are valid until the next one.
+func (p *poller) poll(wait bool) []event {
+	if !wait || p.raw.Read(p.collect) != nil {
+		p.fetch(uintptr(p.fd))
+	}
+	const broken = unix.EPOLLHUP | unix.EPOLLERR
+	for i, e := range p.fetched[:p.n] {
+		p.events[i] = event{
+			id:       uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32,
+			readable: e.Events&(unix.EPOLLIN|unix.EPOLLRDHUP|broken) != 0,
+			writable: e.Events&(unix.EPOLLOUT|broken) != 0,
+			hungUp:   e.Events&(unix.EPOLLRDHUP|broken) != 0,
+		}
+	}
+	return p.events[:p.n]
+}
+
+// fetch gets the events without waiting. It reports false when there are none.
+func (p *poller) fetch(fd uintptr) bool {
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, fd, uintptr(unsafe.Pointer(&p.fetched[0])), maxEvents, 0, 0, 0)
+	if errno != 0 {
+		n = 0
+	}
+	p.n = int(n)
+	return n > 0 || errno == unix.EINTR
+}
+
+// duplicate returns another descriptor of a socket, which is not in Go's poller.
+func duplicate(nc *net.TCPConn) (fd int, err error) {
+	raw, err := nc.SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	closed := raw.Control(func(original uintptr) { fd, err = unix.FcntlInt(original, unix.F_DUPFD_CLOEXEC, 0) })
+	return fd, errors.Join(closed, os.NewSyscallError("fcntl", err))
+}
+
+func closeSocket(fd int) { _ = unix.Close(fd) }
+
+func closeWrite(fd int) error { return os.NewSyscallError("shutdown", unix.Shutdown(fd, unix.SHUT_WR)) }

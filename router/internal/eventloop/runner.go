@@ -1,0 +1,168 @@
+package eventloop
+
+import (
+	"runtime"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+const (
+	// longTurn is the time after which another runner joins a turn.
+	longTurn = time.Millisecond
+	// yieldEvery is how often runners yield to other goroutines while they occupy all processors.
+	yieldEvery = 500 * time.Microsecond
+)
+
+// Observe is for package looptest, which sets it before the first loop starts. Each goroutine of a
+// loop calls it first, and calls ended last. The counter is odd while the goroutine must not wait.
+var Observe func(work *atomic.Uint64) (ended func())
+
+// runner is a goroutine that runs a loop.
+type runner struct {
+	*Loop
+	flushing []backlog.Flusher
+	paced    backlog.Moment
+	work     *atomic.Uint64 // see Observe; nil outside of tests
+}
+
+func (r *runner) run() {
+	if Observe != nil {
+		r.work = new(atomic.Uint64)
+		defer Observe(r.work)()
+	}
+	now := backlog.Now()
+	r.paced = now
+	r.mu.Lock()
+	for {
+		r.progress++
+		switch c := r.next(now); {
+		case c != nil:
+			if !r.step(c, now) {
+				return
+			}
+			now = backlog.Now()
+		case len(r.flushes) > 0:
+			r.flush()
+		case r.polling || r.finished():
+			r.runners--
+			r.mu.Unlock()
+			return
+		default:
+			r.poll()
+			now = backlog.Now()
+			r.beginTurn(now)
+		}
+	}
+}
+
+// finished reports whether the loop has ended. Called with mu held, while no runner polls.
+func (r *runner) finished() bool {
+	if r.closing && !r.ended && len(r.conns) == 0 && r.empty() {
+		r.ended = true
+		r.watchdog.Stop()
+		r.poller.close()
+	}
+	return r.ended
+}
+
+// step runs one step, and reports whether the goroutine still runs the loop. Called with mu held.
+// It returns with mu held when it reports true.
+func (r *runner) step(c *Conn, now backlog.Moment) bool {
+	yield := time.Duration(now-r.paced) > yieldEvery && r.pace(now)
+	r.mu.Unlock()
+	if yield {
+		runtime.Gosched()
+	}
+	via := c.reader.Via()
+	via.EnterLoop(r)
+	r.mark()
+	next := c.reader.Step()
+	if !via.InLoop() {
+		via.Flush()
+		c.park(next)
+		return false
+	}
+	r.mark()
+	r.flushing = via.LeaveLoop(r.flushing)
+	c.park(next)
+	r.mu.Lock()
+	r.flushes = append(r.flushes, r.flushing...)
+	clear(r.flushing)
+	r.flushing = r.flushing[:0]
+	return true
+}
+
+// pace adds a runner to a long turn. It reports whether the runners occupy all processors. Called
+// with mu held.
+func (r *runner) pace(now backlog.Moment) bool {
+	r.paced = now
+	if r.runners >= runtime.GOMAXPROCS(0) {
+		return true
+	}
+	if time.Duration(now-r.began) > longTurn && !r.empty() {
+		r.addRunner()
+	}
+	return false
+}
+
+// HandOver implements backlog.Loop.
+func (r *runner) HandOver() {
+	r.mark()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.runners--
+	r.addRunner()
+}
+
+// flush writes to the destinations of the turn. Called with mu held, which it releases meanwhile.
+func (r *runner) flush() {
+	r.flushing, r.flushes = r.flushes, r.flushing
+	r.mu.Unlock()
+	r.mark()
+	for _, f := range r.flushing {
+		f.Flush(true)
+	}
+	r.mark()
+	clear(r.flushing)
+	r.flushing = r.flushing[:0]
+	r.mu.Lock()
+}
+
+// poll passes events to their connections. It waits for one when there is no other work. Called with
+// mu held, which it releases meanwhile.
+func (r *runner) poll() {
+	wait := r.empty()
+	r.polling, r.asleep = true, wait
+	r.mu.Unlock()
+	events := r.poller.poll(wait)
+	r.mu.Lock()
+	r.asleep = false
+	for i := range events {
+		events[i].conn = r.conns[events[i].id]
+	}
+	r.mu.Unlock()
+	for _, e := range events {
+		if e.conn != nil {
+			e.conn.notify(e)
+		}
+	}
+	clear(events)
+	r.mu.Lock()
+	r.polling = false
+	r.watch()
+}
+
+func (r *runner) mark() {
+	if r.work != nil {
+		r.work.Add(1)
+	}
+}
+
+// event is a change of the state of a socket.
+type event struct {
+	id                         uint64
+	conn                       *Conn
+	readable, writable, hungUp bool
+}

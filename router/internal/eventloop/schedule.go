@@ -1,0 +1,80 @@
+package eventloop
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+// schedule decides whose step is next. Connections with new input take turns with those that had
+// input left after their last step. A turn of the latter is as long as the turn before, and has at
+// least one step. So a client that sends a call now and then waits for one step of the clients that
+// flood, however many they are. A busy callee is not starved by its callers either.
+type schedule struct {
+	fresh, busy queue
+
+	turn  *queue // fresh or busy; nil between turns
+	steps int    // that the turn may still begin
+	began backlog.Moment
+	share time.Duration // of the next turn of busy; 0 after such a turn
+}
+
+func (s *schedule) push(c *Conn, next Next) {
+	if next == Later {
+		s.busy.push(c)
+	} else {
+		s.fresh.push(c)
+	}
+}
+
+func (s *schedule) empty() bool { return s.fresh.n+s.busy.n == 0 }
+
+// beginTurn chooses the connections of the next turn.
+func (s *schedule) beginTurn(now backlog.Moment) {
+	s.turn = &s.fresh
+	if s.busy.n > 0 && (s.share > 0 || s.fresh.n == 0) {
+		s.turn = &s.busy
+	}
+	s.steps, s.began = s.turn.n, now
+}
+
+// next returns the next connection of the turn, or nil when the turn is over.
+func (s *schedule) next(now backlog.Moment) *Conn {
+	if s.turn == nil {
+		return nil
+	}
+	took := time.Duration(now - s.began)
+	if s.steps > 0 && (s.turn == &s.fresh || took <= s.share) {
+		s.steps--
+		return s.turn.pop()
+	}
+	if s.share = 0; s.turn == &s.fresh {
+		s.share = max(took, 1)
+	}
+	s.turn, s.steps = nil, 0
+	return nil
+}
+
+// queue is a list of connections. A connection is in one queue at most.
+type queue struct {
+	first, last *Conn
+	n           int
+}
+
+func (q *queue) push(c *Conn) {
+	if q.n++; q.n == 1 {
+		q.first = c
+	} else {
+		q.last.queued = c
+	}
+	q.last = c
+}
+
+func (q *queue) pop() *Conn {
+	c := q.first
+	q.first, c.queued = c.queued, nil
+	if q.n--; q.n == 0 {
+		q.last = nil
+	}
+	return c
+}

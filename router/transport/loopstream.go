@@ -1,0 +1,92 @@
+package transport
+
+import (
+	"crypto/tls"
+	"errors"
+	"net"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+)
+
+// stream carries the bytes of a connection: a *socket.Socket or a *loopStream.
+type stream interface {
+	// Read and Write wait.
+	Read(b []byte) (int, error)
+	Write(b []byte) (int, error)
+	// TryWrite writes as much as possible without waiting, and returns how much that was.
+	TryWrite(b []byte) int
+	// Direct reports whether TryWrite can write.
+	Direct() bool
+}
+
+// maxRecord is the largest payload of a TLS record.
+const maxRecord = 16 << 10
+
+// loopStream is the stream of a connection in an event loop. It is a net.Conn whose methods wait.
+type loopStream struct {
+	net.Conn // raw, or TLS above it; does not wait
+	raw      *eventloop.Conn
+}
+
+func (s *loopStream) Direct() bool { return true }
+
+// tryRead returns eventloop.ErrWouldBlock instead of waiting.
+func (s *loopStream) tryRead(b []byte) (int, error) {
+	n, err := s.Conn.Read(b)
+	if n > 0 { // TLS returns an error that lasts again
+		return n, nil
+	}
+	return 0, err
+}
+
+func (s *loopStream) Read(b []byte) (int, error) {
+	for {
+		if n, err := s.tryRead(b); !errors.Is(err, eventloop.ErrWouldBlock) {
+			return n, err
+		}
+		s.raw.AwaitInput()
+	}
+}
+
+// TryWrite implements stream. A TLS record cannot be taken back, so a part of the last one may be
+// left to the loop.
+func (s *loopStream) TryWrite(b []byte) (written int) {
+	if _, encrypted := s.Conn.(*tls.Conn); !encrypted {
+		return s.raw.TryWrite(b)
+	}
+	for written < len(b) && !s.raw.Pending() {
+		n, err := s.Conn.Write(b[written:min(written+maxRecord, len(b))])
+		if err != nil {
+			break
+		}
+		written += n
+	}
+	return written
+}
+
+func (s *loopStream) Write(b []byte) (written int, err error) {
+	for {
+		if err := s.raw.AwaitWritten(); err != nil {
+			return written, err
+		}
+		if written += s.TryWrite(b[written:]); written == len(b) {
+			return written, nil
+		}
+		if s.raw.Pending() {
+			continue
+		}
+		// The socket is full or broken. A pending byte ends the wait when there is room again.
+		if _, err := s.Conn.Write(b[written : written+1]); err != nil {
+			return written, err
+		}
+		written++
+	}
+}
+
+// CloseWrite ends the output after all of it was written.
+func (s *loopStream) CloseWrite() error {
+	if c, encrypted := s.Conn.(*tls.Conn); encrypted {
+		return errors.Join(c.CloseWrite(), s.raw.AwaitWritten())
+	}
+	return errors.Join(s.raw.AwaitWritten(), s.raw.CloseWrite())
+}

@@ -1,0 +1,117 @@
+package transport
+
+import (
+	"crypto/tls"
+	"errors"
+	"net"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+)
+
+// ErrSuspended is returned by ReadOrSuspend in place of a wait.
+var ErrSuspended = errors.New("reading is suspended")
+
+// Suspender is a connection that may be read without a goroutine of its own. The connections of a
+// Server implement it.
+type Suspender interface {
+	// ReadOrSuspend is ReadMessage, except that a connection in an event loop returns ErrSuspended when
+	// it has no input, or when other connections are next. The caller must then return from
+	// Server.Handler or from resume, and the connection stays open. resume is called later in place of
+	// Server.Handler. It must call Via().BeforeWait before it waits.
+	ReadOrSuspend(resume func()) ([]byte, error)
+}
+
+const (
+	// flushAfter is the size of a message whose results a loop writes at once, while they are in the
+	// processor's cache.
+	flushAfter = 16 << 10
+	// maxLoopMessage is the size above which a message is read and handled outside of the loop.
+	maxLoopMessage = 128 << 10
+)
+
+// looped is the part of a connection in an event loop. It implements eventloop.Reader.
+type looped struct {
+	*conn
+	server *Server
+	stream loopStream
+
+	// These fields belong to the reading goroutine.
+	resume   func()
+	suspends bool           // ReadOrSuspend is running
+	next     eventloop.Next // Never unless reading is suspended
+}
+
+// ReadOrSuspend implements Suspender.
+func (p *conn) ReadOrSuspend(resume func()) ([]byte, error) {
+	l := p.loop
+	if l == nil {
+		return p.ReadMessage()
+	}
+	l.resume, l.suspends = resume, true
+	message, err := p.ReadMessage()
+	l.suspends = false
+	if len(message) > maxLoopMessage {
+		p.via.BeforeWait()
+	}
+	return message, err
+}
+
+// maySuspend reports whether the current read may return ErrSuspended.
+func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.suspends }
+
+// read reads once, for a frame of total bytes. It flushes before it waits.
+func (p *conn) read(b []byte, total int) (int, error) {
+	if !p.maySuspend() || total > maxLoopMessage {
+		p.via.BeforeWait()
+		return p.sock.Read(b)
+	}
+	n, err := p.loop.stream.tryRead(b)
+	if errors.Is(err, eventloop.ErrWouldBlock) {
+		p.loop.next = eventloop.OnInput
+		return 0, ErrSuspended
+	}
+	return n, err
+}
+
+// Step implements eventloop.Reader.
+func (l *looped) Step() eventloop.Next {
+	l.readSince.Store(0)
+	l.next, l.in.frames = eventloop.Never, 0
+	l.resume()
+	if l.next == eventloop.Never {
+		l.via.BeforeWait()
+		l.server.finish(l.conn)
+	}
+	return l.next
+}
+
+// adopt moves a TCP connection to the event loop, before it has a reader or a writer. Other
+// connections are left as they are.
+func (s *Server) adopt(c *connParams) {
+	tcp, ok := rawConn(c.nc).(*net.TCPConn)
+	if !ok || s.loop == nil {
+		return
+	}
+	raw, err := s.loop.Adopt(tcp)
+	if err != nil {
+		s.Log.Debug("connection is read outside of the event loop", "remote", c.remote, "error", err)
+		return
+	}
+	if encrypted, ok := c.nc.(*tls.Conn); ok {
+		encrypted.NetConn().(*prefixedConn).Conn = raw
+	} else {
+		c.nc = raw
+	}
+	c.loop = &looped{server: s, stream: loopStream{Conn: c.nc, raw: raw}}
+}
+
+// startLoop starts the event loop, where it is configured and the system has one.
+func (s *Server) startLoop() {
+	if !s.cfg.EventLoop || !eventloop.Supported {
+		return
+	}
+	var err error
+	if s.loop, err = eventloop.New(); err != nil {
+		s.Log.Warn("cannot start the event loop, each connection gets a goroutine", "error", err)
+	}
+}

@@ -1,0 +1,158 @@
+package transport
+
+import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	rawCall   = "\x00\x00\x00\x0d" + `[48,1,{},"a"]`
+	rawResult = "\x00\x00\x00\x09" + `[50,1,{}]`
+)
+
+func needLoop(t *testing.T) {
+	t.Helper()
+	if !looptest.Enabled() {
+		t.Skip("this run has no event loop")
+	}
+}
+
+// encryptedPeer opens a RawSocket under TLS on nc.
+func encryptedPeer(t *testing.T, nc net.Conn, config *tls.Config) net.Conn {
+	t.Helper()
+	config.ServerName = "127.0.0.1"
+	nc = tls.Client(nc, config)
+	write(t, nc, "\x7f\xf1\x00\x00")
+	expect(t, nc, "\x7f\xf1\x00\x00")
+	return nc
+}
+
+func TestSuspendedConnectionHasNoGoroutine(t *testing.T) {
+	needLoop(t)
+	cert, pool := certificate(t)
+	plain, secure := startServer(t, &Server{Handler: echo}), startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
+	before := runtime.NumGoroutine()
+	for range 50 {
+		for _, nc := range []net.Conn{rawPeer(t, plain), encryptedPeer(t, connect(t, secure), tlsClient(pool))} {
+			write(t, nc, rawCall)
+			expect(t, nc, rawResult)
+		}
+	}
+	eventually(t, func() bool { return runtime.NumGoroutine() < before+20 })
+}
+
+func TestStepIsBounded(t *testing.T) {
+	needLoop(t)
+	const sent = 5000
+	steps := make(chan int, 2*sent)
+	s := &Server{}
+	s.Handler = func(c Conn) {
+		for n := 0; ; n++ {
+			if _, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) }); err != nil {
+				steps <- n
+				return
+			}
+		}
+	}
+	address := startServer(t, s)
+	for nc, flood := range map[net.Conn]string{
+		rawPeer(t, address):                         strings.Repeat(rawCall, sent),
+		upgraded(t, address, "wamp.2.json.batched"): masked(wsFin|wsText, strings.Repeat("[]"+string(rune(separator)), sent)),
+	} {
+		write(t, nc, flood)
+		for read := 0; read < sent; {
+			n := within(t, steps)
+			if read += n; n > framesAtOnce {
+				t.Fatalf("a step handled %d messages", n)
+			}
+		}
+	}
+}
+
+// trickle writes one byte at a time.
+type trickle struct{ net.Conn }
+
+func (c trickle) Write(b []byte) (int, error) {
+	for i := range b {
+		if _, err := c.Conn.Write(b[i : i+1]); err != nil {
+			return i, err
+		}
+	}
+	return len(b), nil
+}
+
+func TestTLSRecordsInPieces(t *testing.T) {
+	cert, pool := certificate(t)
+	nc := encryptedPeer(t, trickle{connect(t, startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)}))}, tlsClient(pool))
+	for _, n := range []int{1, 1, 500} { // the last record is more than one read and one step
+		write(t, nc, strings.Repeat(rawCall, n))
+		expect(t, nc, strings.Repeat(rawResult, n))
+	}
+}
+
+func TestTLSBacklogIsWrittenBeforeClose(t *testing.T) {
+	cert, pool := certificate(t)
+	address, conns := accepted(t, &Server{TLS: tlsOf(cert), Config: Config{CloseTimeout: patience}})
+	nc := encryptedPeer(t, connect(t, address), tlsClient(pool))
+	c, m, sent := within(t, conns), large(50_000), 0
+	for ; !c.Full(); sent += rawHeader + len(wamp.Append(nil, wamp.JSON, m)) {
+		if err := c.SendVia(c.Via(), m); err != nil {
+			t.Fatal(err)
+		}
+		c.Via().Flush()
+	}
+	c.Close()
+	if n, err := io.Copy(io.Discard, nc); n != int64(sent) || err != nil {
+		t.Errorf("read %d of %d bytes: %v", n, sent, err)
+	}
+}
+
+func TestSuspendedPeerIsPingedAndDropped(t *testing.T) {
+	address, _, failed := reads(t, &Server{Config: Config{KeepAlive: 20 * time.Millisecond}})
+	expect(t, rawPeer(t, address), "\x01\x00\x00\x00")
+	if err := within(t, failed); !errors.Is(err, ErrSilent) {
+		t.Errorf("reading ended with %v", err)
+	}
+}
+
+func TestInterruptedReadKeepsFragments(t *testing.T) {
+	address, conns := accepted(t, &Server{})
+	nc := upgraded(t, address, "wamp.2.json")
+	c := within(t, conns)
+	read := make(chan int)
+	go func() {
+		for range 2 {
+			b, _ := c.ReadMessage()
+			read <- len(b)
+		}
+	}()
+	write(t, nc, masked(wsText, strings.Repeat("x", 50_000))+masked(wsFin|wsPing, ""))
+	expect(t, nc, "\x8a\x00")
+	c.Wake()
+	within(t, read)
+	write(t, nc, masked(wsFin|wsContinuation, "x"))
+	if n := within(t, read); n != 50_001 {
+		t.Errorf("the message has %d bytes", n)
+	}
+}
+
+func TestPingsCountAgainstTheRate(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		nc := rawPeer(t, startServer(t, &Server{Handler: echo, Config: Config{MessageRate: 10, MessageBurst: 1}}))
+		began := time.Now()
+		write(t, nc, strings.Repeat("\x01\x00\x00\x00", 21))
+		expect(t, nc, strings.Repeat("\x02\x00\x00\x00", 21))
+		if took := time.Since(began); took < 2*time.Second {
+			t.Errorf("21 pings at 10 a second took %v", took)
+		}
+	})
+}

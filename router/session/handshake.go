@@ -35,7 +35,7 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	if refusal := s.sendWelcome(); refusal != nil {
 		return refusal
 	}
-	s.handshake.Stop()
+	s.stopHandshake()
 	if c, ok := s.conn.(transport.Suspender); ok {
 		s.suspender, s.resume = c, func() { s.Run(router) }
 	}
@@ -127,6 +127,13 @@ func (s *Session) welcome() wamp.Dict {
 		details["authextra"] = s.Identity.Extra
 	}
 	return wamp.MustDict(s.format, details)
+}
+
+func (s *Session) stopHandshake() {
+	if s.handshake != nil {
+		s.handshake.Stop()
+		s.handshake = nil
+	}
 }
 
 // handshakeExpired closes a connection that did not reach WELCOME in time.

@@ -50,7 +50,8 @@ type Handler interface {
 	// Handle handles one valid message. The message aliases the connection's read buffer: it is
 	// valid only during the call.
 	Handle(m *wamp.Message)
-	// Forget is called after a large message, to drop all references to its buffer.
+	// Forget is called after a large message and when the client is quiet, to drop all references to
+	// the read buffer.
 	Forget()
 	// Leave is called once, after the last message.
 	Leave()
@@ -138,7 +139,7 @@ type Session struct {
 
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
 	deadline    time.Time
-	handshake   *time.Timer
+	handshake   *time.Timer         // nil after WELCOME
 	joinContext context.Context     // nil outside of Router.Join
 	handler     Handler             // nil before the client is admitted
 	suspender   transport.Suspender // nil before WELCOME
@@ -175,7 +176,7 @@ func newSession(ctx context.Context, cfg Config, conn Conn, again bool) *Session
 // suspends reading instead of waiting. Then Run returns, and the loop calls it again.
 func (s *Session) Run(router Router) {
 	for ; ; s = s.nextSession() {
-		if s.handshake == nil {
+		if s.deadline.IsZero() {
 			s.deadline = time.Now().Add(s.firstMessageTimeout())
 			s.handshake = time.AfterFunc(s.firstMessageTimeout(), s.handshakeExpired)
 		}
@@ -192,7 +193,7 @@ func (s *Session) Run(router Router) {
 
 // end ends the session with a last message, if there is one. It reports whether another may follow.
 func (s *Session) end(farewell *wamp.Message) (again bool) {
-	s.handshake.Stop()
+	s.stopHandshake()
 	s.conn.Via().BeforeWait()
 	from := s.protocol.Closed()
 	s.leave()
@@ -213,11 +214,15 @@ func (s *Session) end(farewell *wamp.Message) (again bool) {
 // that ends it.
 func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) {
 	m := &s.in
-	for {
+	for active := false; ; {
 		step, refusal := s.receive(m)
 		if step == Suspend {
+			if !active { // a quiet connection has given up its buffer
+				s.dropMessage()
+			}
 			return nil, true
 		}
+		active = active || step != Admit
 		if step != Ignore && !announcesWaits(m.Type) {
 			s.conn.Via().BeforeWait()
 		}
@@ -273,9 +278,13 @@ const largeMessage = 32 << 10
 // forget drops all references to the last message when that was a large one.
 func (s *Session) forget() {
 	if s.large {
-		s.in, s.frame, s.large = wamp.Message{}, nil, false
-		s.handler.Forget()
+		s.dropMessage()
 	}
+}
+
+func (s *Session) dropMessage() {
+	s.in, s.frame, s.large = wamp.Message{}, nil, false
+	s.handler.Forget()
 }
 
 // announcesWaits reports whether the handler of a message of type t calls Via().BeforeWait itself.

@@ -99,7 +99,7 @@ type conn struct {
 	sock    stream   // reads from nc and writes to it
 	loop    *looped  // nil outside of an event loop
 	packing *packing
-	header  http.Header
+	header  keptHeader
 	request atomic.Pointer[http.Header] // see Info.Request
 	remote  net.Addr                    // the client's address
 	from    netip.Prefix                // the network that it counts for, when connections of an address are limited
@@ -158,7 +158,7 @@ type connParams struct {
 	framing framing
 	packing *packing
 	early   []byte      // octets that were read beyond the handshake
-	header  http.Header // the part of the request's headers that is kept
+	header  keptHeader  // the part of the request's headers that is kept
 	request http.Header // all headers
 	remote  net.Addr
 	state   *tls.ConnectionState // where nc is not the TLS connection itself
@@ -205,7 +205,7 @@ func (p *conn) Info() *Info {
 	}
 	i := &Info{
 		Protocol: p.kind, Subprotocol: subprotocol(p.format, k),
-		Peer: p.remote, Local: p.nc.LocalAddr(), TLS: p.state, Header: p.header,
+		Peer: p.remote, Local: p.nc.LocalAddr(), TLS: p.state, Header: p.header.expand(),
 	}
 	if request := p.request.Load(); request != nil {
 		i.Request = *request

@@ -26,6 +26,7 @@ const (
 type inbound struct {
 	buf      []byte
 	r, w     int
+	use      bufferUse
 	want     int          // the size that suits recent traffic
 	small    int          // reads in a row that needed much less
 	frame    frame        // the header of the last frame
@@ -56,7 +57,7 @@ func (p *conn) ReadMessage() ([]byte, error) {
 		var message []byte
 		if message, in.err = p.readMessage(); in.err == nil {
 			in.messages++
-			in.begun = false
+			in.begun, in.use = false, bufferActive
 			if p.progressAt.Load() != 0 {
 				p.progressAt.Store(0)
 			}
@@ -253,6 +254,7 @@ func (p *conn) fill(total int) error {
 		in.frames = 0
 		p.writeDeferred()
 	}
+	in.borrowBuffer()
 	if size := in.sizeFor(total); size != len(in.buf) {
 		if err := p.resize(size); err != nil {
 			return err
@@ -275,6 +277,7 @@ func (p *conn) fill(total int) error {
 	p.readSince.Store(in.began)
 	n, err := p.read(in.buf[in.w:], total)
 	if errors.Is(err, ErrSuspended) { // the wait for the peer goes on
+		p.releaseBuffer()
 		return err
 	}
 	p.readSince.Store(0)

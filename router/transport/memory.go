@@ -139,6 +139,7 @@ func (p *conn) giveInput() {
 // Joined implements Conn.
 func (p *conn) Joined() {
 	p.request.Store(nil)
+	p.in.use = bufferStale
 	p.bound(&p.cfg.usual, freeUsual)
 }
 
@@ -243,6 +244,6 @@ func (p *conn) reclaimed() {
 	if !p.closing.Load() {
 		_ = p.nc.SetReadDeadline(time.Time{})
 	}
-	p.in.want, p.in.small = readIdle, 0
+	p.in.want, p.in.small, p.in.use = readIdle, 0, bufferStale
 	p.largeBuffer.Store(false)
 }

@@ -76,7 +76,7 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && (duration(self) == duration('0s') || duration(self) >= duration('1s') && duration(self) <= duration('1h'))",message="write a duration from 1s to 1h, for example 30s, or 0s for no pings"
 	KeepAlive *metav1.Duration `json:"keepAlive,omitempty"`
 	// messagesPerSecond is how many messages a client may send for long; 0, as when absent, for
-	// no limit. Beyond it the client is read more slowly, and nothing is refused.
+	// no limit. Beyond it the client is read more slowly, and nothing is refused. Pings count as messages.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`

@@ -180,3 +180,17 @@ func TestDrainDelayKeepsTheRouterReady(t *testing.T) {
 		}
 	}
 }
+
+// Routers of the last release do not know the field, so the default must not reach them.
+func TestEventLoopRestartsRoutersUnlessAuto(t *testing.T) {
+	for mode, want := range map[v1alpha1.EventLoopMode]v1alpha1.EventLoopMode{"Auto": "", "Enabled": "Enabled", "Disabled": "Disabled"} {
+		cluster := demo()
+		cluster.Spec.EventLoop = mode
+		if got := RouterConfiguration(cluster).EventLoop; got != want {
+			t.Errorf("%s: the configuration has %q", mode, got)
+		}
+		if same := toJSON(t, StatefulSet(cluster, image, 1)) == toJSON(t, StatefulSet(demo(), image, 1)); same != (want == "") {
+			t.Errorf("%s: the pod template is unchanged: %v", mode, same)
+		}
+	}
+}

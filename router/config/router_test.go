@@ -124,3 +124,21 @@ limits: {messageSize: 64Ki, connections: 7, keepAlive: 0s, messagesPerSecond: 10
 		t.Error("filling in the defaults again changes something")
 	}
 }
+
+func TestEventLoop(t *testing.T) {
+	for text, want := range map[string][2]bool{ // with 4 and with 5 processors
+		"": {true, false}, "eventLoop: Auto": {true, false}, "eventLoop: Enabled": {true, true}, "eventLoop: Disabled": {false, false},
+	} {
+		cfg, err := LoadRouter(write(t, t.TempDir(), "router.yaml", header+text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := [2]bool{EventLoop(cfg.EventLoop, 4), EventLoop(cfg.EventLoop, 5)}; got != want {
+			t.Errorf("%q: %v, want %v", text, got, want)
+		}
+	}
+	_, err := LoadRouter(write(t, t.TempDir(), "router.yaml", header+"eventLoop: always"))
+	if err == nil || !strings.Contains(err.Error(), "write Auto, Enabled or Disabled") {
+		t.Errorf("an unknown mode: %v", err)
+	}
+}

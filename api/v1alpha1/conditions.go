@@ -7,7 +7,8 @@ const (
 	// there and lets it in, and no older object says something else about the same thing.
 	ConditionAccepted = "Accepted"
 	// ConditionResolvedRefs: the Secrets that a WampRealm refers to are there, with the keys that
-	// it names. Where one is not, that principal cannot log in; all others can.
+	// it names. Where one is not, that principal cannot log in; all others can. For webhooks and
+	// for a WampProcedure with http it also covers whether the WampCluster allows the host.
 	ConditionResolvedRefs = "ResolvedRefs"
 	// ConditionProgrammed: every router that is ready serves this generation of the object.
 	ConditionProgrammed = "Programmed"

@@ -1,6 +1,12 @@
 package v1alpha1
 
-import "k8s.io/utils/ptr"
+import (
+	"cmp"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+)
 
 // Default fills in what the API server fills in from the schema, for documents that come from a
 // file.
@@ -27,6 +33,14 @@ func (r *WampRealm) Default() {
 		if h.Limit == nil {
 			h.Limit = ptr.To[int32](1000)
 		}
+	}
+	for i := range r.Spec.Webhooks {
+		w := &r.Spec.Webhooks[i]
+		w.setDefaults()
+		w.Match = cmp.Or(w.Match, PatternExact)
+		w.MaxAge = cmp.Or(w.MaxAge, &metav1.Duration{Duration: time.Hour})
+		w.QueueLength = cmp.Or(w.QueueLength, ptr.To[int32](10000))
+		w.Concurrency = cmp.Or(w.Concurrency, ptr.To[int32](1))
 	}
 	for i := range r.Spec.Roles {
 		permissions := r.Spec.Roles[i].Permissions
@@ -57,6 +71,17 @@ func (p *WampProcedure) Default() {
 		p.Spec.Standbys = ptr.To[int32](1)
 	}
 	p.Spec.OutlierDetection.setDefaults()
+	if s := p.Spec.HTTP; s != nil {
+		s.setDefaults()
+		s.Format = cmp.Or(s.Format, FormatJSON)
+		s.Retries = cmp.Or(s.Retries, ptr.To[int32](2))
+		s.MaxResponseBytes = cmp.Or(s.MaxResponseBytes, ptr.To[int32](1<<20))
+	}
+}
+
+func (t *HTTPTarget) setDefaults() {
+	t.Method = cmp.Or(t.Method, "POST")
+	t.Timeout = cmp.Or(t.Timeout, &metav1.Duration{Duration: 30 * time.Second})
 }
 
 // Default fills in what the API server fills in from the schema, of what routers read: how many

@@ -11,7 +11,7 @@ const (
 	AuthCryptosign AuthMethod = "cryptosign"
 )
 
-// SecretKeyReference names one value in a Secret of the namespace that the WampRealm is in. White
+// SecretKeyReference names one value in a Secret of the namespace that this object is in. White
 // space around the value does not count.
 // +structType=atomic
 type SecretKeyReference struct {

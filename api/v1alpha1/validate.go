@@ -68,6 +68,7 @@ func (r *WampRealm) Validate() error {
 	errs = append(errs, validatePrincipals(spec, &r.Spec)...)
 	errs = append(errs, validateAuthenticators(spec, &r.Spec)...)
 	errs = append(errs, validateTokens(spec, &r.Spec)...)
+	errs = append(errs, validateWebhooks(spec.Child("webhooks"), r.Spec.Webhooks)...)
 	return errs.ToAggregate()
 }
 
@@ -108,12 +109,11 @@ func (p *WampProcedure) Validate() error {
 	errs = append(errs, validateEnum(spec.Child("rotation"), p.Spec.Rotation, RotationCluster, RotationReplica)...)
 	errs = append(errs, p.Spec.validateSelection(spec.Child("selection"))...)
 	errs = append(errs, p.Spec.OutlierDetection.validate(spec.Child("outlierDetection"))...)
+	errs = append(errs, p.Spec.validateHTTP(spec.Child("http"))...)
 	if h := p.Spec.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
 		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))
 	}
-	if t := p.Spec.Timeout; t != nil && (t.Duration < minTimeout || t.Duration > maxTimeout) {
-		errs = append(errs, field.Invalid(spec.Child("timeout"), t.Duration.String(), sayTimeout))
-	}
+	errs = append(errs, validateTimeout(spec.Child("timeout"), p.Spec.Timeout)...)
 	if t := p.Spec.LatencyTarget; t != nil && (t.Duration < minTimeout || t.Duration > maxTimeout) {
 		errs = append(errs, field.Invalid(spec.Child("latencyTarget"), t.Duration.String(), sayLatencyTarget))
 	}
@@ -136,6 +136,7 @@ func (c *WampCluster) Validate() error {
 		errs = append(errs, field.Invalid(spec.Child("replicas"), n, sayReplicas))
 	}
 	errs = append(errs, validateEnum(spec.Child("partitionPolicy"), c.Spec.PartitionPolicy, PartitionAvailable, PartitionMajority)...)
+	errs = append(errs, c.Spec.Egress.validate(spec.Child("egress"))...)
 	return errs.ToAggregate()
 }
 

@@ -55,7 +55,7 @@ func read(t *testing.T, path string) (out []document) {
 			t.Fatalf("%v in\n%s", err, part)
 		}
 		if says := d.GetAnnotations()["says"]; kind.Kind == KindWampCluster && says != "" &&
-			!strings.HasPrefix(says, "spec.replicas|") && !strings.HasPrefix(says, "spec.partitionPolicy|") {
+			!strings.HasPrefix(says, "spec.replicas|") && !strings.HasPrefix(says, "spec.partitionPolicy|") && !strings.HasPrefix(says, "spec.egress.") {
 			continue // routers do not read that
 		}
 		out = append(out, d)

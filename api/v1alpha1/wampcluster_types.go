@@ -282,6 +282,10 @@ type WampClusterSpec struct {
 	// time. Routers that are older than this field do not start with it.
 	// +optional
 	Tracing *Tracing `json:"tracing,omitempty"`
+	// egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
+	// A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+	// +optional
+	Egress *Egress `json:"egress,omitempty"`
 	// pod shapes the router pods.
 	// +optional
 	Pod PodShape `json:"pod,omitempty,omitzero"`

@@ -7,6 +7,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix write the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection needs invoke: random or roundrobin, which leave the choice of the callee open",fieldPath=".selection"
+// +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http needs invoke: random or roundrobin, since every router is a callee",fieldPath=".http"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
@@ -105,6 +106,11 @@ type WampProcedureSpec struct {
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="write a number of standbys from 0 to 1000"
 	Standbys *int32 `json:"standbys,omitempty"`
+	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
+	// to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
+	// has to be in the namespace of its WampRealm.
+	// +optional
+	HTTP *HTTPService `json:"http,omitempty"`
 }
 
 // CalleeSelection is a rule by which the callee of a call is chosen.
@@ -182,7 +188,8 @@ type WampProcedureStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
 	CalleeList []CalleeStatus `json:"calleeList,omitempty"`
-	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready.
+	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
+	// ResolvedRefs.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -182,6 +182,13 @@ type WampRealmSpec struct {
 	// of this realm. Routers that are older than this field refuse it: upgrade them first.
 	// +optional
 	HTTP *HTTPAccess `json:"http,omitempty"`
+	// webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
+	// them first.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=64
+	Webhooks []Webhook `json:"webhooks,omitempty"`
 }
 
 // WampRealmStatus says whether the routers serve the realm.

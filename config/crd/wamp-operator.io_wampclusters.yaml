@@ -171,6 +171,54 @@ spec:
                 - message: write a duration from 0s to 1h, for example 20s or 1m30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('1h')
+              egress:
+                description: |-
+                  egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
+                  A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+                properties:
+                  allow:
+                    description: |-
+                      allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API
+                      need an entry of their own, whichever name or redirect leads to them.
+                    items:
+                      description: EgressRule allows requests to a host.
+                      properties:
+                        host:
+                          description: |-
+                            host is compared with the host in a URL. It is a name in lower case, *.example.com for all names
+                            below a domain, an IP address, a range such as 10.8.0.0/16, or * for all hosts with a public address.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write a host in lower case without scheme and
+                              port, for example api.example.com, *.example.com, 10.8.0.1,
+                              10.8.0.0/16 or *
+                            rule: self == '*' || self.matches('^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$')
+                              || isIP(self) || isCIDR(self)
+                        ports:
+                          description: ports that are allowed; all when absent.
+                          items:
+                            format: int32
+                            type: integer
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          x-kubernetes-validations:
+                          - message: write ports from 1 to 65535
+                            rule: self.all(p, p >= 1 && p <= 65535)
+                      required:
+                      - host
+                      type: object
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  certificateAuthority:
+                    description: |-
+                      certificateAuthority has certificates in PEM that routers trust for these requests, besides the
+                      public authorities.
+                    maxLength: 65536
+                    type: string
+                type: object
               eventLoop:
                 description: |-
                   eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a

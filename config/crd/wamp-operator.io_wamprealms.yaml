@@ -839,6 +839,198 @@ spec:
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic
+              webhooks:
+                description: |-
+                  webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
+                  them first.
+                items:
+                  description: |-
+                    Webhook sends the events of a topic to a URL. The publisher's router keeps each event in memory and
+                    repeats the request until it succeeds.
+                  properties:
+                    concurrency:
+                      default: 1
+                      description: |-
+                        concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
+                        order. From 1 to 64.
+                      format: int32
+                      type: integer
+                      x-kubernetes-validations:
+                      - message: write a number from 1 to 64
+                        rule: self >= 1 && self <= 64
+                    headers:
+                      description: headers are added to each request. At most 16.
+                      items:
+                        description: HTTPHeader is a header of a request.
+                        properties:
+                          name:
+                            description: name of the header.
+                            maxLength: 63
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write a header name of letters, digits, '-',
+                                '_' and '.', for example Authorization
+                              rule: self.matches('^[A-Za-z0-9_.-]+$')
+                            - message: 'the router controls this header: remove it'
+                              rule: '!self.matches(''^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$'')'
+                          secretRef:
+                            description: secretRef names a value in a Secret that
+                              is the whole value of the header.
+                            properties:
+                              key:
+                                description: key in the Secret's data.
+                                maxLength: 253
+                                type: string
+                                x-kubernetes-validations:
+                                - message: write a key of the Secret's data
+                                  rule: self.size() > 0
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                type: string
+                                x-kubernetes-validations:
+                                - message: write the name of a Secret
+                                  rule: self.size() > 0
+                            required:
+                            - key
+                            - name
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          value:
+                            description: value of the header.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write one line without control characters
+                              rule: '!self.matches(''[[:cntrl:]]'')'
+                        required:
+                        - name
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write either value or secretRef
+                          rule: has(self.value) != has(self.secretRef)
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    match:
+                      default: exact
+                      description: match says how uri is compared.
+                      enum:
+                      - exact
+                      - prefix
+                      - wildcard
+                      type: string
+                    maxAge:
+                      default: 1h
+                      description: maxAge is how long after its publication an event
+                        is still sent. A duration from 1ms to 24h.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write a duration from 1ms to 24h, for example 30s
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
+                          duration(self) >= duration('1ms') && duration(self) <= duration('24h')
+                    method:
+                      default: POST
+                      description: method of the requests.
+                      enum:
+                      - POST
+                      - PUT
+                      - PATCH
+                      type: string
+                    name:
+                      description: name of the webhook in metrics and logs. Queued
+                        events survive changes of all other fields.
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write a name of lower-case letters, digits and '-',
+                          for example orders
+                        rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                    queueLength:
+                      default: 10000
+                      description: |-
+                        queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
+                        1000000.
+                      format: int32
+                      type: integer
+                      x-kubernetes-validations:
+                      - message: write a number from 1 to 1000000
+                        rule: self >= 1 && self <= 1000000
+                    signingSecretRef:
+                      description: |-
+                        signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
+                        by a key in base64. Without it requests are not signed.
+                      properties:
+                        key:
+                          description: key in the Secret's data.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write a key of the Secret's data
+                            rule: self.size() > 0
+                        name:
+                          description: name of the Secret.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write the name of a Secret
+                            rule: self.size() > 0
+                      required:
+                      - key
+                      - name
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    timeout:
+                      default: 30s
+                      description: timeout of one attempt, until the end of the response.
+                        A duration from 1ms to 24h.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write a duration from 1ms to 24h, for example 30s
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
+                          duration(self) >= duration('1ms') && duration(self) <= duration('24h')
+                    uri:
+                      description: uri or pattern of the topics.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'meta events are not sent to webhooks: write a topic
+                          that clients publish to'
+                        rule: self != 'wamp' && !self.startsWith('wamp.')
+                    url:
+                      description: url of the requests. spec.egress of the WampCluster
+                        has to allow its host.
+                      maxLength: 2048
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write an http or https URL without user, password,
+                          white space and '#', for example https://api.example.com/orders
+                        rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
+                          && isURL(self)
+                  required:
+                  - name
+                  - uri
+                  - url
+                  type: object
+                  x-kubernetes-validations:
+                  - message: 'with match: exact write a URI of components with one
+                      dot between them, without white space and ''#'', for example
+                      com.example.add'
+                    rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
+                  - message: 'with match: prefix write the beginning of a URI, for
+                      example com.example. (an empty uri matches every URI)'
+                    rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
+                  - message: 'with match: wildcard write a URI in which an empty component
+                      stands for any, for example com..add'
+                    rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
+                maxItems: 64
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
             required:
             - clusterRef
             - realm

@@ -48,6 +48,9 @@ func (d *Documents) addAdvice(from declared) {
 		for i, h := range o.Spec.EventHistory {
 			pattern(fmt.Sprintf("spec.eventHistory[%d]", i), string(h.Match), h.URI)
 		}
+		for i, w := range o.Spec.Webhooks {
+			pattern(fmt.Sprintf("spec.webhooks[%d]", i), string(w.Match), w.URI)
+		}
 		for i := range o.Spec.Principals {
 			c := o.Spec.Principals[i].WampCRA
 			if c == nil || c.Salted == nil {

@@ -70,6 +70,9 @@ func (d *Documents) Warnings() (warnings []string) {
 				look(fmt.Sprintf("role %s of realm %s", r.Spec.Roles[i].Name, r.Spec.Realm), string(p.Match), p.URI)
 			}
 		}
+		for _, w := range r.Spec.Webhooks {
+			look(fmt.Sprintf("webhook %s of realm %s", w.Name, r.Spec.Realm), string(w.Match), w.URI)
+		}
 		for _, h := range r.Spec.EventHistory {
 			look("eventHistory of realm "+r.Spec.Realm, string(h.Match), h.URI)
 		}

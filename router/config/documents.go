@@ -26,8 +26,8 @@ type Documents struct {
 	Hash       string
 	Realms     []*v1alpha1.WampRealm
 	Procedures []*v1alpha1.WampProcedure
-	// Cluster has the number of replicas and the partition policy; nil without a WampCluster. A
-	// router ignores its other fields.
+	// Cluster has the number of replicas, the partition policy and the allowed hosts; nil without a
+	// WampCluster. A router ignores its other fields.
 	Cluster *v1alpha1.WampCluster
 	// secrets are the Secrets of the realms; see Secret.
 	secrets map[types.NamespacedName]map[string][]byte
@@ -156,10 +156,10 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		p.unique(path, doc, "the one WampCluster that a router belongs to")
 		p.docs.Cluster = cluster
 		rest := cluster.Spec
-		rest.Replicas, rest.PartitionPolicy = nil, ""
+		rest.Replicas, rest.PartitionPolicy, rest.Egress = nil, "", nil
 		if !reflect.ValueOf(rest).IsZero() {
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf(
-				"%s:%d: of %s %s a router uses spec.replicas and spec.partitionPolicy; all else in it is for the operator",
+				"%s:%d: of %s %s a router uses spec.replicas, spec.partitionPolicy and spec.egress; all else in it is for the operator",
 				path, doc.Line, kind, cluster.Name))
 		}
 	}
@@ -172,6 +172,14 @@ func (d *Documents) Quorum() int {
 		return 0
 	}
 	return int(*d.Cluster.Spec.Replicas)
+}
+
+// Egress returns where routers may send HTTP requests. Nil allows no host.
+func (d *Documents) Egress() *v1alpha1.Egress {
+	if d.Cluster == nil {
+		return nil
+	}
+	return d.Cluster.Spec.Egress
 }
 
 // object decodes, defaults and validates one document. It calls unknown for unknown fields, or

@@ -46,10 +46,20 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.CRASaltApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CryptosignCredential"):
 		return &apiv1alpha1.CryptosignCredentialApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Egress"):
+		return &apiv1alpha1.EgressApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("EgressRule"):
+		return &apiv1alpha1.EgressRuleApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EventHistory"):
 		return &apiv1alpha1.EventHistoryApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("GossipKeyStatus"):
 		return &apiv1alpha1.GossipKeyStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPHeader"):
+		return &apiv1alpha1.HTTPHeaderApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPService"):
+		return &apiv1alpha1.HTTPServiceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPTarget"):
+		return &apiv1alpha1.HTTPTargetApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("IssuerReference"):
 		return &apiv1alpha1.IssuerReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Limits"):
@@ -110,6 +120,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.WampRealmSpecApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WampRealmStatus"):
 		return &apiv1alpha1.WampRealmStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Webhook"):
+		return &apiv1alpha1.WebhookApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WebSocketOptions"):
 		return &apiv1alpha1.WebSocketOptionsApplyConfiguration{}
 

@@ -291,3 +291,18 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: local-callee}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LocalFirst}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: egress}
+spec: {egress: {allow: [{host: "*", ports: [443]}, {host: "*.a.test"}, {host: "::1"}, {host: 10.0.0.0/8}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-service}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "http://[::1]:80/a?b=c", headers: [{name: A, value: "b c"}, {name: B, secretRef: {name: a, key: b}}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: webhooks}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, url: "https://a.test"}]}

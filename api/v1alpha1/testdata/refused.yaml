@@ -816,3 +816,83 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: bad-selection, annotations: {says: "spec.selection.by|\"Key\", \"LocalFirst\", \"LeastBusy\"", validate: "write one of Key, LocalFirst, LeastBusy"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: Chance}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-password, annotations: {says: "spec.http.url|write an http or https URL"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://me:pw@a.test"}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-port, annotations: {says: "spec.http.url|write an http or https URL"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "http://a.test:x"}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-scheme, annotations: {says: "spec.http.url|write an http or https URL"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: a.test/x}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-reserved-header, annotations: {says: "spec.http.headers[0].name|the router controls this header"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: HOST, value: b}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-header-name, annotations: {says: "spec.http.headers[0].name|write a header name"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: "A:", value: b}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-header-lines, annotations: {says: "spec.http.headers[0].value|write one line"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: A, value: "b\nc"}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-header-value, annotations: {says: "spec.http.headers[0]|write either value or secretRef"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: A}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-retries, annotations: {says: "spec.http.retries|write a number from 0 to 10"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", retries: 11}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-timeout, annotations: {says: "spec.http.timeout|write a duration from 1ms"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", timeout: 0s}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: http-single, annotations: {says: "spec.http|http needs invoke: random or roundrobin"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, http: {url: "https://a.test"}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: webhook-meta, annotations: {says: "spec.webhooks[0].uri|meta events are not sent"}}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: wamp.session.on_join, url: "https://a.test"}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: webhook-name, annotations: {says: "spec.webhooks[0].name|write a name of lower-case"}}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: A b, uri: a, url: "https://a.test"}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: webhook-queue, annotations: {says: "spec.webhooks[0].queueLength|write a number from 1 to 1000000"}}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, queueLength: 0, url: "https://a.test"}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: egress-host, annotations: {says: "spec.egress.allow[0].host|write a host in lower case"}}
+spec: {egress: {allow: [{host: "a.test:443"}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: egress-range, annotations: {says: "spec.egress.allow[0].host|write a host in lower case"}}
+spec: {egress: {allow: [{host: 10.0.0.0/33}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: egress-port, annotations: {says: "spec.egress.allow[0].ports|write ports from 1 to 65535"}}
+spec: {egress: {allow: [{host: a.test, ports: [0]}]}}

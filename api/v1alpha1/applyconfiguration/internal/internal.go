@@ -204,6 +204,30 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Disclosure
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Egress
+  map:
+    fields:
+    - name: allow
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EgressRule
+          elementRelationship: atomic
+    - name: certificateAuthority
+      type:
+        scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EgressRule
+  map:
+    fields:
+    - name: host
+      type:
+        scalar: string
+    - name: ports
+      type:
+        list:
+          elementType:
+            scalar: numeric
+          elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventHistory
@@ -240,6 +264,55 @@ var schemaYAML = typed.YAMLObject(`types:
         elementType:
           namedType: __untyped_deduced_
         elementRelationship: separable
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPFormat
+  scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPHeader
+  map:
+    fields:
+    - name: name
+      type:
+        scalar: string
+    - name: secretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+    - name: value
+      type:
+        scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPService
+  map:
+    fields:
+    - name: format
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPFormat
+      default: JSON
+    - name: headers
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPHeader
+          elementRelationship: atomic
+    - name: maxResponseBytes
+      type:
+        scalar: numeric
+      default: 1048576
+    - name: method
+      type:
+        scalar: string
+      default: POST
+    - name: retries
+      type:
+        scalar: numeric
+      default: 2
+    - name: signingSecretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 30s
+    - name: url
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InvocationPolicy
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.IssuerReference
@@ -731,6 +804,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
       default: 20s
+    - name: egress
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Egress
     - name: eventLoop
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventLoopMode
@@ -860,6 +936,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: hold
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: http
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPService
     - name: idempotent
       type:
         scalar: boolean
@@ -999,6 +1078,14 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.TokenIssuer
           elementRelationship: atomic
+    - name: webhooks
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Webhook
+          elementRelationship: associative
+          keys:
+          - name
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampRealmStatus
   map:
     fields:
@@ -1025,6 +1112,51 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: compression
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CompressionOptions
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Webhook
+  map:
+    fields:
+    - name: concurrency
+      type:
+        scalar: numeric
+      default: 1
+    - name: headers
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPHeader
+          elementRelationship: atomic
+    - name: match
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PatternMatch
+      default: exact
+    - name: maxAge
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 1h
+    - name: method
+      type:
+        scalar: string
+      default: POST
+    - name: name
+      type:
+        scalar: string
+    - name: queueLength
+      type:
+        scalar: numeric
+      default: 10000
+    - name: signingSecretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 30s
+    - name: uri
+      type:
+        scalar: string
+    - name: url
+      type:
+        scalar: string
 - name: io.k8s.api.core.v1.Affinity
   map:
     fields:

@@ -140,6 +140,152 @@ spec:
                 - message: write a duration from 0s to 5m, for example 5s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('5m')
+              http:
+                description: |-
+                  http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
+                  to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
+                  has to be in the namespace of its WampRealm.
+                properties:
+                  format:
+                    default: JSON
+                    description: |-
+                      format: with JSON the body has procedure, args and kwargs, and the JSON of the response is the result.
+                      With Request the caller passes method, url (below the declared one), body, headers and params, and gets
+                      code, content and headers, as from the RESTCallee of Crossbar.io.
+                    enum:
+                    - JSON
+                    - Request
+                    type: string
+                  headers:
+                    description: headers are added to each request. At most 16.
+                    items:
+                      description: HTTPHeader is a header of a request.
+                      properties:
+                        name:
+                          description: name of the header.
+                          maxLength: 63
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write a header name of letters, digits, '-',
+                              '_' and '.', for example Authorization
+                            rule: self.matches('^[A-Za-z0-9_.-]+$')
+                          - message: 'the router controls this header: remove it'
+                            rule: '!self.matches(''^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$'')'
+                        secretRef:
+                          description: secretRef names a value in a Secret that is
+                            the whole value of the header.
+                          properties:
+                            key:
+                              description: key in the Secret's data.
+                              maxLength: 253
+                              type: string
+                              x-kubernetes-validations:
+                              - message: write a key of the Secret's data
+                                rule: self.size() > 0
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              type: string
+                              x-kubernetes-validations:
+                              - message: write the name of a Secret
+                                rule: self.size() > 0
+                          required:
+                          - key
+                          - name
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        value:
+                          description: value of the header.
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write one line without control characters
+                            rule: '!self.matches(''[[:cntrl:]]'')'
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: write either value or secretRef
+                        rule: has(self.value) != has(self.secretRef)
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  maxResponseBytes:
+                    default: 1048576
+                    description: maxResponseBytes bounds the body of a response, after
+                      decompression. From 1 to 16777216.
+                    format: int32
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: write a number from 1 to 16777216
+                      rule: self >= 1 && self <= 16777216
+                  method:
+                    default: POST
+                    description: method of the requests.
+                    enum:
+                    - POST
+                    - PUT
+                    - PATCH
+                    type: string
+                  retries:
+                    default: 2
+                    description: |-
+                      retries is how often a request is repeated that could not be sent, or got the status 429 or 503. Those
+                      of an idempotent procedure are also repeated after a timeout, a broken connection, 502 and 504. From 0
+                      to 10.
+                    format: int32
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: write a number from 0 to 10
+                      rule: self >= 0 && self <= 10
+                  signingSecretRef:
+                    description: |-
+                      signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
+                      by a key in base64. Without it requests are not signed.
+                    properties:
+                      key:
+                        description: key in the Secret's data.
+                        maxLength: 253
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write a key of the Secret's data
+                          rule: self.size() > 0
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write the name of a Secret
+                          rule: self.size() > 0
+                    required:
+                    - key
+                    - name
+                    type: object
+                    x-kubernetes-map-type: atomic
+                  timeout:
+                    default: 30s
+                    description: timeout of one attempt, until the end of the response.
+                      A duration from 1ms to 24h.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 1ms to 24h, for example 30s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        >= duration('1ms') && duration(self) <= duration('24h')
+                  url:
+                    description: url of the requests. spec.egress of the WampCluster
+                      has to allow its host.
+                    maxLength: 2048
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write an http or https URL without user, password,
+                        white space and '#', for example https://api.example.com/orders
+                      rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
+                        && isURL(self)
+                required:
+                - url
+                type: object
               idempotent:
                 description: |-
                   idempotent says that the procedure may be called twice for one call: when a callee, or its
@@ -362,6 +508,11 @@ spec:
                 the choice of the callee open'
               rule: '!has(self.selection) || self.invoke == ''random'' || self.invoke
                 == ''roundrobin'''
+            - fieldPath: .http
+              message: 'http needs invoke: random or roundrobin, since every router
+                is a callee'
+              rule: '!has(self.http) || self.invoke == ''random'' || self.invoke ==
+                ''roundrobin'''
           status:
             default:
               observedGeneration: -1
@@ -413,8 +564,9 @@ spec:
                 format: int32
                 type: integer
               conditions:
-                description: conditions are Accepted, Programmed, Available, Redundant,
-                  Stalled and Ready.
+                description: |-
+                  conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
+                  ResolvedRefs.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

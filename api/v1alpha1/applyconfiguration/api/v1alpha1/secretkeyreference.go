@@ -5,7 +5,7 @@ package v1alpha1
 // SecretKeyReferenceApplyConfiguration represents a declarative configuration of the SecretKeyReference type for use
 // with apply.
 //
-// SecretKeyReference names one value in a Secret of the namespace that the WampRealm is in. White
+// SecretKeyReference names one value in a Secret of the namespace that this object is in. White
 // space around the value does not count.
 type SecretKeyReferenceApplyConfiguration struct {
 	// name of the Secret.

@@ -57,6 +57,9 @@ type WampClusterSpecApplyConfiguration struct {
 	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a
 	// time. Routers that are older than this field do not start with it.
 	Tracing *TracingApplyConfiguration `json:"tracing,omitempty"`
+	// egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
+	// A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+	Egress *EgressApplyConfiguration `json:"egress,omitempty"`
 	// pod shapes the router pods.
 	Pod *PodShapeApplyConfiguration `json:"pod,omitempty"`
 }
@@ -186,6 +189,14 @@ func (b *WampClusterSpecApplyConfiguration) WithMonitoring(value *MonitoringAppl
 // If called multiple times, the Tracing field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithTracing(value *TracingApplyConfiguration) *WampClusterSpecApplyConfiguration {
 	b.Tracing = value
+	return b
+}
+
+// WithEgress sets the Egress field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Egress field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithEgress(value *EgressApplyConfiguration) *WampClusterSpecApplyConfiguration {
+	b.Egress = value
 	return b
 }
 

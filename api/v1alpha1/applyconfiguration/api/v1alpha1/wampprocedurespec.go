@@ -69,6 +69,10 @@ type WampProcedureSpecApplyConfiguration struct {
 	// the condition Redundant and nothing else. With invoke: single, which has no standbys, it is not
 	// looked at, and Redundant holds with the reason SingleCallee. From 0 to 1000.
 	Standbys *int32 `json:"standbys,omitempty"`
+	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
+	// to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
+	// has to be in the namespace of its WampRealm.
+	HTTP *HTTPServiceApplyConfiguration `json:"http,omitempty"`
 }
 
 // WampProcedureSpecApplyConfiguration constructs a declarative configuration of the WampProcedureSpec type for use with
@@ -194,5 +198,13 @@ func (b *WampProcedureSpecApplyConfiguration) WithConcurrency(value int32) *Wamp
 // If called multiple times, the Standbys field is set to the value of the last call.
 func (b *WampProcedureSpecApplyConfiguration) WithStandbys(value int32) *WampProcedureSpecApplyConfiguration {
 	b.Standbys = &value
+	return b
+}
+
+// WithHTTP sets the HTTP field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the HTTP field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithHTTP(value *HTTPServiceApplyConfiguration) *WampProcedureSpecApplyConfiguration {
+	b.HTTP = value
 	return b
 }

@@ -27,7 +27,8 @@ type WampProcedureStatusApplyConfiguration struct {
 	ActiveCallee *string `json:"activeCallee,omitempty"`
 	// calleeList has the first 20 callees in the order of the list.
 	CalleeList []CalleeStatusApplyConfiguration `json:"calleeList,omitempty"`
-	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready.
+	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
+	// ResolvedRefs.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 }
 

@@ -47,6 +47,9 @@ type WampRealmSpecApplyConfiguration struct {
 	// /REALM/call, /REALM/publish and /REALM/events of the listener's port, with the log-ins and permissions
 	// of this realm. Routers that are older than this field refuse it: upgrade them first.
 	HTTP *apiv1alpha1.HTTPAccess `json:"http,omitempty"`
+	// webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
+	// them first.
+	Webhooks []WebhookApplyConfiguration `json:"webhooks,omitempty"`
 }
 
 // WampRealmSpecApplyConfiguration constructs a declarative configuration of the WampRealmSpec type for use with
@@ -157,5 +160,18 @@ func (b *WampRealmSpecApplyConfiguration) WithEventHistory(values ...*EventHisto
 // If called multiple times, the HTTP field is set to the value of the last call.
 func (b *WampRealmSpecApplyConfiguration) WithHTTP(value apiv1alpha1.HTTPAccess) *WampRealmSpecApplyConfiguration {
 	b.HTTP = &value
+	return b
+}
+
+// WithWebhooks adds the given value to the Webhooks field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the Webhooks field.
+func (b *WampRealmSpecApplyConfiguration) WithWebhooks(values ...*WebhookApplyConfiguration) *WampRealmSpecApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithWebhooks")
+		}
+		b.Webhooks = append(b.Webhooks, *values[i])
+	}
 	return b
 }

@@ -1,0 +1,32 @@
+package v1alpha1
+
+// Egress lists where routers may send the HTTP requests of webhooks and procedures.
+type Egress struct {
+	// allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API
+	// need an entry of their own, whichever name or redirect leads to them.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	Allow []EgressRule `json:"allow,omitempty"`
+	// certificateAuthority has certificates in PEM that routers trust for these requests, besides the
+	// public authorities.
+	// +optional
+	// +kubebuilder:validation:MaxLength=65536
+	CertificateAuthority string `json:"certificateAuthority,omitempty"`
+}
+
+// EgressRule allows requests to a host.
+type EgressRule struct {
+	// host is compared with the host in a URL. It is a name in lower case, *.example.com for all names
+	// below a domain, an IP address, a range such as 10.8.0.0/16, or * for all hosts with a public address.
+	// +required
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self == '*' || self.matches('^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$') || isIP(self) || isCIDR(self)",message="write a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
+	Host string `json:"host"`
+	// ports that are allowed; all when absent.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.all(p, p >= 1 && p <= 65535)",message="write ports from 1 to 65535"
+	Ports []int32 `json:"ports,omitempty"`
+}

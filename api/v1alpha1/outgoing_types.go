@@ -1,0 +1,132 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// HTTPTarget describes the requests of a webhook or a procedure.
+type HTTPTarget struct {
+	// url of the requests. spec.egress of the WampCluster has to allow its host.
+	// +required
+	// +kubebuilder:validation:MaxLength=2048
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/:][^\\\\s?#@/]*([/?][^\\\\s#]*)?$') && isURL(self)",message="write an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
+	URL string `json:"url"`
+	// method of the requests.
+	// +optional
+	// +kubebuilder:default=POST
+	// +kubebuilder:validation:Enum=POST;PUT;PATCH
+	Method string `json:"method,omitempty"`
+	// headers are added to each request. At most 16.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Headers []HTTPHeader `json:"headers,omitempty"`
+	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
+	// by a key in base64. Without it requests are not signed.
+	// +optional
+	SigningSecretRef *SecretKeyReference `json:"signingSecretRef,omitempty"`
+	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
+	// +optional
+	// +kubebuilder:default="30s"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 30s"
+	Timeout *metav1.Duration `json:"timeout,omitempty"`
+}
+
+// HTTPHeader is a header of a request.
+// +kubebuilder:validation:XValidation:rule="has(self.value) != has(self.secretRef)",message="write either value or secretRef"
+type HTTPHeader struct {
+	// name of the header.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="write a header name of letters, digits, '-', '_' and '.', for example Authorization"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$')",message="the router controls this header: remove it"
+	Name string `json:"name"`
+	// value of the header.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:XValidation:rule="!self.matches('[[:cntrl:]]')",message="write one line without control characters"
+	Value string `json:"value,omitempty"`
+	// secretRef names a value in a Secret that is the whole value of the header.
+	// +optional
+	SecretRef *SecretKeyReference `json:"secretRef,omitempty"`
+}
+
+// Webhook sends the events of a topic to a URL. The publisher's router keeps each event in memory and
+// repeats the request until it succeeds.
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact write a URI of components with one dot between them, without white space and '#', for example com.example.add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix write the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, for example com..add"
+type Webhook struct {
+	// name of the webhook in metrics and logs. Queued events survive changes of all other fields.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",message="write a name of lower-case letters, digits and '-', for example orders"
+	Name string `json:"name"`
+	// uri or pattern of the topics.
+	// +required
+	// +kubebuilder:validation:MaxLength=255
+	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="meta events are not sent to webhooks: write a topic that clients publish to"
+	URI string `json:"uri"`
+	// match says how uri is compared.
+	// +optional
+	// +kubebuilder:default=exact
+	Match PatternMatch `json:"match,omitempty"`
+
+	HTTPTarget `json:",inline"`
+
+	// maxAge is how long after its publication an event is still sent. A duration from 1ms to 24h.
+	// +optional
+	// +kubebuilder:default="1h"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 30s"
+	MaxAge *metav1.Duration `json:"maxAge,omitempty"`
+	// queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
+	// 1000000.
+	// +optional
+	// +kubebuilder:default=10000
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="write a number from 1 to 1000000"
+	QueueLength *int32 `json:"queueLength,omitempty"`
+	// concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
+	// order. From 1 to 64.
+	// +optional
+	// +kubebuilder:default=1
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 64",message="write a number from 1 to 64"
+	Concurrency *int32 `json:"concurrency,omitempty"`
+}
+
+// HTTPFormat selects how a call becomes a request, and the response a result.
+// +kubebuilder:validation:Enum=JSON;Request
+type HTTPFormat string
+
+const (
+	// FormatJSON sends the call as JSON. The JSON of the response is the result.
+	FormatJSON HTTPFormat = "JSON"
+	// FormatRequest lets the caller describe the request, as with the RESTCallee of Crossbar.io.
+	FormatRequest HTTPFormat = "Request"
+)
+
+// HTTPService is an HTTP service that answers the calls of a procedure.
+type HTTPService struct {
+	HTTPTarget `json:",inline"`
+
+	// format: with JSON the body has procedure, args and kwargs, and the JSON of the response is the result.
+	// With Request the caller passes method, url (below the declared one), body, headers and params, and gets
+	// code, content and headers, as from the RESTCallee of Crossbar.io.
+	// +optional
+	// +kubebuilder:default=JSON
+	Format HTTPFormat `json:"format,omitempty"`
+	// retries is how often a request is repeated that could not be sent, or got the status 429 or 503. Those
+	// of an idempotent procedure are also repeated after a timeout, a broken connection, 502 and 504. From 0
+	// to 10.
+	// +optional
+	// +kubebuilder:default=2
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10",message="write a number from 0 to 10"
+	Retries *int32 `json:"retries,omitempty"`
+	// maxResponseBytes bounds the body of a response, after decompression. From 1 to 16777216.
+	// +optional
+	// +kubebuilder:default=1048576
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16777216",message="write a number from 1 to 16777216"
+	MaxResponseBytes *int32 `json:"maxResponseBytes,omitempty"`
+}

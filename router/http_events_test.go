@@ -115,6 +115,7 @@ func TestEventStreams(t *testing.T) {
 		all.want("com.example.stored", float64(0))
 		one.want("com.example.stored", float64(0))
 		one.cancel()
+		metric(t, dev.Routers[0], `wamp_router_topics{realm="streams"} 1`)
 
 		const missed = 2500 // more than one answer of the history
 		for i := range missed {
@@ -129,13 +130,17 @@ func TestEventStreams(t *testing.T) {
 		_, at, _ := strings.Cut(one.lastID, "-")
 		newWeb(t, replica(2), "streams").listen("events/com.example.stored", "17-"+at).want("com.example.stored", float64(0))
 
-		metric(t, dev.Routers[0], `wamp_router_topics{realm="streams"} 1`)
 		metric(t, dev.Routers[0], `wamp_router_calls_in_flight{realm="streams"} 0`)
 		for path, status := range map[string]int{
 			"events/com.example.secret": 403, "events/com..x": 400, "events/com.example.x?match=regex": 400, "events/com.example.x?get_retained=1": 400,
 		} {
 			if r := first.send(http.MethodGet, path, ""); r.status != status {
 				t.Errorf("%s is answered with %d %s", path, r.status, r.text)
+			}
+		}
+		for query, cause := range map[string]string{"macth=prefix": "macth", "match=exact&match=prefix": "repeated", "match=prefix;a": "malformed"} {
+			if r := first.send(http.MethodGet, "events/com.example.x?"+query, ""); r.status != 400 || !strings.Contains(r.text, cause) {
+				t.Errorf("?%s is answered with %d %s", query, r.status, r.text)
 			}
 		}
 		if r := first.send(http.MethodGet, "events/com.example.x", "", "Last-Event-ID: x"); r.status != 400 {

@@ -83,9 +83,12 @@ func credentialsOf(r *http.Request) (c *Credentials, why string) {
 	return c, ""
 }
 
+// signatureParameters are the query parameters of a signed request.
+var signatureParameters = []string{"key", "timestamp", "seq", "nonce", "signature"}
+
 // signatureOf reads the query of a signed request, as Crossbar.io defines it.
 func signatureOf(query url.Values, now time.Time) (c *Credentials, why string) {
-	for _, name := range []string{"key", "timestamp", "seq", "nonce", "signature"} {
+	for _, name := range signatureParameters {
 		if values := query[name]; len(values) != 1 || values[0] == "" {
 			return nil, fmt.Sprintf("a signed request needs the query parameter %s, once", name)
 		}

@@ -3,8 +3,11 @@ package httpapi
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,8 +38,29 @@ type subscription struct {
 	at   time.Time
 }
 
+// eventsQuery parses the query of a request for events. Besides credentials it may have match and get_retained.
+func eventsQuery(raw string) (url.Values, error) {
+	query, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, fmt.Errorf("the query is malformed: %w", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		switch {
+		case name == webhookParameter || slices.Contains(signatureParameters, name):
+		case name != "match" && name != "get_retained":
+			return nil, fmt.Errorf("the query parameter %.40q is unknown: use match or get_retained", name)
+		case len(query[name]) > 1:
+			return nil, fmt.Errorf("the query parameter %s is repeated: write it once", name)
+		}
+	}
+	return query, nil
+}
+
 func (q *request) subscription() (s subscription, err error) {
-	query := q.r.URL.Query()
+	query, err := eventsQuery(q.r.URL.RawQuery)
+	if err != nil {
+		return s, err
+	}
 	s.topic = q.uri
 	if s.match, err = wamp.ParseMatch(query.Get("match")); err != nil {
 		return s, err

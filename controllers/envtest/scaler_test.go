@@ -275,6 +275,17 @@ func TestScalerService(t *testing.T) {
 	w.Expect(*slice.Ports[0].Port).To(Equal(int32(9443)))
 	w.stop()
 	w.Eventually(addresses, time.Second).Should(BeEmpty())
+
+	// A leader that stops late keeps the address of its successor.
+	w.scaler.Listener, err = net.Listen("tcp", "127.0.0.1:0")
+	w.Expect(err).NotTo(HaveOccurred())
+	w.startOperator()
+	w.Eventually(addresses).Should(HaveLen(1))
+	slice.Endpoints[0].Addresses, slice.Endpoints[0].TargetRef.Name = []string{"10.1.2.4"}, "operator-1"
+	w.Expect(admin.Update(w.ctx, slice)).To(Succeed())
+	w.stop()
+	w.Expect(addresses()).To(ConsistOf(HaveField("Addresses", ConsistOf("10.1.2.4"))))
+
 	w.Expect(w.scaler.Locate(w.namespace, "operator-0", "")).To(MatchError(ContainSubstring("POD_IP")))
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	applydiscoveryv1 "k8s.io/client-go/applyconfigurations/discovery/v1"
@@ -59,19 +61,25 @@ func (e *Endpoint) publish(ctx context.Context) {
 }
 
 // withdraw removes this replica from the Service. Clients are refused at once then, and do not wait for
-// the address of a pod that is gone.
+// the address of a pod that is gone. The patch fails if the next leader has written its own address.
 func (e *Endpoint) withdraw() {
 	if e.Service.Name == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	if err := e.write(ctx); err != nil {
+	patch := fmt.Appendf(nil, `[
+		{"op": "test", "path": "/endpoints/0/targetRef/name", "value": %q},
+		{"op": "test", "path": "/endpoints/0/addresses/0", "value": %q},
+		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.PodIP)
+	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}
+	err := e.client.Patch(ctx, slice, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(endpointOwner))
+	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // a failed test is reported as invalid
 		e.log.Info("the Service of the scaler still leads here", "service", e.Service, "reason", err.Error())
 	}
 }
 
-func (e *Endpoint) write(ctx context.Context, endpoints ...*applydiscoveryv1.EndpointApplyConfiguration) error {
+func (e *Endpoint) write(ctx context.Context, endpoint *applydiscoveryv1.EndpointApplyConfiguration) error {
 	service := &corev1.Service{}
 	if err := e.live.Get(ctx, e.Service, service); err != nil {
 		return fmt.Errorf("reading the Service %s: %w", e.Service, err)
@@ -86,6 +94,6 @@ func (e *Endpoint) write(ctx context.Context, endpoints ...*applydiscoveryv1.End
 			WithAPIVersion("v1").WithKind("Service").WithName(service.Name).WithUID(service.UID)).
 		WithAddressType(family).
 		WithPorts(applydiscoveryv1.EndpointPort().WithName("scaler").WithPort(e.Port).WithProtocol(corev1.ProtocolTCP)).
-		WithEndpoints(endpoints...)
+		WithEndpoints(endpoint)
 	return e.client.Apply(ctx, slice, client.FieldOwner(endpointOwner), client.ForceOwnership)
 }

@@ -231,14 +231,10 @@ func (r readings) byCallee() []calleeFigures {
 	}
 	out := make([]calleeFigures, 0, len(last.callees))
 	for _, c := range last.callees {
-		old := before[c.Session]
-		if old.Times.Count > c.Times.Count {
-			old = v1alpha1.RouterCalleeFigures{} // it has registered again
-		}
-		one, recent := calleeFigures{Session: c.Session}, times.Since(c.Times, old.Times)
+		recent, failed := times.CalleeSince(c, before[c.Session])
+		one := calleeFigures{Session: c.Session}
 		one.Running, one.Waiting = c.Running, c.Waiting
-		failed := c.Errors + c.Timeouts
-		one.add(recent.Count, failed-min(failed, old.Errors+old.Timeouts), recent, seconds)
+		one.add(recent.Count, failed, recent, seconds)
 		one.finish()
 		out = append(out, one)
 	}

@@ -12,7 +12,7 @@ import (
 // Since returns the durations that were counted after an earlier answer. If the count began anew, that is
 // all of them.
 func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
-	if before.Count > now.Count {
+	if beganAnew(now, before) {
 		return now
 	}
 	out := v1alpha1.RouterTimes{Count: now.Count - before.Count, Short: now.Short - before.Short, Seconds: now.Seconds - before.Seconds}
@@ -23,6 +23,19 @@ func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 		}
 	}
 	return out
+}
+
+func beganAnew(now, before v1alpha1.RouterTimes) bool {
+	return before.Count > now.Count || before.Short > now.Short
+}
+
+// CalleeSince returns the durations and the number of failed calls of a callee after an earlier answer. Its
+// counts begin anew when its session registers the procedure again.
+func CalleeSince(now, before v1alpha1.RouterCalleeFigures) (recent v1alpha1.RouterTimes, failed uint64) {
+	if beganAnew(now.Times, before.Times) || before.Errors > now.Errors || before.Timeouts > now.Timeouts {
+		before = v1alpha1.RouterCalleeFigures{}
+	}
+	return Since(now.Times, before.Times), now.Errors - before.Errors + now.Timeouts - before.Timeouts
 }
 
 // Sum returns the durations of both.

@@ -78,7 +78,12 @@ func NewTop(before, now *TopSample, of *snapshot.ProcedureKey) *Top {
 	all := map[snapshot.ProcedureKey]*TopProcedure{}
 	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
 		last := map[snapshot.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
-		if old := before.Figures[pod]; old != nil {
+		old := before.Figures[pod]
+		if before.Trouble[pod] != "" { // its totals would count as the calls of these seconds
+			old = now.Figures[pod]
+			t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, before.Trouble[pod]))
+		}
+		if old != nil {
 			for i := range old.Procedures {
 				last[keyOf(&old.Procedures[i])] = &old.Procedures[i]
 			}
@@ -131,10 +136,9 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 		before[c.Session] = c
 	}
 	for _, c := range now.Sessions {
-		old := before[c.Session]
+		recent, failed := times.CalleeSince(c, before[c.Session])
 		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer, TopCalls: TopCalls{
-			InFlight: c.Running, Waiting: c.Waiting, times: times.Since(c.Times, old.Times),
-			Errors: float64(c.Errors+c.Timeouts-old.Errors-old.Timeouts) / t.Seconds,
+			InFlight: c.Running, Waiting: c.Waiting, times: recent, Errors: float64(failed) / t.Seconds,
 		}}
 		one.Calls = float64(one.times.Count) / t.Seconds
 		one.finish()

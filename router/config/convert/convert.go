@@ -88,12 +88,13 @@ func recognize(root *value) (router string, convert func(*output, *value) error)
 
 // output collects the resources.
 type output struct {
-	in      Input
-	cluster *v1alpha1.WampCluster
-	top     *document // of the cluster
-	realms  []*realm
-	objects *names
-	secrets vault
+	in         Input
+	cluster    *v1alpha1.WampCluster
+	top        *document // of the cluster
+	realms     []*realm
+	procedures []*v1alpha1.WampProcedure
+	objects    *names
+	secrets    vault
 	// unset are the values that are not in the Secret.
 	unset []string
 	hints []string
@@ -257,6 +258,9 @@ func (o *output) yaml(router string) ([]byte, error) {
 	for _, r := range o.realms {
 		r.shorten()
 		documents = append(documents, &r.document)
+	}
+	for _, p := range o.procedures {
+		documents = append(documents, &document{object: p})
 	}
 	if len(o.secrets.values) > 0 || len(o.unset) > 0 {
 		secret := &document{object: map[string]any{

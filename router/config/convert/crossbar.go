@@ -61,6 +61,9 @@ func convertCrossbar(out *output, root *value) error {
 	}
 	for _, worker := range routers {
 		for _, component := range worker.objects("components") {
+			if c.restComponent(component) {
+				continue
+			}
 			role := component.word("role")
 			if role == "" {
 				role = "anonymous"
@@ -70,6 +73,9 @@ func convertCrossbar(out *output, root *value) error {
 	}
 	for _, worker := range containers {
 		for _, component := range worker.objects("components") {
+			if c.restComponent(component) {
+				continue
+			}
 			socket := c.sockets[component.object("transport").object("endpoint").word("path")]
 			if role := anonymousRole(socket.object("auth")); socket != nil && role != "" {
 				c.component(component, role)

@@ -1,0 +1,127 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// restComponent converts a component of Crossbar.io that sends HTTP requests. It returns false for any other
+// component, and for one that joins a realm of another node.
+func (c *crossbar) restComponent(from *value) bool {
+	class := from.word("classname")
+	if !strings.HasPrefix(class, "crossbar.bridge.rest.") && !strings.HasPrefix(class, "crossbar.adapter.rest.") {
+		return false
+	}
+	at := slices.IndexFunc(c.realms, func(r *realm) bool { return r.source == from.word("realm") })
+	switch {
+	case at >= 0 && strings.HasSuffix(class, ".MessageForwarder"):
+		c.forwarder(c.realms[at], from.object("extra"))
+	case at >= 0 && strings.HasSuffix(class, ".RESTCallee"):
+		c.restCallee(c.realms[at], from.object("extra"))
+	default:
+		return false
+	}
+	return true
+}
+
+// forwarder makes a webhook for each subscription of a MessageForwarder.
+func (c *crossbar) forwarder(r *realm, extra *value) {
+	method := strings.ToUpper(cmp.Or(extra.word("method"), http.MethodPost))
+	if !slices.Contains([]string{http.MethodPost, http.MethodPut, http.MethodPatch}, method) {
+		r.note("spec.webhooks", "Events are sent with POST in place of %s.", method)
+		method = http.MethodPost
+	}
+	if code, ok := extra.number("expectedcode"); ok {
+		r.note("spec.webhooks", "Every status 2xx counts as delivered, in place of expectedcode %.0f.", code)
+	}
+	for _, subscription := range extra.objects("subscriptions") {
+		w := v1alpha1.Webhook{
+			Name: fmt.Sprintf("forwarder-%d", len(r.Spec.Webhooks)+1), URI: subscription.word("topic"),
+			Match: v1alpha1.PatternMatch(subscription.word("match")),
+		}
+		match := cmp.Or(w.Match, v1alpha1.PatternExact)
+		var why string
+		switch {
+		case !validPattern(w.URI, match):
+			why = "no topic has such a URI"
+		case strings.HasPrefix(w.URI+".", "wamp."):
+			why = "meta events are not sent to webhooks"
+		case len(r.Spec.Webhooks) == v1alpha1.MaxWebhooks:
+			why = fmt.Sprintf("a realm has at most %d webhooks", v1alpha1.MaxWebhooks)
+		default:
+			w.URL, why = c.allowURL(subscription.word("url"))
+		}
+		if why != "" {
+			r.note("spec.webhooks", "The MessageForwarder of %q is left out: %s.", w.URI, why)
+			c.hint("the MessageForwarder of %q is left out: %s", w.URI, why)
+			continue
+		}
+		if match != v1alpha1.PatternExact {
+			r.note("spec.webhooks", "%s gets all topics that match: no role restricts it.", w.Name)
+		}
+		w.Method = method
+		r.Spec.Webhooks = append(r.Spec.Webhooks, w)
+	}
+}
+
+// restCallee makes a WampProcedure for a RESTCallee.
+func (c *crossbar) restCallee(r *realm, extra *value) {
+	uri := extra.word("procedure")
+	name := c.objects.of(r.source + " " + uri)
+	service := &v1alpha1.HTTPService{Format: v1alpha1.FormatRequest}
+	var why string
+	switch {
+	case !validURI(uri) || strings.HasPrefix(uri+".", "wamp."):
+		why = "no procedure can have this URI"
+	case slices.ContainsFunc(c.procedures, func(p *v1alpha1.WampProcedure) bool { return p.Name == name }):
+		why = "an earlier one has the same procedure"
+	default:
+		service.URL, why = c.allowURL(extra.word("baseurl"))
+	}
+	if why != "" {
+		c.top.note("spec.egress", "The RESTCallee of %q is left out: %s.", uri, why)
+		c.hint("the RESTCallee of %q is left out: %s", uri, why)
+		return
+	}
+	c.top.note("spec.egress", "Callers of %s reach only URLs below its baseurl.", uri)
+	c.hint("callers of %s reach only URLs below its baseurl", uri)
+	c.procedures = append(c.procedures, &v1alpha1.WampProcedure{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampProcedure},
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       v1alpha1.WampProcedureSpec{ClusterRef: r.Spec.ClusterRef, Realm: r.Spec.Realm, URI: uri, Invoke: v1alpha1.InvokeRoundRobin, HTTP: service},
+	})
+}
+
+// allowURL adds the host and port of a URL to the egress of the cluster. It returns the URL, or why that
+// cannot be used.
+func (c *crossbar) allowURL(text string) (allowed, why string) {
+	u, err := url.Parse(text)
+	if err != nil || !v1alpha1.ValidTargetURL(text) {
+		return "", "it needs an http or https URL without user and password"
+	}
+	port, err := v1alpha1.PortOf(u)
+	if err != nil {
+		return "", err.Error()
+	}
+	host := strings.ToLower(strings.TrimSuffix(u.Hostname(), "."))
+	egress := cmp.Or(c.cluster.Spec.Egress, &v1alpha1.Egress{})
+	if egress.CheckHost(host, port) == nil {
+		return text, ""
+	}
+	egress.Allow = append(egress.Allow, v1alpha1.EgressRule{Host: host, Ports: []int32{int32(port)}})
+	c.cluster.Spec.Egress = egress
+	if address, _ := netip.ParseAddr(host); host == "localhost" || address.IsLoopback() {
+		c.top.note("spec.egress", "In Kubernetes %s is the router's own pod: write the name of a Service, here and in the URL.", u.Host)
+		c.hint("in Kubernetes %s is the router's own pod: replace it with the name of a Service", u.Host)
+	}
+	return text, ""
+}

@@ -1,0 +1,44 @@
+package convert
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestCrossbarRESTComponents(t *testing.T) {
+	result, docs := converted(t, `{"workers": [
+		{"type": "router", "realms": [{"name": "shop"}], "components": [
+			{"type": "class", "classname": "crossbar.adapter.rest.RESTCallee", "realm": "shop",
+			 "extra": {"procedure": "com.shop.rest", "baseurl": "https://API.shop.test/v1/"}},
+			{"type": "class", "classname": "crossbar.bridge.rest.RESTCallee", "realm": "shop"}]},
+		{"type": "container", "components": [
+			{"type": "class", "classname": "crossbar.bridge.rest.MessageForwarder", "realm": "shop",
+			 "extra": {"method": "put", "expectedcode": 200, "subscriptions": [
+				{"topic": "com.shop.paid", "url": "https://api.shop.test/paid?a=1,2"},
+				{"topic": "com.shop.", "match": "prefix", "url": "http://localhost:9000"},
+				{"topic": "wamp.session.on_join", "url": "https://joins.test"},
+				{"topic": "com.shop.sent", "url": "https://me:hunter2@other.test"}]}}]}]}`)
+	text, hooks := string(result.Documents), docs.Realms[0].Spec.Webhooks
+	if len(hooks) != 2 || len(docs.Procedures) != 1 || len(docs.Egress().Allow) != 2 {
+		t.Fatalf("want two webhooks, one procedure and two hosts:\n%s", text)
+	}
+	service := docs.Procedures[0].Spec.HTTP
+	if hooks[0].URL != "https://api.shop.test/paid?a=1,2" || hooks[0].Method != "PUT" || hooks[1].Match != v1alpha1.PatternPrefix || service.Format != v1alpha1.FormatRequest {
+		t.Errorf("fields are lost:\n%s", text)
+	}
+	for _, url := range []string{hooks[0].URL, hooks[1].URL, service.URL} {
+		if err := docs.Egress().CheckURL(url); err != nil {
+			t.Error(err)
+		}
+	}
+	for part, want := range map[string]bool{
+		"meta events": true, `"com.shop.sent" is left out`: true, `RESTCallee of "" is left out`: true, "own pod": true, "expectedcode": true,
+		"only URLs below": true, "hunter2": false, "Deployment": false, "status:": false,
+	} {
+		if strings.Contains(text, part) != want {
+			t.Errorf("contains %q: want %v\n%s", part, want, text)
+		}
+	}
+}

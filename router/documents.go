@@ -89,7 +89,10 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	r.quorum.Store(int64(docs.Quorum()))
 	r.node.SetQuorum(docs.Quorum())
 	r.node.SetDeclared(declared)
+	plan := r.planOutgoing(docs)
+	warnings = append(warnings, plan.Problems[:min(len(plan.Problems), maxWarnings-len(warnings))]...)
 	r.realms.serve(access, history, concurrencies(docs.Procedures), measured(docs.Procedures))
+	r.services.Apply(plan)
 	r.watchAuthorizers(access)
 	r.describeProcedures(docs.Procedures)
 	r.loaded.Store(true)
@@ -142,6 +145,9 @@ func declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
 		}
 		d.Selection, d.Key = selection(p.Spec.Selection)
+		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
+			d.Selection = cluster.LocalFirst // every replica reaches the same service
+		}
 		if o := p.Spec.OutlierDetection; o != nil {
 			d.Outliers = &cluster.OutlierDetection{
 				Failures: int(*o.ConsecutiveFailures), Base: o.BaseEjectionTime.Duration, Most: o.MaxEjectionTime.Duration,

@@ -75,6 +75,7 @@ func (r *Router) Drain(ctx context.Context) {
 		h.session.GoAway()
 	}
 	r.awaitEmpty()
+	r.drainOutgoing(ctx)
 	r.settle()
 }
 

@@ -87,13 +87,15 @@ func (r *Router) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1alph
 		if callee.Replica != here || len(all) == v1alpha1.MaxRouterCallees {
 			continue
 		}
+		one := v1alpha1.RouterCalleeFigures{Session: callee.Session}
 		session, client, _, ok := r.realms.Session(wamp.ID(callee.Session))
-		if !ok {
+		if ok {
+			one.AuthID = session.Identity.AuthID
+			if peer := session.Info().Peer; peer != nil {
+				one.Peer = peer.String()
+			}
+		} else if client = r.services.Callee(wamp.ID(callee.Session)); client == nil {
 			continue
-		}
-		one := v1alpha1.RouterCalleeFigures{Session: callee.Session, AuthID: session.Identity.AuthID}
-		if peer := session.Info().Peer; peer != nil {
-			one.Peer = peer.String()
 		}
 		one.Running, one.Waiting = client.Calls(id)
 		if served := client.Served(id); served != nil {

@@ -35,6 +35,10 @@ func (h *host) Message(name string, session wamp.ID, message []byte) {
 
 // Revoke implements cluster.Host.
 func (h *host) Revoke(name string, session, registration wamp.ID) {
+	if service := h.services.Callee(session); service != nil {
+		service.Revoke(registration, wamp.ErrProcedureAlreadyExists)
+		return
+	}
 	h.in(name, func(r *realm) { r.meta.Revoke(session, registration, wamp.ErrProcedureAlreadyExists) })
 }
 
@@ -55,5 +59,8 @@ func (h *host) Changed(key cluster.ProcedureKey) {
 func (h *host) Pending(f func(cluster.Callee, cluster.Caller)) {
 	for _, session := range h.realms.all() {
 		session.dealer.Pending(func(c cluster.Caller) { f(session.dealer, c) })
+	}
+	for _, service := range h.services.Callees() {
+		service.Pending(func(c cluster.Caller) { f(service, c) })
 	}
 }

@@ -74,7 +74,7 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK,
-	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures)...) {
+	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descOutgoing)...) {
 		out <- d
 	}
 }
@@ -118,6 +118,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	r.collectMemory(gauge, counter)
 	r.collectRPC(gauge, counter)
 	r.collectPubSub(gauge, counter)
+	r.collectOutgoing(gauge, counter)
 	r.collectProcedures(out)
 	for name, n := range r.perRealm() {
 		gauge(descSessions, float64(n.sessions), name)

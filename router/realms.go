@@ -40,6 +40,8 @@ type realms struct {
 	log    *slog.Logger
 	tracer *tracing.Tracer // nil without traces
 	byName sync.Map        // string: *realm
+	// exporter returns the function that passes the events of a realm to its webhooks, or nil.
+	exporter func(realm string) func(*cluster.Event)
 
 	mu           sync.Mutex
 	handlers     map[wamp.ID]*handler
@@ -107,6 +109,7 @@ func (r *realms) serve(access map[string]*auth.Realm, history map[string][]broke
 			found.dealer = dealer.New(name, handle, found.meta, r.limits.dealer)
 			found.dealer.SetTracer(r.tracer)
 			found.http = httpapi.Realm{Name: name, Dealer: found.dealer, Broker: found.broker, Access: &found.access}
+			found.broker.SetExport(r.exporter(name))
 			found.access.Store(rules)
 			found.remember(history[name])
 			found.dealer.SetConcurrency(concurrency[name])
@@ -116,6 +119,7 @@ func (r *realms) serve(access map[string]*auth.Realm, history map[string][]broke
 			handle.RequestKeptEvents()
 		}
 		found.remember(history[name])
+		found.broker.SetExport(r.exporter(name))
 		last := found.access.Swap(rules)
 		if last == nil { // the realm was removed and is declared again
 			found.handle.RequestKeptEvents()

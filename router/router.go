@@ -23,6 +23,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -76,6 +77,10 @@ type Router struct {
 	registry    *prometheus.Registry
 	sessions    session.Config
 	memory      *budget.Budget // for all clients together
+
+	egress   *outgoing.Client
+	webhooks *outgoing.Webhooks
+	services *outgoing.Services
 
 	clientListener, unixListener, adminListener net.Listener
 
@@ -180,10 +185,12 @@ func (r *Router) start() error {
 			return err
 		}
 	}
+	limits := newLimits(&c.Limits, r.memory)
+	r.startOutgoing(&limits.dealer)
 	if err := r.join(); err != nil {
 		return err
 	}
-	r.realms.init(r.node, newLimits(&r.cfg.Configuration.Limits, r.memory), r.log)
+	r.realms.init(r.node, limits, r.log)
 	if err := r.startTracing(); err != nil {
 		return err
 	}
@@ -322,6 +329,7 @@ func (r *Router) Close() {
 		if err := r.clients.Shutdown(ctx); err != nil {
 			r.log.Debug("connections were closed before their clients answered", "error", err)
 		}
+		r.closeOutgoing()
 		if r.node != nil {
 			if err := r.node.Close(); err != nil {
 				r.log.Debug("leaving the cluster", "error", err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/outgoing"
 )
 
 func checkCommand() *cobra.Command {
@@ -50,6 +51,9 @@ and the documents, so run it where the router will run.`,
 				for _, problem := range auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems() {
 					fmt.Fprintln(cmd.OutOrStdout(), problem)
 				}
+			}
+			for _, problem := range outgoing.Compile(docs).Problems {
+				fmt.Fprintln(cmd.OutOrStdout(), "warning:", problem)
 			}
 			warn(cmd.OutOrStdout(), docs)
 			for _, realm := range docs.Realms {

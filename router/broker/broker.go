@@ -52,6 +52,7 @@ type Broker struct {
 
 	// watched are the topics of Watch.
 	watched  atomic.Pointer[watched]
+	exporter atomic.Pointer[func(*cluster.Event)] // see SetExport
 	retained retained
 	history  atomic.Pointer[history]
 	memory   *budget.Budget // of retained events and history

@@ -139,6 +139,7 @@ func copyOptions(w *wamp.DictWriter, from wamp.Dict, prefixes ...string) {
 func (b *Broker) publish(e *cluster.Event, o *options, except *Client) (slow *subscription) {
 	slow = b.storeAndDeliver(e, o, except)
 	b.realm.Publish(e)
+	b.export(e, o.audience)
 	return slow
 }
 

@@ -129,6 +129,7 @@ func (b *Broker) Testament(content []byte) {
 			e.Stamp = b.testamentStamp(e)
 		}
 		b.storeAndDeliver(e, &o, nil)
+		b.export(e, o.audience)
 	}
 }
 

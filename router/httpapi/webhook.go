@@ -4,7 +4,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -109,10 +109,7 @@ func standardProof(r *http.Request, value string, now time.Time) (proof, string)
 		return nil, why
 	}
 	return func(secret, body []byte) bool {
-		if key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(secret), "whsec_")); err == nil {
-			secret = key
-		}
-		want := "v1," + base64.StdEncoding.EncodeToString(sum(secret, []byte(id+"."+stamp+"."), body))
+		want := webhooksig.Sign(secret, id, stamp, body)
 		return slices.ContainsFunc(strings.Fields(value), func(signature string) bool { return hmac.Equal([]byte(signature), []byte(want)) })
 	}, ""
 }

@@ -21,5 +21,8 @@ func (s *Session) Admitted(realm string, identity auth.Identity, access *atomic.
 	s.protocol.phase.Store(joined)
 }
 
+// Announce sets the features of a session of NewRequest. Call it before Admitted.
+func (s *Session) Announce(f Features) { s.protocol.Features = f }
+
 // Handling sets the request that dealer or broker handle next. An authorizer gets its options.
 func (s *Session) Handling(m *wamp.Message) { s.in = *m }

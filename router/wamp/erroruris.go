@@ -21,6 +21,7 @@ const (
 	ErrUnavailable                = "wamp.error.unavailable"
 	ErrNoAvailableCallee          = "wamp.error.no_available_callee"
 	ErrNetworkFailure             = "wamp.error.network_failure"
+	ErrRuntime                    = "wamp.error.runtime_error"
 	ErrNoEligibleCallee           = "wamp.error.no_eligible_callee"
 	ErrProtocolViolation          = "wamp.error.protocol_violation"
 	ErrNotAuthorized              = "wamp.error.not_authorized"

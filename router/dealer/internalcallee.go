@@ -1,0 +1,20 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// RegisterInternal registers a procedure that the router itself serves, so it checks no permission. The
+// session gets REGISTERED or ERROR. It blocks like Register.
+func (cl *Client) RegisterInternal(match cluster.Match, uri string, invoke cluster.Policy, concurrency uint64) {
+	const request = 1
+	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency}
+	id := cluster.RegistrationID(cl.dealer.name, match, uri)
+	if err := cl.beginRegister(id, uri, &options); err != nil {
+		cl.refuseRequest(wamp.Register, request, err)
+		return
+	}
+	reg := cluster.Registration{URI: uri, Match: match, Invoke: invoke, Flags: options.flags(), Session: cl.session.ID, Callee: cl}
+	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.registered(id, request, &options, err) })
+}

@@ -1,0 +1,56 @@
+package router
+
+import (
+	"context"
+	"net/netip"
+	"os"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/outgoing"
+)
+
+// startOutgoing prepares the HTTP requests of webhooks and procedures. It comes before the node starts,
+// which asks for the callees of services.
+func (r *Router) startOutgoing(limits *dealer.Limits) {
+	api, _ := netip.ParseAddr(os.Getenv("KUBERNETES_SERVICE_HOST")) // not set outside Kubernetes
+	r.egress = outgoing.NewClient(r.sessions.Agent, api)
+	r.webhooks = outgoing.NewWebhooks(r.egress, r.memory, r.log)
+	r.realms.exporter = r.webhooks.Exporter
+	r.services = outgoing.NewServices(outgoing.ServicesConfig{
+		Client: r.egress, Sessions: r.sessions, Logger: r.log,
+		Memory: limits.Calls, MessageSize: limits.MessageSize,
+		Realm: func(name string) outgoing.Realm {
+			found := r.realms.get(name)
+			return outgoing.Realm{Node: r.node, Dealer: found.dealer, Access: &found.access}
+		},
+	})
+}
+
+// planOutgoing applies the allowed hosts and the webhooks of new documents. It comes before their realms
+// are served, so that no first event is missed.
+func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
+	plan := outgoing.Compile(docs)
+	r.egress.SetEgress(docs.Egress())
+	r.webhooks.Apply(plan)
+	for _, problem := range plan.Problems {
+		r.log.Error("HTTP requests cannot be sent", "error", problem)
+	}
+	return plan
+}
+
+// drainOutgoing waits for the open calls of HTTP services and for the queues of webhooks, until ctx ends.
+func (r *Router) drainOutgoing(ctx context.Context) {
+	r.services.Drain(ctx)
+	r.webhooks.Drain(ctx)
+}
+
+// closeOutgoing aborts all requests.
+func (r *Router) closeOutgoing() {
+	if r.egress == nil { // Start failed
+		return
+	}
+	r.services.Close()
+	r.webhooks.Close()
+	r.egress.Close()
+}

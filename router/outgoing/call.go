@@ -1,0 +1,107 @@
+package outgoing
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// maxCallPause is the longest pause between two attempts of a call. A longer Retry-After ends the call.
+const maxCallPause = 5 * time.Second
+
+// format converts between calls and HTTP.
+type format interface {
+	// request returns the request for a call. The error is for the caller.
+	request(t *target, call *message) (*request, error)
+	// answer returns the answer for a complete response.
+	answer(a *attempt, body []byte) answer
+}
+
+// answer is a RESULT, or an ERROR if error has its URI.
+type answer struct {
+	error   string
+	payload wamp.Payload
+}
+
+func failure(uri, text string, args ...any) answer {
+	return answer{uri, textPayload(fmt.Sprintf(text, args...))}
+}
+
+func textPayload(text string) wamp.Payload {
+	return wamp.MustPayload(wamp.MessagePack, []any{strings.ToValidUTF8(text, "?")}, nil)
+}
+
+// call sends a call to the service and returns its answer.
+func (c *callee) call(ctx context.Context, call *message) answer {
+	spec := c.spec.Load()
+	r, err := spec.format.request(&spec.target, call)
+	if err != nil {
+		return failure(wamp.ErrInvalidArgument, "%v", err)
+	}
+	r.id = rand.Text()
+	body := responseBody{limit: spec.maxResponse, memory: c.cfg.Memory}
+	defer body.release()
+	a := c.sendWithRetries(ctx, spec, r, &body)
+	switch {
+	case ctx.Err() != nil:
+		return failure(wamp.ErrCanceled, "the call was canceled; the HTTP service may have received it")
+	case a.err != nil:
+		warn(c.log, &c.lines, "request to HTTP service failed", "error", a.String())
+		return spec.failureOf(a)
+	}
+	result := spec.format.answer(a, body.content)
+	if int64(result.payload.Size()) > c.cfg.MessageSize {
+		return failure(wamp.ErrPayloadSizeExceeded, "the response of the HTTP service exceeds %d bytes (limits.messageSize)", c.cfg.MessageSize)
+	}
+	return result
+}
+
+// sendWithRetries returns the last attempt.
+func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *request, body *responseBody) *attempt {
+	pauses := newBackoff(maxCallPause)
+	for left := spec.retries; ; left-- {
+		a := c.cfg.Client.send(ctx, &spec.target, r, body.read)
+		c.requests.add(a)
+		if left == 0 || !spec.repeats(a) {
+			return a
+		}
+		if asked := retryAfter(a.header); asked > maxCallPause || !pause(ctx, max(asked, pauses.NextBackOff()), nil) {
+			return a
+		}
+	}
+}
+
+// repeats reports whether another attempt is safe and can succeed.
+func (s *serviceSpec) repeats(a *attempt) bool {
+	switch {
+	case a.denied(), errors.Is(a.err, errTooLarge):
+		return false
+	case !a.sent, a.status == http.StatusTooManyRequests, a.status == http.StatusServiceUnavailable:
+		return true
+	}
+	return s.idempotent && (a.err != nil || a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout)
+}
+
+// failureOf returns the answer for an attempt without a complete response. It names no address, since
+// callers may be outside the cluster.
+func (s *serviceSpec) failureOf(a *attempt) answer {
+	switch {
+	case a.denied():
+		return failure(wamp.ErrNetworkFailure, "spec.egress of the WampCluster does not allow an address or redirect of the HTTP service: see the router's log")
+	case !a.sent:
+		return failure(wamp.ErrUnavailable, "cannot connect to the HTTP service: see the router's log")
+	case errors.Is(a.err, errTooLarge):
+		return failure(wamp.ErrPayloadSizeExceeded, "the response of the HTTP service exceeds %d bytes (http.maxResponseBytes)", s.maxResponse)
+	case errors.Is(a.err, errNoMemory):
+		return failure(wamp.ErrPayloadSizeExceeded, "%v", errNoMemory)
+	case errors.Is(a.err, context.DeadlineExceeded):
+		return failure(wamp.ErrTimeout, "the HTTP service did not answer within %v (http.timeout)", s.timeout)
+	}
+	return failure(wamp.ErrNetworkFailure, "the connection to the HTTP service broke; the call may have run")
+}

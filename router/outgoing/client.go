@@ -1,0 +1,153 @@
+package outgoing
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/netip"
+	"net/url"
+	"reflect"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
+)
+
+const (
+	maxRedirects      = 5
+	maxResponseHeader = 64 << 10
+	maxIdle           = 256
+	// idleTimeout is below the 5 s after which Node.js, Apache and uvicorn close a connection. A request
+	// that meets that close fails, and cannot always be repeated.
+	idleTimeout = 4 * time.Second
+)
+
+// Client sends requests to allowed hosts. It uses no proxy, which would hide their addresses.
+type Client struct {
+	agent   string
+	guard   guard // copied for each transport
+	current atomic.Pointer[http.Client]
+}
+
+// NewClient returns a client that allows no host yet. api is the address of the Kubernetes API, or zero.
+func NewClient(userAgent string, api netip.Addr) *Client {
+	c := &Client{agent: userAgent, guard: guard{api: api, lookup: net.DefaultResolver.LookupNetIP, dial: new(net.Dialer).DialContext}}
+	c.current.Store(newHTTPClient(c.guard))
+	return c
+}
+
+// SetEgress sets the allowed hosts. Later requests use no connection from before a change. It must not be
+// called concurrently with itself.
+func (c *Client) SetEgress(egress *v1alpha1.Egress) {
+	if !reflect.DeepEqual(c.guard.egress, egress) {
+		c.guard.egress = egress
+		c.current.Swap(newHTTPClient(c.guard)).CloseIdleConnections()
+	}
+}
+
+// Close closes the connections. Call it after the last request.
+func (c *Client) Close() { c.current.Load().CloseIdleConnections() }
+
+func newHTTPClient(g guard) *http.Client {
+	g.roots = sync.OnceValue(func() *x509.CertPool { return trustedRoots(g.egress) })
+	return &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
+		DialContext:    func(ctx context.Context, _, to string) (net.Conn, error) { return g.open(ctx, to, false) },
+		DialTLSContext: func(ctx context.Context, _, to string) (net.Conn, error) { return g.open(ctx, to, true) },
+		MaxIdleConns:   maxIdle, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: idleTimeout, MaxResponseHeaderBytes: maxResponseHeader,
+	}}
+}
+
+// checkRedirect follows redirects that keep the method and TLS. Another origin gets neither the declared
+// headers nor the signature. The guard checks its host.
+func checkRedirect(next *http.Request, via []*http.Request) error {
+	first, last := via[0], via[len(via)-1]
+	if len(via) > maxRedirects || next.Method != first.Method || last.URL.Scheme == "https" && next.URL.Scheme != "https" {
+		return http.ErrUseLastResponse
+	}
+	next.Header = last.Header.Clone() // without the Referer that net/http adds
+	if next.URL.Scheme != last.URL.Scheme || next.URL.Host != last.URL.Host {
+		maps.DeleteFunc(next.Header, func(name string, _ []string) bool {
+			return name != "Content-Type" && name != "User-Agent" && name != "Webhook-Id"
+		})
+	}
+	return nil
+}
+
+// request is what all attempts for one event or call have in common.
+type request struct {
+	id          string // for de-duplication by the receiver
+	method, url string
+	header      http.Header // those of the target replace them
+	body        []byte
+}
+
+// attempt is the outcome of sending a request once.
+type attempt struct {
+	status int // 0 without a response
+	header http.Header
+	err    error
+	sent   bool // the server may have received the request
+}
+
+func (a *attempt) succeeded() bool { return a.err == nil && a.status/100 == 2 }
+
+func (a *attempt) denied() bool { return errors.As(a.err, new(denial)) }
+
+// String describes a failure for the log, without the URL, which may contain a token.
+func (a *attempt) String() string {
+	if a.err != nil {
+		return a.err.Error()
+	}
+	return "status " + strconv.Itoa(a.status)
+}
+
+// send makes one attempt within the timeout of the target. read consumes the response.
+func (c *Client) send(ctx context.Context, t *target, r *request, read func(*http.Response) error) *attempt {
+	if t.problem != nil {
+		return &attempt{err: denial{t.problem}}
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	out, err := http.NewRequestWithContext(ctx, r.method, r.url, bytes.NewReader(r.body))
+	if err != nil {
+		return &attempt{err: withoutURL(err)}
+	}
+	out.Header = c.headerOf(t, r)
+	response, err := c.current.Load().Do(out)
+	if err != nil {
+		return &attempt{err: withoutURL(err), sent: connected.Load()}
+	}
+	defer response.Body.Close()
+	if response.StatusCode < http.StatusOK { // the timeout would not apply to the body of an upgrade
+		return &attempt{err: errors.New("the server switched protocols"), sent: true}
+	}
+	return &attempt{status: response.StatusCode, header: response.Header, err: read(response), sent: true}
+}
+
+func (c *Client) headerOf(t *target, r *request) http.Header {
+	now := strconv.FormatInt(time.Now().Unix(), 10)
+	h := http.Header{"User-Agent": {c.agent}, "Webhook-Id": {r.id}, "Webhook-Timestamp": {now}}
+	maps.Copy(h, r.header)
+	maps.Copy(h, t.header)
+	if t.secret != nil {
+		h.Set("Webhook-Signature", webhooksig.Sign(t.secret, r.id, now, r.body))
+	}
+	return h
+}
+
+func withoutURL(err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return failed.Err
+	}
+	return err
+}

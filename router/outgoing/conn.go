@@ -1,0 +1,37 @@
+package outgoing
+
+import (
+	"context"
+	"io"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// conn is the connection of a callee's session. It implements session.Conn and passes each message to a
+// function.
+type conn struct {
+	receive func(*wamp.Message) error
+	info    transport.Info
+	via     backlog.Via
+}
+
+func (c *conn) Send(m *wamp.Message) error                    { return c.receive(m) }
+func (c *conn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.receive(m) }
+func (c *conn) Format() wamp.Format                           { return wamp.JSON }
+func (c *conn) Info() *transport.Info                         { return &c.info }
+func (c *conn) Via() *backlog.Via                             { return &c.via }
+
+// The other methods have no effect: a callee gets no events, and there is no socket or buffer.
+func (c *conn) SendEncoded([]byte) error              { return nil }
+func (c *conn) ReadMessage() ([]byte, error)          { return nil, io.EOF }
+func (c *conn) Wake()                                 {}
+func (c *conn) Left()                                 {}
+func (c *conn) Joined()                               {}
+func (c *conn) Full() bool                            { return false }
+func (c *conn) WaitRoom(context.Context) error        { return nil }
+func (c *conn) PeerClosed() bool                      { return false }
+func (c *conn) Close()                                {}
+func (c *conn) CloseWith(transport.CloseCode, string) {}
+func (c *conn) OnEnd(func(why error) *wamp.Message)   {}

@@ -1,0 +1,89 @@
+package outgoing
+
+import (
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+)
+
+const (
+	// The longest pauses between two attempts for an event: usually, by Retry-After, and during a drain.
+	maxWebhookPause = 30 * time.Second
+	maxAskedPause   = 5 * time.Minute
+	maxDrainPause   = time.Second
+	// maxDiscarded is how much of a response is read so that its connection can be used again.
+	maxDiscarded = 64 << 10
+)
+
+// rejections are the statuses that concern the event itself. Repeating it would only delay later events.
+var rejections = []int{
+	http.StatusBadRequest, http.StatusConflict, http.StatusGone, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
+}
+
+// deliver sends an event until it is accepted, rejected or too old, or the webhook is closed.
+func (w *webhook) deliver(e *event) {
+	pauses := newBackoff(maxWebhookPause)
+	for w.ctx.Err() == nil {
+		w.logOverflows()
+		spec, changed := w.current()
+		expires := e.at.Add(spec.maxAge)
+		if !time.Now().Before(expires) {
+			w.expired.Add(1)
+			warn(w.log, &w.lines, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
+			return
+		}
+		a := w.send(spec, e)
+		w.requests.add(a)
+		switch {
+		case a.succeeded():
+			w.delivered.Add(1)
+			return
+		case slices.Contains(rejections, a.status):
+			w.rejected.Add(1)
+			warn(w.log, &w.lines, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
+			return
+		case w.ctx.Err() != nil:
+			return
+		}
+		d := min(max(pauses.NextBackOff(), retryAfter(a.header)), maxAskedPause, time.Until(expires))
+		if w.draining.Load() {
+			d = min(d, maxDrainPause)
+		}
+		warn(w.log, &w.lines, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
+		pause(w.ctx, d, changed)
+	}
+}
+
+func (w *webhook) send(spec *webhookSpec, e *event) *attempt {
+	body, err := e.encode("topic")
+	if err != nil {
+		return &attempt{err: err}
+	}
+	w.memory.Force(len(body))
+	defer w.memory.Give(len(body))
+	r := &request{id: strconv.FormatUint(uint64(e.publication), 10), method: spec.method, url: spec.url, header: jsonHeader, body: body}
+	return w.client.send(w.ctx, &spec.target, r, discardBody)
+}
+
+func discardBody(response *http.Response) error {
+	_, _ = io.CopyN(io.Discard, response.Body, maxDiscarded) // the status alone decides
+	return nil
+}
+
+func (w *webhook) logOverflows() {
+	if total := w.overflowed.Load(); w.overflowsLogged.Swap(total) < total {
+		warn(w.log, &w.lines, "events dropped: the queue is full (queueLength, limits.memory)", "total", total)
+	}
+}
+
+// warn logs a line unless there are too many.
+func warn(log *slog.Logger, limit *lines.Limit, text string, attributes ...any) {
+	if ok, leftOut := limit.Take(time.Now()); ok {
+		log.Warn(text, append(attributes, "leftOut", leftOut)...)
+	}
+}

@@ -1,0 +1,80 @@
+package outgoing
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// statusErrors are the errors for HTTP statuses. docs/http-outgoing.md has the same table.
+var statusErrors = map[int]string{
+	http.StatusBadRequest:            wamp.ErrInvalidArgument,
+	http.StatusUnprocessableEntity:   wamp.ErrInvalidArgument,
+	http.StatusUnauthorized:          wamp.ErrNotAuthorized,
+	http.StatusForbidden:             wamp.ErrNotAuthorized,
+	http.StatusRequestEntityTooLarge: wamp.ErrPayloadSizeExceeded,
+	http.StatusRequestTimeout:        wamp.ErrTimeout,
+	http.StatusGatewayTimeout:        wamp.ErrTimeout,
+	http.StatusTooManyRequests:       wamp.ErrUnavailable,
+	http.StatusServiceUnavailable:    wamp.ErrUnavailable,
+	http.StatusBadGateway:            wamp.ErrNetworkFailure,
+}
+
+// jsonFormat implements v1alpha1.FormatJSON.
+type jsonFormat struct{}
+
+func (jsonFormat) request(t *target, call *message) (*request, error) {
+	body, err := call.encode("procedure")
+	return &request{method: t.method, url: t.url, header: jsonHeader, body: body}, err
+}
+
+func (jsonFormat) answer(a *attempt, body []byte) answer {
+	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
+	if !a.succeeded() {
+		if named, ok := namedError(body); ok {
+			return named
+		}
+		text := fmt.Sprintf("the HTTP service answered with the status %d", a.status)
+		return answer{cmp.Or(statusErrors[a.status], wamp.ErrRuntime), wamp.MustPayload(wamp.JSON, []any{text}, map[string]any{"status": a.status})}
+	}
+	if len(body) == 0 {
+		return answer{}
+	}
+	// The list is parsed too, since it is one level deeper than the body.
+	args := slices.Concat([]byte("["), body, []byte("]"))
+	for _, text := range [][]byte{body, args} {
+		if _, err := wamp.ParseValue(wamp.JSON, text); err != nil {
+			return failure(wamp.ErrRuntime, "the response of the HTTP service is not valid JSON: %v", err)
+		}
+	}
+	return answer{payload: wamp.Payload{Format: wamp.JSON, Args: args}}
+}
+
+// namedError reads {"error": URI, "args": […], "kwargs": {…}}. The URI needs a dot, since many frameworks
+// have a word such as Forbidden in that field.
+func namedError(body []byte) (answer, bool) {
+	value, err := wamp.ParseValue(wamp.JSON, body)
+	if err != nil {
+		return answer{}, false
+	}
+	fields, _ := value.Dict()
+	uri, _ := fields.Str("error")
+	if !strings.Contains(uri, ".") || (wamp.URILimits{}).Check(uri, wamp.Exact) != nil {
+		return answer{}, false
+	}
+	payload := wamp.Payload{Format: wamp.JSON, Args: []byte("[]")}
+	for key, field := range fields.All() {
+		if _, ok := field.Elements(); ok && key == "args" {
+			payload.Args = field.Raw
+		}
+		if _, ok := field.Dict(); ok && key == "kwargs" {
+			payload.Kwargs = field.Raw
+		}
+	}
+	return answer{uri, payload}, true
+}

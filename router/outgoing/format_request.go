@@ -1,0 +1,192 @@
+package outgoing
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// maxHeadArgument bounds each argument other than body, in bytes.
+const maxHeadArgument = 16 << 10
+
+var (
+	// requestArguments are the names of the arguments, in their positional order.
+	requestArguments = []string{"method", "url", "body", "headers", "params"}
+	requestMethods   = []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}
+)
+
+// requestFormat implements v1alpha1.FormatRequest.
+type requestFormat struct{}
+
+// described is a request as its caller describes it.
+type described struct {
+	method, url, body string
+	headers, params   map[string][]string
+}
+
+func (requestFormat) request(t *target, call *message) (*request, error) {
+	d := described{method: t.method}
+	if err := d.read(call.payload); err != nil {
+		return nil, err
+	}
+	r := &request{method: strings.ToUpper(d.method), header: http.Header{}, body: []byte(d.body)}
+	if !slices.Contains(requestMethods, r.method) {
+		return nil, fmt.Errorf("the method %.20q is not supported: use one of %s", d.method, strings.Join(requestMethods, ", "))
+	}
+	for name, values := range d.headers {
+		if !v1alpha1.ValidHeaderName(name) {
+			return nil, fmt.Errorf("the header %.40q cannot be set", name)
+		}
+		for _, value := range values {
+			if !v1alpha1.ValidHeaderValue(value) {
+				return nil, fmt.Errorf("the header %.40q has a line break or control character", name)
+			}
+			r.header.Add(name, value)
+		}
+	}
+	var err error
+	r.url, err = resolveBelow(t.url, d.url, d.params)
+	return r, err
+}
+
+func (requestFormat) answer(a *attempt, body []byte) answer {
+	var content any = body
+	if utf8.Valid(body) {
+		content = string(body)
+	}
+	for _, values := range a.header {
+		for i := range values {
+			values[i] = strings.ToValidUTF8(values[i], "?")
+		}
+	}
+	result := map[string]any{"code": a.status, "content": content, "headers": map[string][]string(a.header)}
+	payload, err := wamp.NewPayload(wamp.MessagePack, []any{result}, nil)
+	if err != nil {
+		return failure(wamp.ErrRuntime, "the response of the HTTP service cannot be encoded: %v", err)
+	}
+	return answer{payload: payload}
+}
+
+func (d *described) read(p wamp.Payload) error {
+	if p.Args != nil {
+		args, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
+		if !ok {
+			return errors.New("an encrypted payload cannot describe a request")
+		}
+		names := requestArguments
+		for value := range args {
+			if len(names) == 0 {
+				return fmt.Errorf("too many arguments: pass %s", strings.Join(requestArguments, ", "))
+			}
+			if err := d.set(names[0], value); err != nil {
+				return err
+			}
+			names = names[1:]
+		}
+	}
+	for name, value := range (wamp.Dict{Format: p.Format, Raw: p.Kwargs}).All() {
+		if err := d.set(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// set reads one argument. null counts as absent.
+func (d *described) set(name string, value wamp.Value) (err error) {
+	switch {
+	case !slices.Contains(requestArguments, name):
+		return fmt.Errorf("unknown argument %.40q: pass %s", name, strings.Join(requestArguments, ", "))
+	case value.IsNull():
+	case name == "body":
+		d.body, err = textOf(value)
+	case len(value.Raw) > maxHeadArgument:
+		err = fmt.Errorf("exceeds %d bytes", maxHeadArgument)
+	case name == "method":
+		d.method, err = textOf(value)
+	case name == "url":
+		d.url, err = textOf(value)
+	case name == "headers":
+		d.headers, err = textsOf(value)
+	default:
+		d.params, err = textsOf(value)
+	}
+	if err != nil {
+		return fmt.Errorf("the argument %s %w", name, err)
+	}
+	return nil
+}
+
+// textOf reads a string or binary data.
+func textOf(value wamp.Value) (string, error) {
+	if value.Scalar() {
+		decoded, _ := value.Any()
+		switch v := decoded.(type) {
+		case string:
+			return v, nil
+		case []byte:
+			return string(v), nil
+		}
+	}
+	return "", fmt.Errorf("has %s where a string is needed", value.Kind())
+}
+
+// textsOf reads a dictionary of strings or lists of strings.
+func textsOf(value wamp.Value) (map[string][]string, error) {
+	dict, ok := value.Dict()
+	if !ok {
+		return nil, fmt.Errorf("has %s where a dictionary is needed", value.Kind())
+	}
+	all := map[string][]string{}
+	for name, entry := range dict.All() {
+		elements, isList := entry.Elements()
+		if !isList {
+			elements = slices.Values([]wamp.Value{entry})
+		}
+		for element := range elements {
+			text, err := textOf(element)
+			if err != nil {
+				return nil, err
+			}
+			all[name] = append(all[name], text)
+		}
+	}
+	return all, nil
+}
+
+// resolveBelow resolves a reference as a browser does, and adds query parameters. The result has to lie below
+// the declared URL, whose own parameters cannot be replaced.
+func resolveBelow(declared, reference string, params url.Values) (string, error) {
+	base, err := url.Parse(declared)
+	if err != nil {
+		return "", withoutURL(err)
+	}
+	u, err := base.Parse(reference)
+	if err != nil {
+		return "", fmt.Errorf("the argument url is malformed: %w", withoutURL(err))
+	}
+	// Servers differ in what they decode and in what separates segments.
+	segments := strings.FieldsFunc(u.Path, func(r rune) bool { return r == '/' || r == '\\' || r == ';' })
+	if u.Scheme != base.Scheme || u.Host != base.Host || u.User != nil || slices.Contains(segments, "..") ||
+		!strings.HasPrefix(u.EscapedPath()+"/", strings.TrimSuffix(base.EscapedPath(), "/")+"/") {
+		return "", fmt.Errorf("the url %.80q is not below the URL of the procedure", reference)
+	}
+	query, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return "", fmt.Errorf("the query of the url is malformed: %w", err)
+	}
+	for name, values := range params {
+		query[name] = append(query[name], values...)
+	}
+	maps.Copy(query, base.Query())
+	u.RawQuery = query.Encode()
+	return u.String(), nil
+}

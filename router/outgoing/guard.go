@@ -1,0 +1,128 @@
+package outgoing
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+const (
+	// connectTimeout bounds the look-up, connection and TLS handshake together.
+	connectTimeout = 30 * time.Second
+	// addressTimeout bounds the connection to an address that is not the last one of its host.
+	addressTimeout = 3 * time.Second
+)
+
+// denial is the error of a request that the configuration does not allow.
+type denial struct{ error }
+
+// guard opens the connections that an Egress allows. It dials the address that it has checked, so a second
+// DNS answer cannot lead elsewhere.
+type guard struct {
+	egress *v1alpha1.Egress
+	api    netip.Addr            // of the Kubernetes API
+	roots  func() *x509.CertPool // trusted authorities
+	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	dial   func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// open returns a connection to host:port, with TLS if secure is set.
+func (g *guard) open(ctx context.Context, hostPort string, secure bool) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	host, digits, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		return nil, err
+	}
+	port, err := strconv.ParseUint(digits, 10, 16)
+	if err != nil {
+		return nil, fmt.Errorf("invalid port %s", digits)
+	}
+	allowed, err := g.resolve(ctx, host, uint16(port))
+	if err != nil {
+		return nil, err
+	}
+	conn, to, err := g.dialFirst(ctx, allowed)
+	if err != nil || !secure {
+		return conn, err
+	}
+	return g.handshake(ctx, conn, host, to)
+}
+
+// resolve returns the allowed addresses of a host, at least one.
+func (g *guard) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
+	if err := g.egress.CheckHost(host, port); err != nil {
+		return nil, denial{err}
+	}
+	addresses, err := g.lookup(ctx, "ip", host)
+	if err != nil {
+		return nil, err
+	}
+	err = fmt.Errorf("the host %s has no address", host)
+	for _, address := range addresses {
+		to := netip.AddrPortFrom(address.Unmap(), port)
+		if why := g.egress.CheckAddress(host, to, g.api); why != nil {
+			err = denial{why}
+			continue
+		}
+		allowed = append(allowed, to)
+	}
+	if len(allowed) == 0 {
+		return nil, err
+	}
+	return allowed, nil
+}
+
+// dialFirst connects to the first address that accepts.
+func (g *guard) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.Conn, netip.AddrPort, error) {
+	last := len(addresses) - 1
+	for _, to := range addresses[:last] {
+		soon, cancel := context.WithTimeout(ctx, addressTimeout)
+		conn, err := g.dial(soon, "tcp", to.String())
+		cancel()
+		if err == nil {
+			return conn, to, nil
+		}
+	}
+	conn, err := g.dial(ctx, "tcp", addresses[last].String())
+	return conn, addresses[last], err
+}
+
+// handshake starts TLS. The Kubernetes API has more addresses than that of its Service, so it is also
+// recognized by its certificate.
+func (g *guard) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
+	secured := tls.Client(conn, &tls.Config{
+		ServerName: host, RootCAs: g.roots(), MinVersion: tls.VersionTLS12,
+		VerifyConnection: func(state tls.ConnectionState) error {
+			if slices.Contains(state.PeerCertificates[0].DNSNames, v1alpha1.KubernetesAPIHost) {
+				if err := g.egress.CheckAPIServer(host, to); err != nil {
+					return denial{err}
+				}
+			}
+			return nil
+		},
+	})
+	if err := secured.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return secured, nil
+}
+
+// trustedRoots returns the authorities of the system and those of an Egress.
+func trustedRoots(egress *v1alpha1.Egress) *x509.CertPool {
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+	roots.AppendCertsFromPEM([]byte(egress.CertificateAuthority))
+	return roots
+}

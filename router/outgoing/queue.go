@@ -1,0 +1,140 @@
+package outgoing
+
+import (
+	"context"
+	"log/slog"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// webhook is the queue of one webhook. It has goroutines only while it has events.
+type webhook struct {
+	client *Client
+	memory *budget.Budget
+	log    *slog.Logger
+	lines  lines.Limit
+	spec   atomic.Pointer[webhookSpec]
+	ctx    context.Context // ends in close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+
+	draining                                 atomic.Bool
+	queued                                   atomic.Int64 // events that wait or are being sent
+	delivered, rejected, expired, overflowed atomic.Uint64
+	requests                                 requestCounts
+	overflowsLogged                          atomic.Uint64
+
+	mu      sync.Mutex
+	waiting []*event
+	workers int
+	changed chan struct{} // closed and replaced to end the pauses between attempts
+}
+
+// event is a queued event.
+type event struct {
+	message
+	publication wamp.ID
+	at          time.Time
+}
+
+func newWebhook(client *Client, memory *budget.Budget, log *slog.Logger) *webhook {
+	w := &webhook{client: client, memory: memory, log: log, changed: make(chan struct{})}
+	w.ctx, w.cancel = context.WithCancel(context.Background())
+	return w
+}
+
+// offer queues an event if its topic matches and there is room. It never blocks.
+func (w *webhook) offer(e *cluster.Event) {
+	spec := w.spec.Load()
+	if !pattern.Matches(spec.match, spec.uri, e.Topic) {
+		return
+	}
+	m := message{e.Topic, e.Details, e.Payload}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.ctx.Err() != nil {
+		return
+	}
+	if w.queued.Load() >= int64(spec.queueLength) || w.memory.Take(m.size()) != nil {
+		w.overflowed.Add(1) // a worker logs it, since writing a line can block
+		return
+	}
+	w.queued.Add(1)
+	w.waiting = append(w.waiting, &event{m.clone(), e.Publication, time.Now()})
+	w.startWorkers()
+}
+
+// startWorkers starts a goroutine for each event, up to the concurrency. Called with mu held.
+func (w *webhook) startWorkers() {
+	for w.workers < min(w.spec.Load().concurrency, int(w.queued.Load())) {
+		w.workers++
+		w.wg.Go(func() {
+			for e := w.next(); e != nil; e = w.next() {
+				w.deliver(e)
+				w.memory.Give(e.size())
+				w.queued.Add(-1)
+			}
+		})
+	}
+}
+
+// next returns the oldest waiting event, or nil when the worker is to end.
+func (w *webhook) next() *event {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.waiting) == 0 || w.workers > w.spec.Load().concurrency {
+		w.workers--
+		return nil
+	}
+	e := w.waiting[0]
+	w.waiting[0] = nil
+	w.waiting = w.waiting[1:]
+	return e
+}
+
+// update applies a declaration. After a change, failed requests are repeated at once.
+func (w *webhook) update(spec *webhookSpec) {
+	if !reflect.DeepEqual(w.spec.Swap(spec), spec) {
+		w.wake()
+	}
+}
+
+func (w *webhook) drain() {
+	w.draining.Store(true)
+	w.wake()
+}
+
+func (w *webhook) wake() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	close(w.changed)
+	w.changed = make(chan struct{})
+	w.startWorkers()
+}
+
+// current returns the declaration, and a channel that is closed at the next change or drain.
+func (w *webhook) current() (*webhookSpec, <-chan struct{}) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.spec.Load(), w.changed
+}
+
+// close drops the queue and waits for the workers.
+func (w *webhook) close() {
+	w.mu.Lock()
+	lost := w.queued.Load()
+	w.cancel()
+	w.mu.Unlock()
+	w.wg.Wait()
+	if lost > 0 {
+		w.log.Warn("webhook stopped with undelivered events", "events", lost)
+	}
+}

@@ -1,0 +1,128 @@
+package outgoing
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+)
+
+const (
+	// queuesPart is the fraction of a router's memory for the queues of all webhooks: an eighth.
+	queuesPart = 8
+	// defaultQueuesMemory is their memory in a router without a limit, in bytes.
+	defaultQueuesMemory = 128 << 20
+)
+
+// Webhooks sends events to the webhooks of all realms. It is safe for concurrent use.
+type Webhooks struct {
+	client *Client
+	memory *budget.Budget
+	log    *slog.Logger
+
+	mu     sync.Mutex
+	all    map[webhookKey]*webhook
+	closed bool
+}
+
+// NewWebhooks returns an empty set whose queues take a part of memory.
+func NewWebhooks(client *Client, memory *budget.Budget, log *slog.Logger) *Webhooks {
+	return &Webhooks{client: client, memory: memory, log: log, all: map[webhookKey]*webhook{}}
+}
+
+// Apply makes the webhooks those of a plan. One that keeps its name keeps its queue. Each gets an equal
+// share of the memory, so that a receiver that is down costs the others no event.
+func (ws *Webhooks) Apply(p *Plan) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if ws.closed {
+		return
+	}
+	for key, w := range ws.all {
+		if p.webhooks[key] == nil {
+			w.close()
+			delete(ws.all, key)
+		}
+	}
+	for key, spec := range p.webhooks {
+		w := ws.all[key]
+		if w == nil {
+			w = newWebhook(ws.client, budget.New(0, ws.memory), ws.log.With("realm", key.realm, "webhook", key.name))
+			ws.all[key] = w
+		}
+		w.memory.SetLimit(cmp.Or(ws.memory.Limit()/queuesPart, defaultQueuesMemory) / int64(len(p.webhooks)))
+		w.update(spec)
+	}
+}
+
+// Exporter returns the function that queues an event for the present webhooks of a realm, or nil if the
+// realm has none. That function never blocks.
+func (ws *Webhooks) Exporter(realm string) func(*cluster.Event) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	var ofRealm []*webhook
+	for key, w := range ws.all {
+		if key.realm == realm {
+			ofRealm = append(ofRealm, w)
+		}
+	}
+	if ofRealm == nil {
+		return nil
+	}
+	return func(e *cluster.Event) {
+		for _, w := range ofRealm {
+			w.offer(e)
+		}
+	}
+}
+
+// Drain shortens the pauses between attempts, and waits until all queues are empty or ctx ends.
+func (ws *Webhooks) Drain(ctx context.Context) {
+	ws.mu.Lock()
+	for _, w := range ws.all {
+		w.drain()
+	}
+	ws.mu.Unlock()
+	await(ctx, func() bool {
+		return !slices.ContainsFunc(ws.Stats(), func(s WebhookStats) bool { return s.Queued > 0 })
+	})
+}
+
+// Close aborts the requests and drops the queues.
+func (ws *Webhooks) Close() {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.closed = true
+	for _, w := range ws.all {
+		w.close()
+	}
+	clear(ws.all)
+}
+
+// WebhookStats are the totals of a webhook on this replica.
+type WebhookStats struct {
+	Realm, Name string
+	// Queued is the number of events that wait or are being sent.
+	Queued int64
+	// Events are counted by outcome, and Requests by result.
+	Events, Requests map[string]uint64
+}
+
+// Stats returns the totals for metrics.
+func (ws *Webhooks) Stats() (all []WebhookStats) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	for key, w := range ws.all {
+		all = append(all, WebhookStats{
+			Realm: key.realm, Name: key.name, Queued: w.queued.Load(), Requests: w.requests.byResult(),
+			Events: map[string]uint64{
+				"delivered": w.delivered.Load(), "rejected": w.rejected.Load(), "expired": w.expired.Load(), "overflow": w.overflowed.Load(),
+			},
+		})
+	}
+	return all
+}

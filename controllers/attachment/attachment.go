@@ -35,7 +35,7 @@ const CacheLag = 50 * time.Millisecond
 type Facts struct {
 	Cluster  types.NamespacedName
 	Accepted conditions.State
-	// ResolvedRefs is said of accepted realms.
+	// ResolvedRefs is set for accepted objects.
 	ResolvedRefs conditions.State
 	Reachability routerstate.Reachability
 	// Serving is the number of routers that clients may be connected to, Current how many of

@@ -45,6 +45,17 @@ func programmed(o observation) conditions.State {
 	return state
 }
 
+// resolvedRefs returns whether the Secrets of an HTTP service exist and its host is allowed.
+func resolvedRefs(o observation) conditions.State {
+	switch {
+	case o.procedure.Spec.HTTP == nil:
+		return conditions.True(snapshot.ReasonResolved, "The procedure refers to nothing.")
+	case !o.Accepted.IsTrue():
+		return conditions.Unknown(attachment.ReasonNotAccepted, "Host and Secrets are checked when the procedure is accepted: see the condition Accepted.")
+	}
+	return o.ResolvedRefs
+}
+
 // available returns whether a callee is registered.
 func available(o observation) conditions.State {
 	switch {
@@ -54,6 +65,9 @@ func available(o observation) conditions.State {
 		return o.NoRouters()
 	case o.Reachability != routerstate.Reachable:
 		return o.Silent()
+	case len(o.live.Callees) == 0 && o.procedure.Spec.HTTP != nil:
+		return conditions.False(ReasonNoCallee,
+			"No router has registered the HTTP service: see the condition ResolvedRefs, and upgrade routers that are older than spec.http.")
 	case len(o.live.Callees) == 0:
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
 			"No callee has registered %s in the realm %s: start a callee that registers it with %sinvoke: %s.",
@@ -90,19 +104,19 @@ func redundant(o observation) conditions.State {
 	return conditions.True(ReasonStandbysThere, "If a callee fails, another one takes over.")
 }
 
-// stalled returns whether only a change by the user helps: the procedure is not accepted, or its
-// callees keep another policy.
-func stalled(accepted, programmed conditions.State) conditions.State {
+// stalled returns whether only a change by the user helps: the procedure is not accepted, a
+// reference is not resolved, or its callees keep another policy.
+func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 	var differs *conditions.State
 	if programmed.Reason == ReasonPolicyDiffers {
 		differs = &programmed
 	}
-	return conditions.Stalled(conditions.IfFalse(accepted), differs)
+	return conditions.Stalled(conditions.IfFalse(accepted), conditions.IfFalse(resolved), differs)
 }
 
 // ready returns the first of the conditions that does not hold, or that the procedure is ready.
-func ready(accepted, programmed, available conditions.State) conditions.State {
+func ready(accepted, resolved, programmed, available conditions.State) conditions.State {
 	return conditions.FirstNot(
 		conditions.True(ReasonReady, "The procedure is declared on all routers and has a callee."),
-		accepted, programmed, available)
+		accepted, resolved, programmed, available)
 }

@@ -33,14 +33,19 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	} else {
 		listCallees(&out, o.live)
 	}
+	resolved := resolvedRefs(o)
 	out.Conditions = conditions.Merge(p.Status.Conditions, p.Generation, now,
 		conditions.Typed{Type: v1alpha1.ConditionAccepted, State: o.Accepted},
 		conditions.Typed{Type: v1alpha1.ConditionProgrammed, State: declared},
 		conditions.Typed{Type: v1alpha1.ConditionAvailable, State: answered},
 		conditions.Typed{Type: v1alpha1.ConditionRedundant, State: backed},
-		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o.Accepted, declared)},
-		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o.Accepted, declared, answered)},
+		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o.Accepted, resolved, declared)},
+		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o.Accepted, resolved, declared, answered)},
 	)
+	if p.Spec.HTTP != nil {
+		out.Conditions = append(out.Conditions, conditions.Merge(p.Status.Conditions, p.Generation, now,
+			conditions.Typed{Type: v1alpha1.ConditionResolvedRefs, State: resolved})...)
+	}
 	return out
 }
 

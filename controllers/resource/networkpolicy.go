@@ -23,8 +23,8 @@ func WantsNetworkPolicy(cluster *v1alpha1.WampCluster) bool {
 // NetworkPolicy says who may connect to the routers: among themselves they gossip and have links;
 // the operator reads their state on the administration port, and whoever collects metrics may reach
 // that too; clients have theirs. The probes of the kubelet come from the node, which no
-// NetworkPolicy keeps out. What routers connect to is not limited: they look up names and talk to
-// each other.
+// NetworkPolicy keeps out. What routers connect to is not limited: spec.egress has host names,
+// which a NetworkPolicy cannot express, so the routers enforce it.
 func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyApplyConfiguration {
 	routers := networkingv1ac.NetworkPolicyPeer().
 		WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name)))

@@ -23,7 +23,7 @@ type Entry struct {
 	UID        types.UID
 	Generation int64
 	Accepted   conditions.State
-	// ResolvedRefs says of an accepted realm whether the Secrets of its principals are there.
+	// ResolvedRefs reports whether the Secrets of an accepted object exist and its hosts are allowed.
 	ResolvedRefs conditions.State
 	// DocumentHash stands for the object's document, and for the values in Secrets that it refers
 	// to; empty when it is not accepted.
@@ -49,6 +49,7 @@ type Snapshot struct {
 
 	written
 	values map[place][sha256.Size]byte
+	denied map[ObjectKey][]string // see deniedTargets
 }
 
 // TooLarge reports whether the snapshot does not fit into so many ConfigMaps as there can be, or its
@@ -69,6 +70,7 @@ type Compiler struct {
 func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure) *Snapshot {
 	s := &Snapshot{Entries: make(map[ObjectKey]Entry, len(realms)+len(procedures)), written: written{
 		documents: make(map[ObjectKey]string, len(realms)+len(procedures)), references: map[ObjectKey][]reference{}}}
+	s.denied = map[ObjectKey][]string{}
 	kept := make(map[types.UID]document, len(realms)+len(procedures))
 	var content bytes.Buffer
 	content.WriteString(v1alpha1.SnapshotHeader + "\n")
@@ -101,9 +103,8 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 		add(realm, key, decision, realm.Spec)
 		if decision.IsTrue() {
 			s.Realms++
-			if refs := references(realm); len(refs) > 0 {
-				s.references[key] = refs
-			}
+			s.refer(key, references(realm))
+			s.denied[key] = deniedTargets(info.Cluster.Spec.Egress, webhookTargets(realm))
 		}
 	}
 
@@ -115,9 +116,14 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 	decisions := decideProcedures(info, sorted, declared.realms)
 	for _, procedure := range sorted {
 		decision := decisions[procedure]
-		add(procedure, ProcedureObjectKey(client.ObjectKeyFromObject(procedure)), decision, procedure.Spec)
+		key := ProcedureObjectKey(client.ObjectKeyFromObject(procedure))
+		add(procedure, key, decision, procedure.Spec)
 		if decision.IsTrue() {
 			s.Procedures++
+			if targets := serviceTargets(procedure); targets != nil {
+				s.refer(key, targetReferences(procedure.Namespace, targets))
+				s.denied[key] = deniedTargets(info.Cluster.Spec.Egress, targets)
+			}
 		}
 	}
 
@@ -145,15 +151,15 @@ func hashOf(parts [][]byte, credentials []byte) string {
 
 type realmDecisions struct {
 	decisions map[*v1alpha1.WampRealm]conditions.State
-	realms    map[string]bool
+	realms    map[string]*v1alpha1.WampRealm // the accepted one of each URI
 }
 
 func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) realmDecisions {
 	out := realmDecisions{
 		decisions: make(map[*v1alpha1.WampRealm]conditions.State, len(realms)),
-		realms:    make(map[string]bool, len(realms)),
+		realms:    make(map[string]*v1alpha1.WampRealm, len(realms)),
 	}
-	oldest := map[string]*v1alpha1.WampRealm{}
+	oldest := out.realms
 	for i := range realms {
 		realm := &realms[i]
 		decision := info.Admits(realm.Namespace)
@@ -161,7 +167,6 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) realmDecisions 
 		if !decision.IsTrue() {
 			continue
 		}
-		out.realms[realm.Spec.Realm] = true
 		if first := oldest[realm.Spec.Realm]; first == nil || compareAge(realm, first) < 0 {
 			oldest[realm.Spec.Realm] = realm
 		}
@@ -174,13 +179,17 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) realmDecisions 
 	return out
 }
 
-func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, realms map[string]bool) map[*v1alpha1.WampProcedure]conditions.State {
+func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, realms map[string]*v1alpha1.WampRealm) map[*v1alpha1.WampProcedure]conditions.State {
 	decisions := make(map[*v1alpha1.WampProcedure]conditions.State, len(procedures))
 	oldest := make(map[ProcedureKey]*v1alpha1.WampProcedure, len(procedures))
 	for _, p := range procedures {
 		decision := info.Admits(p.Namespace)
-		if decision.IsTrue() && !realms[p.Spec.Realm] {
+		switch realm := realms[p.Spec.Realm]; {
+		case !decision.IsTrue():
+		case realm == nil:
 			decision = realmNotDeclared(p.Spec.Realm, info.Cluster)
+		case p.Spec.HTTP != nil && p.Namespace != realm.Namespace:
+			decision = serviceOfOtherNamespace(realm)
 		}
 		decisions[p] = decision
 		key := ProcedureKeyOf(p)

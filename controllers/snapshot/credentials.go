@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
@@ -9,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -40,6 +42,7 @@ const (
 	ReasonKeyNotFound      = "KeyNotFound"
 	ReasonValueUnusable    = "ValueUnusable"
 	ReasonIssuerNotRead    = "IssuerNotRead"
+	ReasonHostNotAllowed   = "HostNotAllowed"
 )
 
 // saltPrefix begins the line of the salt. The hash that routers report, and that stands in a status,
@@ -74,7 +77,7 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 	for key, entry := range s.Entries {
 		entry.DocumentHash = s.document(s.values, key)
 		if refs := s.references[key]; entry.Accepted.IsTrue() {
-			entry.ResolvedRefs = resolved(refs, secrets)
+			entry.ResolvedRefs = resolved(refs, secrets, s.denied[key])
 		}
 		s.Entries[key] = entry
 	}
@@ -156,37 +159,43 @@ func digests(secrets Secrets) map[place][sha256.Size]byte {
 	return out
 }
 
-// listed is how many missing values a condition names.
+// listed is how many problems a condition names.
 const listed = 3
 
-// resolved says what the principals of a realm lack.
-func resolved(refs []reference, secrets Secrets) conditions.State {
+// resolved returns the condition ResolvedRefs of an object. denied has its hosts that are not allowed.
+func resolved(refs []reference, secrets Secrets, denied []string) conditions.State {
 	var reason string
-	var sentences []string
-	missing := 0
+	if len(denied) > 0 {
+		reason = ReasonHostNotAllowed
+	}
+	sentences, logins := slices.Clone(denied), false
 	for _, r := range refs {
-		why, says := r.trouble(secrets[r.secret])
-		if why == "" {
-			continue
-		}
-		if missing++; missing == 1 {
-			reason = why
-		}
-		if missing <= listed {
-			whose := fmt.Sprintf("Principal %s cannot authenticate with %s", r.authid, r.method)
-			if r.issuer != "" {
-				whose = "Tokens of " + r.issuer + " are not accepted"
-			}
-			sentences = append(sentences, whose+": "+says)
+		if why, says := r.trouble(secrets[r.secret]); why != "" {
+			reason, logins = cmp.Or(reason, why), logins || r.consequence == ""
+			sentences = append(sentences, r.affected()+": "+says)
 		}
 	}
-	if missing == 0 {
-		return conditions.True(ReasonResolved, "All Secrets that the principals need were found.")
+	if len(sentences) == 0 {
+		return conditions.True(ReasonResolved, "All Secrets that this object refers to were found.")
 	}
-	if missing > listed {
-		sentences = append(sentences, fmt.Sprintf("And %d more are missing.", missing-listed))
+	if more := len(sentences) - listed; more > 0 {
+		sentences = append(sentences[:listed], fmt.Sprintf("And %d more are missing.", more))
 	}
-	return conditions.False(reason, strings.Join(append(sentences, "Other principals are not affected."), " "))
+	if logins {
+		sentences = append(sentences, "Other principals are not affected.")
+	}
+	return conditions.False(reason, strings.Join(sentences, " "))
+}
+
+// affected returns what fails without the value.
+func (r reference) affected() string {
+	switch {
+	case r.consequence != "":
+		return r.consequence
+	case r.issuer != "":
+		return "Tokens of " + r.issuer + " are not accepted"
+	}
+	return fmt.Sprintf("Principal %s cannot authenticate with %s", r.authid, r.method)
 }
 
 // trouble says what is wrong with the value, and nothing of what it is.
@@ -206,6 +215,8 @@ func (r reference) trouble(secret Secret) (reason, says string) {
 		return ReasonKeyNotFound, fmt.Sprintf("Secret %s has no key %s: add it.", r.secret, r.key)
 	case len(value) == 0:
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is empty: set its value.", r.key, r.secret)
+	case r.header && !v1alpha1.ValidHeaderValue(string(value)):
+		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s has a line break or control character: set it to one line.", r.key, r.secret)
 	case r.octets && !isKey(value):
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is not 32 bytes in base64 or hex: set it to the key of RFC 5802.", r.key, r.secret)
 	}

@@ -45,6 +45,13 @@ func realmNotDeclared(realm string, cluster *v1alpha1.WampCluster) conditions.St
 		client.ObjectKeyFromObject(cluster), realm, realm))
 }
 
+// serviceOfOtherNamespace is the decision on a procedure with http outside the namespace of its realm. It
+// would get calls, even those of an authenticator, without a permission of that realm.
+func serviceOfOtherNamespace(realm *v1alpha1.WampRealm) conditions.State {
+	return conditions.False(ReasonNamespaceNotAllowed, fmt.Sprintf(
+		"A WampProcedure with spec.http has to be in the namespace of its WampRealm: create it in the namespace %s.", realm.Namespace))
+}
+
 func conflict(kind string, older client.Object, about string) conditions.State {
 	return conditions.False(ReasonConflict, fmt.Sprintf(
 		"The older %s %s already declares %s: delete one of the two.", kind, client.ObjectKeyFromObject(older), about))

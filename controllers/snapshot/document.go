@@ -67,16 +67,20 @@ func remarkOn(object client.Object) string {
 	return " Its permissions: " + strings.Join(narrowed, "; ") + "."
 }
 
-// clusterDocument tells routers of what size the cluster is, where partitionPolicy makes it matter to
-// them; elsewhere nothing, so that scaling is no new snapshot.
+// clusterDocument returns what routers need of the cluster: the allowed hosts, and its size where
+// partitionPolicy depends on it. Elsewhere the size is left out, so that scaling is no new snapshot.
 func clusterDocument(info ClusterInfo) []byte {
-	if info.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
+	spec := map[string]any{}
+	if info.Cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority {
+		spec["replicas"], spec["partitionPolicy"] = info.Routers, v1alpha1.PartitionMajority
+	}
+	if egress := info.Cluster.Spec.Egress; egress != nil {
+		spec["egress"] = egress
+	}
+	if len(spec) == 0 {
 		return nil
 	}
-	return newDocument(info.Cluster, v1alpha1.KindWampCluster, struct {
-		Replicas        int32                    `json:"replicas"`
-		PartitionPolicy v1alpha1.PartitionPolicy `json:"partitionPolicy"`
-	}{info.Routers, v1alpha1.PartitionMajority}).content
+	return newDocument(info.Cluster, v1alpha1.KindWampCluster, spec).content
 }
 
 // separator is the line before every document. No line in a document is like it: their strings
@@ -88,11 +92,18 @@ func bodyHash(body []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// written is what stands in the content of a snapshot: the hashes of the documents, and what the
-// realms among them refer to.
+// written is what stands in the content of a snapshot: the hashes of the documents, and what
+// they refer to.
 type written struct {
 	documents  map[ObjectKey]string
 	references map[ObjectKey][]reference
+}
+
+// refer records the references of a document.
+func (w written) refer(key ObjectKey, refs []reference) {
+	if len(refs) > 0 {
+		w.references[key] = refs
+	}
 }
 
 // document stands for a document together with those of the values that it refers to; empty when
@@ -129,11 +140,12 @@ func parse(content []byte) written {
 		}
 		key := ObjectKey{Kind: object.Kind, NamespacedName: client.ObjectKeyFromObject(&object)}
 		out.documents[key] = bodyHash(body)
-		realm := &v1alpha1.WampRealm{}
-		if key.Kind == v1alpha1.KindWampRealm && yaml.Unmarshal(body, realm) == nil {
-			if refs := references(realm); len(refs) > 0 {
-				out.references[key] = refs
-			}
+		realm, procedure := &v1alpha1.WampRealm{}, &v1alpha1.WampProcedure{}
+		switch {
+		case key.Kind == v1alpha1.KindWampRealm && yaml.Unmarshal(body, realm) == nil:
+			out.refer(key, references(realm))
+		case key.Kind == v1alpha1.KindWampProcedure && yaml.Unmarshal(body, procedure) == nil:
+			out.refer(key, targetReferences(procedure.Namespace, serviceTargets(procedure)))
 		}
 	}
 	return out

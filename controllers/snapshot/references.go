@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// reference is a value in a Secret that a principal cannot log in without.
+// reference is a value in a Secret that a principal, a webhook or an HTTP service needs.
 type reference struct {
 	secret types.NamespacedName
 	key    string
@@ -23,6 +23,10 @@ type reference struct {
 	issuer string
 	// source is the source of keys that are not in a Secret of the user.
 	source IssuerSource
+	// consequence names the webhook or HTTP service that fails without the value. It is empty for log-ins.
+	consequence string
+	// header reports that the value is that of an HTTP header.
+	header bool
 }
 
 // IssuerSource is where the keys of a token issuer are read; see issuers.Source.
@@ -31,7 +35,7 @@ type IssuerSource struct{ Issuer, CertificateAuthority string }
 // fetched reports whether the operator reads the value from an issuer.
 func (r reference) fetched() bool { return r.secret.Name == v1alpha1.IssuerKeysName }
 
-// references returns what the principals of a realm need, in their order.
+// references returns what the principals, issuers and webhooks of a realm need, in their order.
 func references(realm *v1alpha1.WampRealm) (refs []reference) {
 	for i := range realm.Spec.Principals {
 		p := &realm.Spec.Principals[i]
@@ -63,7 +67,7 @@ func references(realm *v1alpha1.WampRealm) (refs []reference) {
 			source: IssuerSource{t.Issuer, t.CertificateAuthority},
 		})
 	}
-	return refs
+	return append(refs, targetReferences(realm.Namespace, webhookTargets(realm))...)
 }
 
 // Issuers returns the documents with keys of issuers that the accepted realms refer to, and where each
@@ -84,7 +88,7 @@ func (s *Snapshot) Issuers() map[types.NamespacedName]map[string]IssuerSource {
 	return all
 }
 
-// References returns the Secrets that the accepted realms refer to, and of each the keys, in order
+// References returns the Secrets that the accepted objects refer to, and of each the keys, in order
 // and each once.
 func (s *Snapshot) References() map[types.NamespacedName][]string {
 	keys := map[types.NamespacedName][]string{}

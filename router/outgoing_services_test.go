@@ -107,7 +107,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 func TestHTTPServiceRegistration(t *testing.T) {
 	declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		s := serviceTest{newHTTPBackend(t), join(t, dev, 0)}
-		documents := serviceYAML(s.httpBackend, "", "concurrency: 1")
+		documents := strings.Replace(serviceYAML(s.httpBackend, "", "concurrency: 1"), "Override", "Require", 1)
 
 		// The service takes over from a single callee when that has left.
 		former, _ := callee(t, dev, 1, "single")

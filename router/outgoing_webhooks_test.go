@@ -186,3 +186,20 @@ func TestOutgoingWebhooks(t *testing.T) {
 		<-stopped
 	})
 }
+
+// The testament of a session whose replica was killed is sent by each other replica, with one id.
+func TestWebhookGetsTestamentOfKilledReplica(t *testing.T) {
+	b := newHTTPBackend(t)
+	replicas := processes(t, 3, loopbackEgress, webhookRealm(b))
+	c := wamptest.Join(t, replicas[0].address, "shop", wamp.JSON)
+	if _, err := c.Call("wamp.session.add_testament", "com.example.gone", []any{}, map[string]any{}); err != nil {
+		t.Fatal(err)
+	}
+	c.Listen("org.other", nil) // confirmed when all replicas have the list, with the testament
+	if err := replicas[0].process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	if first, second := b.next(), b.next(); first.id() != second.id() || !strings.Contains(first.body, "com.example.gone") {
+		t.Errorf("got %s %s and %s %s", first.id(), first.body, second.id(), second.body)
+	}
+}

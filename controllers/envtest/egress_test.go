@@ -1,6 +1,7 @@
 package envtest
 
 import (
+	"bytes"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -38,5 +39,5 @@ func TestHostsAndSecretsOfRequests(t *testing.T) {
 	w.create(&corev1.Secret{ObjectMeta: w.meta("backend"), StringData: map[string]string{"webhook": "1", "service": "2", "other": "3"}})
 	both(v1alpha1.ConditionResolvedRefs, metav1.ConditionTrue, "Resolved")
 	w.Eventually(w.credentials("demo", "backend")).WithTimeout(patient).Should(Equal(map[string]string{"webhook": "1", "service": "2"}))
-	w.Eventually(func() string { return w.snapshot("demo") }).Should(ContainSubstring("host: a.test"))
+	w.Eventually(func() string { return string(bytes.Join(w.parts("demo"), nil)) }).Should(ContainSubstring("host: a.test"))
 }

@@ -68,7 +68,7 @@ func (h *hooks) declare(concurrency int, topics ...string) {
 // publish publishes events with the ids 1 to n.
 func (h *hooks) publish(topic string, n int, args ...any) {
 	for i := range n {
-		h.Exporter("realm")(&cluster.Event{Topic: topic, Publication: wamp.ID(i + 1), Payload: wamp.MustPayload(wamp.CBOR, args, nil)})
+		h.Exporter("realm")(&cluster.Event{Topic: topic, Publication: wamp.ID(i + 1), Payload: wamp.MustPayload(wamp.JSON, args, nil)})
 	}
 }
 

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestCrossbarRESTComponents(t *testing.T) {
 		t.Fatalf("want two webhooks, one procedure and two hosts:\n%s", text)
 	}
 	service := docs.Procedures[0].Spec.HTTP
-	if hooks[0].URL != "https://api.shop.test/paid?a=1,2" || hooks[0].Method != "PUT" || hooks[1].Match != v1alpha1.PatternPrefix || service.Format != v1alpha1.FormatRequest {
+	if hooks[0].URL != "https://api.shop.test/paid?a=1,2" || hooks[0].Method != http.MethodPut || hooks[1].Match != v1alpha1.PatternPrefix || service.Format != v1alpha1.FormatRequest {
 		t.Errorf("fields are lost:\n%s", text)
 	}
 	for _, url := range []string{hooks[0].URL, hooks[1].URL, service.URL} {

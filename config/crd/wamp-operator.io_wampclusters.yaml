@@ -387,7 +387,7 @@ spec:
                   messagesPerSecond:
                     description: |-
                       messagesPerSecond is how many messages a client may send for long; 0, as when absent, for
-                      no limit. Beyond it the client is read more slowly, and nothing is refused.
+                      no limit. Beyond it the client is read more slowly, and nothing is refused. Pings count as messages.
                     format: int32
                     type: integer
                     x-kubernetes-validations:

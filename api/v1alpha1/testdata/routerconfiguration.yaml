@@ -14,6 +14,7 @@ cluster:
 documents:
 - /etc/wamp/documents
 drainDelay: 5s
+eventLoop: Enabled
 drainTimeout: 20s
 kind: RouterConfiguration
 limits:

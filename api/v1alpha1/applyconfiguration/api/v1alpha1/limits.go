@@ -50,7 +50,7 @@ type LimitsApplyConfiguration struct {
 	// without an answer it is dropped. 0s sends no pings; 30s when absent.
 	KeepAlive *v1.Duration `json:"keepAlive,omitempty"`
 	// messagesPerSecond is how many messages a client may send for long; 0, as when absent, for
-	// no limit. Beyond it the client is read more slowly, and nothing is refused.
+	// no limit. Beyond it the client is read more slowly, and nothing is refused. Pings count as messages.
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`
 	// messageBurst is how many messages it may send at once; those of one second when absent.
 	MessageBurst *int32 `json:"messageBurst,omitempty"`

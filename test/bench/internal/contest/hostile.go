@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -111,6 +113,9 @@ func (cfg Config) hostile(ctx context.Context) (*hostileResults, error) {
 	}
 	r.ended = counted(metrics.String())
 	r.print(cfg)
+	if !slices.ContainsFunc(r.clients, func(c *hostile.Report) bool { return c.Written > 0 }) {
+		return nil, errors.New("the hostile clients sent nothing")
+	}
 	return r, nil
 }
 

@@ -23,14 +23,17 @@ func newAllowance(share float64) *allowance {
 	return &allowance{share: share, began: time.Now(), spent: process.Own()}
 }
 
-// take waits until the process may do something again.
+// take waits until the process may do something again. Only the first in line looks at the clock:
+// hundreds that do so use up the allowance by themselves.
 func (a *allowance) take(over <-chan struct{}) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for {
 		wait := a.lacking()
 		if wait <= 0 {
 			return
 		}
-		timer := time.NewTimer(wait)
+		timer := time.NewTimer(max(wait, time.Millisecond))
 		select {
 		case <-timer.C:
 		case <-over:
@@ -41,8 +44,6 @@ func (a *allowance) take(over <-chan struct{}) {
 }
 
 func (a *allowance) lacking() time.Duration {
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	now, used := time.Now(), process.Own()-a.spent
 	earned := time.Duration(a.share * float64(now.Sub(a.began)))
 	if most := time.Duration(a.share * float64(window)); earned-used > most {

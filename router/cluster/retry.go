@@ -3,6 +3,10 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tinylib/msgp/msgp"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -50,7 +54,7 @@ func (x *calls) procedureName(r *routing) string {
 
 // failNoProcedure answers a call because there is no callee, unless the call can be held.
 func (x *calls) failNoProcedure(r *routing) {
-	text := fmt.Sprintf("no callee has registered %q", x.procedureName(r))
+	text := "no callee has registered " + quote(x.procedureName(r))
 	r.must = true
 	_, held := x.hold(r)
 	switch {
@@ -99,7 +103,18 @@ func answerLost(caller Caller, text string) {
 }
 
 func sentence(text string) wamp.Payload {
-	return wamp.MustPayload(wamp.MessagePack, []any{text}, nil)
+	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
+	return wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
+}
+
+// quote is strconv.Quote, and faster for usual URIs. A client can cause such an error with each message.
+func quote(s string) string {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.Quote(s)
+		}
+	}
+	return `"` + s + `"`
 }
 
 // Reroute returns a call from a callee here that has answered that it is not available (WAMP

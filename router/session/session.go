@@ -126,7 +126,6 @@ type Session struct {
 
 	cfg       Config
 	conn      Conn
-	format    wamp.Format
 	ctx       context.Context
 	protocol  Protocol
 	changes   changes
@@ -135,6 +134,7 @@ type Session struct {
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
 	finishes   bool
+	format     wamp.Format
 	attributes []Attribute // does not change once the client has joined
 
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
@@ -144,20 +144,20 @@ type Session struct {
 	handler     Handler             // nil before the client is admitted
 	suspender   transport.Suspender // nil before WELCOME
 	resume      func()
-	left        bool      // handler.Leave was called
 	finishBy    time.Time // see awaitCalls
-	reused      bool      // the connection had a session before
 	// fault is the close frame for a client on a WebSocket that violated the protocol.
 	fault           transport.CloseError
 	rules           *auth.Realm
 	role            *auth.Role
-	authorized      auth.Action // the last answer of an authorizer
 	in              wamp.Message
 	frame           []byte // the message that in aliases
-	large           bool   // frame is a large message
 	ahead           readAheadQueue
+	challengeMethod string      // the method of the CHALLENGE
+	authorized      auth.Action // the last answer of an authorizer
+	left            bool        // handler.Leave was called
+	reused          bool        // the connection had a session before
+	large           bool        // frame is a large message
 	continues       bool
-	challengeMethod string // the method of the CHALLENGE
 }
 
 // New returns the session of a connection. ctx ends when the router stops.

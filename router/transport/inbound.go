@@ -11,6 +11,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 )
 
 const (
@@ -176,7 +177,7 @@ func (p *conn) keepPart(payload []byte) error {
 		if err := p.chargeBuffer(cap(in.parts), size); err != nil {
 			return err
 		}
-		in.parts = append(make([]byte, 0, size), in.parts...)
+		in.parts = turns.Resize(in.parts, size)[:len(in.parts)]
 	}
 	in.parts = append(in.parts, payload...)
 	return nil
@@ -234,6 +235,7 @@ const bytesOfFrame = 4 << 10
 func (p *conn) countFrame(length int) error {
 	if p.in.frames >= framesAtOnce {
 		if p.maySuspend() {
+			p.loop.endSolo()
 			p.loop.next = eventloop.Later
 			return ErrSuspended
 		}
@@ -261,6 +263,9 @@ func (p *conn) fill(total int) error {
 		}
 	} else {
 		in.compact(total)
+	}
+	if p.maySuspend() {
+		p.loop.chooseReader(in.messages)
 	}
 	p.countMessages()
 	if p.woken.Load() {
@@ -353,9 +358,7 @@ func (p *conn) resize(size int) error {
 }
 
 func (in *inbound) move(size int) {
-	b := make([]byte, size)
-	in.w = copy(b, in.buf[in.r:in.w])
-	in.buf, in.r = b, 0
+	in.buf, in.r, in.w = turns.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
 }
 
 // compact moves the data to the start of the buffer when the rest of a frame of total bytes needs

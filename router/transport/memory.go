@@ -27,14 +27,14 @@ func (in *inbound) cost(size int) int {
 // chargeBuffer takes the difference between an old and a new buffer size from the budget, or
 // returns it. It blocks while there is no memory, and its error ends the connection.
 func (p *conn) chargeBuffer(old, size int) error {
+	if size > maxLoopMessage {
+		p.via.BeforeWait()
+	}
 	n := p.in.cost(size) - p.in.cost(old)
 	switch {
 	case n < 0:
 		p.cfg.Memory.Give(-n)
 	case n > 0:
-		if size > maxLoopMessage {
-			p.via.BeforeWait()
-		}
 		if err := p.takeMemory(n); err != nil {
 			return err
 		}

@@ -27,6 +27,8 @@ const (
 	flushAfter = 16 << 10
 	// maxLoopMessage is the size above which a message is read and handled outside of the loop.
 	maxLoopMessage = 128 << 10
+	// maxRead bounds one system call, during which the goroutine cannot be preempted.
+	maxRead = 256 << 10
 )
 
 // looped is the part of a connection in an event loop. It implements eventloop.Reader.
@@ -39,6 +41,12 @@ type looped struct {
 	resume   func()
 	suspends bool           // ReadOrSuspend is running
 	next     eventloop.Next // Never unless reading is suspended
+
+	// See solo.go.
+	large       bool // the messages of the streak
+	streak      uint8
+	streakSince int64       // watcher time
+	solo        *soloReader // nil unless the connection is solo
 }
 
 // ReadOrSuspend implements Suspender.
@@ -61,6 +69,10 @@ func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.suspends }
 
 // read reads once, for a frame of total bytes. It flushes before it waits.
 func (p *conn) read(b []byte, total int) (int, error) {
+	b = b[:min(len(b), maxRead)]
+	if p.loop != nil && p.loop.solo != nil {
+		return p.loop.readSolo(b)
+	}
 	if !p.maySuspend() || total > maxLoopMessage {
 		p.via.BeforeWait()
 		return p.sock.Read(b)

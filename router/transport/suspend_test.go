@@ -78,6 +78,35 @@ func TestStepIsBounded(t *testing.T) {
 	}
 }
 
+func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
+	needLoop(t)
+	cert, pool := certificate(t)
+	for _, size := range []int{1, soloSize} {
+		solo := make(chan bool, 10)
+		s := &Server{TLS: tlsOf(cert)}
+		s.Handler = func(c Conn) {
+			for {
+				if _, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) }); err != nil {
+					return
+				}
+				solo <- c.(*conn).loop.solo != nil
+			}
+		}
+		nc := encryptedPeer(t, connect(t, startServer(t, s)), tlsClient(pool))
+		for range 2 {
+			eventually(t, func() bool {
+				write(t, nc, string([]byte{0, 0, byte(size >> 8), byte(size)})+strings.Repeat("x", size))
+				return within(t, solo)
+			})
+			eventually(t, func() bool {
+				write(t, nc, rawCall+rawCall)
+				within(t, solo)
+				return !within(t, solo)
+			})
+		}
+	}
+}
+
 // trickle writes one byte at a time.
 type trickle struct{ net.Conn }
 

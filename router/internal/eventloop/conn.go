@@ -36,10 +36,11 @@ type Conn struct {
 	mu       sync.Mutex
 	input    sync.Cond
 	deadline *time.Timer
-	readable bool // there was an event since the socket was last found empty
-	expired  bool // the read deadline has passed
-	parked   bool // the reader waits for input
-	closed   bool // set with mu and out.mu held
+	solo     *solo // nil while the loop watches the input
+	readable bool  // there was an event since the socket was last found empty
+	expired  bool  // the read deadline has passed
+	parked   bool  // the reader waits for input
+	closed   bool  // set with mu and out.mu held
 
 	out output
 }
@@ -114,7 +115,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 		return 0, os.ErrDeadlineExceeded
 	case len(b) == 0:
 		return 0, nil
-	case !c.readable:
+	case !c.readable && c.solo == nil:
 		return 0, ErrWouldBlock
 	}
 	n, errno := socket.ReadFD(c.fd, b)
@@ -147,6 +148,7 @@ func (c *Conn) PeerClosed() bool { return c.hungUp.Load() }
 
 // SetReadDeadline implements net.Conn. A Reader that waits for input gets a step at the deadline.
 func (c *Conn) SetReadDeadline(t time.Time) error {
+	defer c.EndSolo()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -207,6 +209,7 @@ func (c *Conn) Close() error {
 	if again {
 		return net.ErrClosed
 	}
+	c.EndSolo()
 	c.loop.poller.remove(c.fd)
 	closeSocket(c.fd)
 	c.loop.remove(c)

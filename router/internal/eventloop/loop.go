@@ -3,6 +3,7 @@ package eventloop
 import (
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
@@ -29,12 +30,13 @@ const (
 )
 
 // stallCheck is how often a loop that has work is checked for a blocked step.
-const stallCheck = 5 * time.Millisecond
+const stallCheck = 10 * time.Millisecond
 
 // Loop is an event loop. Its methods may be called from any goroutine.
 type Loop struct {
-	poller   *poller
-	watchdog *time.Timer
+	poller      *poller
+	watchdog    *time.Timer
+	calm, solos atomic.Int32 // see solo.go
 
 	mu     sync.Mutex // locked after Conn.mu
 	conns  map[uint64]*Conn

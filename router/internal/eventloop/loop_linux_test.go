@@ -233,3 +233,41 @@ func TestClosedLoopLeavesConnectionUsable(t *testing.T) {
 	send(t, server, "open")
 	expect(t, peer, "open")
 }
+
+func TestSolo(t *testing.T) {
+	c, peer := connect(t, newLoop(t))
+	if c.BeginSolo(false) || !c.BeginSolo(true) {
+		t.Fatal("a new loop must permit only connections with large messages to be solo")
+	}
+	waits, result := make(chan struct{}, 100), make(chan bool)
+	go func() {
+		for range 2 {
+			result <- c.ReadSolo(func(uintptr) bool {
+				n, _ := c.Read(make([]byte, 8))
+				waits <- struct{}{}
+				return n > 0
+			})
+		}
+	}()
+	<-waits
+	send(t, peer, "solo")
+	if !<-result {
+		t.Error("the input was not read")
+	}
+	must(t, c.SetReadDeadline(time.Time{}))
+	if <-result {
+		t.Error("a deadline did not end the wait")
+	}
+	startEcho(c, nil)
+	for range 100 {
+		send(t, peer, "loop")
+		expect(t, peer, "loop")
+	}
+	if !c.BeginSolo(true) {
+		t.Fatal("the connection cannot be solo again")
+	}
+	must(t, c.Close())
+	if _, err := peer.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("the second descriptor kept the socket open: %v", err)
+	}
+}

@@ -59,10 +59,30 @@ func (p *poller) close() {
 	closeSocket(p.waker)
 }
 
-func (p *poller) add(fd int, id uint64) error {
-	e := unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
-	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, unix.EPOLL_CTL_ADD, fd, &e))
+// control sets the events of a socket. input is EPOLLIN or 0.
+func (p *poller) control(op, fd int, id uint64, input uint32) error {
+	e := unix.EpollEvent{Events: input | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
+	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd, &e))
 }
+
+func (p *poller) add(fd int, id uint64) error {
+	return p.control(unix.EPOLL_CTL_ADD, fd, id, unix.EPOLLIN)
+}
+
+// detach leaves the input of a socket to Go's poller. It returns nil when there is no descriptor for that.
+func (p *poller) detach(fd int, id uint64) *solo {
+	second, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	s := &solo{file: os.NewFile(uintptr(second), "socket")}
+	s.raw, _ = s.file.SyscallConn() // fails only for a nil file
+	_ = p.control(unix.EPOLL_CTL_MOD, fd, id, 0)
+	return s
+}
+
+// attach reverts detach. A change of a socket that was added allocates nothing, and cannot fail.
+func (p *poller) attach(fd int, id uint64) { _ = p.control(unix.EPOLL_CTL_MOD, fd, id, unix.EPOLLIN) }
 
 func (p *poller) remove(fd int) { _ = unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, fd, nil) }
 

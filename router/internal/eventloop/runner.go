@@ -52,6 +52,7 @@ func (r *runner) run() {
 		default:
 			r.poll()
 			now = backlog.Now()
+			r.countTurn()
 			r.beginTurn(now)
 		}
 	}

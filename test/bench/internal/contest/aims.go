@@ -57,8 +57,10 @@ func printAims(out io.Writer, results Results) {
 	for _, i := range idlers {
 		if r := results.Idle[i]; r != nil && i.limit > 0 {
 			aim(perSession(r)/1024 <= i.limit, "memory of an idle session, %v: %.1f KiB, at most %.0f", i, perSession(r)/1024, i.limit)
-			aim(r.Busy < idleBusy, "CPU with %d of them: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
 		}
+	}
+	if r := results.Idle[idlers[0]]; r != nil {
+		aim(r.Busy < idleBusy, "CPU with %d idle sessions: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
 	}
 	if r := results.Hostile; r != nil {
 		r.aims(aim)

@@ -1,0 +1,45 @@
+package turns
+
+import (
+	"runtime"
+	"sync"
+)
+
+// copyChunk is how many bytes are copied without a chance to preempt the goroutine.
+const copyChunk = 64 << 10
+
+// copying admits large copies to half of the processors, so that others are free for small messages.
+var copying = struct {
+	sync.Mutex
+	done    sync.Cond
+	running int
+}{}
+
+func init() { copying.done.L = &copying.Mutex }
+
+// Resize returns a new buffer of the given size that begins with b. The first use of megabytes of memory can
+// take tens of milliseconds. A plain copy cannot be preempted meanwhile, and so stops the whole
+// process when the garbage collector begins or ends. Resize may wait when size is large.
+func Resize(b []byte, size int) []byte {
+	if size < large {
+		to := make([]byte, size)
+		copy(to, b)
+		return to
+	}
+	copying.Lock()
+	for copying.running >= max(1, runtime.GOMAXPROCS(0)/2) {
+		copying.done.Wait()
+	}
+	copying.running++
+	copying.Unlock()
+	to := make([]byte, size)
+	for at := 0; at < len(b); at += copyChunk {
+		copy(to[at:], b[at:min(at+copyChunk, len(b))])
+		runtime.Gosched()
+	}
+	copying.Lock()
+	copying.running--
+	copying.done.Signal()
+	copying.Unlock()
+	return to
+}

@@ -98,6 +98,7 @@ func reuse(buffer []byte) []byte {
 }
 
 // manySubscribers is the number of subscribers above which a delivery takes too long for an event loop.
+// They count once more for each KiB of the event, which may have to be compressed for each.
 const manySubscribers = 256
 
 // to sends the event to the subscribers of one topic or pattern.
@@ -107,7 +108,7 @@ func (d *delivery) to(t *topic) {
 	}
 	d.m.ID = t.id
 	subscribers := t.list()
-	if len(subscribers) > manySubscribers {
+	if len(subscribers)*(1+d.event.Payload.Size()>>10) > manySubscribers {
 		d.event.Via.BeforeWait()
 	}
 	for _, s := range subscribers {

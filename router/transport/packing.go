@@ -158,6 +158,9 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 	} else {
 		b = append(b, encoded...)
 	}
+	if len(b) >= soloSize && via.InLoop() { // compression takes a millisecond
+		via.BeforeWait()
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	p.out.mu.Lock()

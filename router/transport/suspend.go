@@ -125,5 +125,7 @@ func (s *Server) startLoop() {
 	var err error
 	if s.loop, err = eventloop.New(); err != nil {
 		s.Log.Warn("cannot start the event loop, each connection gets a goroutine", "error", err)
+		return
 	}
+	s.Log.Info("clients are read in an event loop")
 }

@@ -30,14 +30,16 @@ type Conn struct {
 	fd            int    // used with mu or out.mu held
 	local, remote net.Addr
 	reader        Reader
-	queued        *Conn // the next one in a queue; guarded by Loop.mu
+	queued        *Conn // the next one in a queue; guarded by the lock of that queue
 	hungUp        atomic.Bool
 
 	mu       sync.Mutex
 	input    sync.Cond
 	deadline *time.Timer
 	solo     *solo // nil while the loop watches the input
+	streak   uint8 // see floodSteps
 	readable bool  // there was an event since the socket was last found empty
+	urgent   bool  // the peer has sent urgent data, at which a read stops
 	expired  bool  // the read deadline has passed
 	parked   bool  // the reader waits for input
 	closed   bool  // set with mu and out.mu held
@@ -75,6 +77,10 @@ func (c *Conn) schedule(next Next) {
 		go func() { c.Start(c.reader, c.reader.Step()) }()
 		return
 	}
+	if c.floods(next) {
+		c.loop.floods.add(c)
+		return
+	}
 	c.loop.enqueue(c, next)
 }
 
@@ -98,7 +104,7 @@ func (c *Conn) notify(e event) {
 	}
 	if e.readable {
 		c.mu.Lock()
-		c.readable = true
+		c.readable, c.urgent = true, c.urgent || e.urgent
 		c.signal()
 		c.mu.Unlock()
 	}
@@ -130,7 +136,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 	}
 	// A short read has emptied the socket (epoll(7)), which saves a system call. But the end of the
 	// stream has no event of its own when it arrived with the last bytes.
-	c.readable = n == len(b) || c.hungUp.Load()
+	c.readable = n == len(b) || c.urgent || c.hungUp.Load()
 	return n, nil
 }
 

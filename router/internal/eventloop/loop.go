@@ -37,6 +37,7 @@ type Loop struct {
 	poller      *poller
 	watchdog    *time.Timer
 	calm, solos atomic.Int32 // see solo.go
+	floods      floods
 
 	mu     sync.Mutex // locked after Conn.mu
 	conns  map[uint64]*Conn

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,7 +52,7 @@ func sockets(t *testing.T) (server, client *net.TCPConn) {
 	t.Helper()
 	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	must(t, err)
-	defer ln.Close()
+	defer func() { _ = ln.Close() }()
 	client, err = net.DialTCP("tcp", nil, ln.Addr().(*net.TCPAddr))
 	must(t, err)
 	must(t, client.SetDeadline(time.Now().Add(patience)))
@@ -126,7 +127,7 @@ func TestNoInputIsMissed(t *testing.T) {
 		startEcho(c, []func(*backlog.Via){nil, (*backlog.Via).BeforeWait}[i%2])
 		wg.Go(func() {
 			for n := 1; n <= 26 && !t.Failed(); n++ {
-				text := "abcdefghijklmnopqrstuvwxyz"[:n]
+				text := strings.Repeat("abcdefghijklmnopqrstuvwxyz"[:n], 1+n/8) // the last ones are floods
 				send(t, peer, text)
 				expect(t, peer, text)
 			}
@@ -141,7 +142,7 @@ func TestInputAndEndBeforeAdopt(t *testing.T) {
 	must(t, peer.CloseWrite())
 	c, err := newLoop(t).Adopt(server)
 	must(t, err)
-	defer c.Close()
+	defer func() { _ = c.Close() }()
 	eventually(t, "the end is seen before the input is read", c.PeerClosed)
 	ended := startEcho(c, nil)
 	expect(t, peer, "early")
@@ -270,4 +271,21 @@ func TestSolo(t *testing.T) {
 	if _, err := peer.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("the second descriptor kept the socket open: %v", err)
 	}
+}
+
+func TestInputBehindUrgentData(t *testing.T) {
+	server, peer := sockets(t)
+	raw, err := peer.SyscallConn()
+	must(t, err)
+	must(t, raw.Control(func(fd uintptr) { must(t, syscall.Sendmsg(int(fd), []byte("ab!"), nil, nil, syscall.MSG_OOB)) }))
+	send(t, peer, "cd")
+	l := newLoop(t)
+	c, err := l.Adopt(server)
+	must(t, err)
+	defer func() { _ = c.Close() }()
+	other, otherPeer := connect(t, l)
+	must(t, otherPeer.Close())
+	eventually(t, "the events so far are handled", other.PeerClosed)
+	startEcho(c, nil)
+	expect(t, peer, "abcd")
 }

@@ -61,7 +61,7 @@ func (p *poller) close() {
 
 // control sets the events of a socket. input is EPOLLIN or 0.
 func (p *poller) control(op, fd int, id uint64, input uint32) error {
-	e := unix.EpollEvent{Events: input | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
+	e := unix.EpollEvent{Events: input | unix.EPOLLPRI | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
 	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd, &e))
 }
 
@@ -101,8 +101,9 @@ func (p *poller) poll(wait bool) []event {
 	for i, e := range p.fetched[:p.n] {
 		p.events[i] = event{
 			id:       uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32,
-			readable: e.Events&(unix.EPOLLIN|unix.EPOLLRDHUP|broken) != 0,
+			readable: e.Events&(unix.EPOLLIN|unix.EPOLLPRI|unix.EPOLLRDHUP|broken) != 0,
 			writable: e.Events&(unix.EPOLLOUT|broken) != 0,
+			urgent:   e.Events&unix.EPOLLPRI != 0,
 			hungUp:   e.Events&(unix.EPOLLRDHUP|broken) != 0,
 		}
 	}

@@ -163,7 +163,7 @@ func (r *runner) mark() {
 
 // event is a change of the state of a socket.
 type event struct {
-	id                         uint64
-	conn                       *Conn
-	readable, writable, hungUp bool
+	id                                 uint64
+	conn                               *Conn
+	readable, writable, hungUp, urgent bool
 }

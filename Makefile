@@ -37,7 +37,15 @@ test-unit: ## Test the router and the tools, with the race detector and the simu
 	go test -race -timeout 15m $$(go list ./... | grep -vE '/(api|controllers|charts|cmd/wamp-operator)(/|$$)')
 	go test ./router/cluster ./router/transport -run 'TestSimulation|TestHundredMembers|TestBubbleManyMembers|TestIdleConnectionIsSmall' # not with the race detector
 	go test ./router -run 'TestFlood$$' # nor this
+	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN='EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage'
 	cd test/bench && go vet ./... && go test -race ./...
+
+ROUTER_RUN ?= .
+
+.PHONY: test-no-loop
+test-no-loop: ## Test the router with a goroutine for each connection, in about 5 minutes (make test runs a part)
+	ROUTER_TEST_EVENT_LOOP=off go test ./router/transport
+	ROUTER_TEST_EVENT_LOOP=off go test -timeout 15m ./router -run '$(ROUTER_RUN)'
 
 # How many seeds the simulation runs, and from which one: make sim SEEDS=5000 FIRST=1
 SEEDS ?= 2000

@@ -14,7 +14,7 @@ bench-build:
 	@cd $(BENCH_SRC) && CGO_ENABLED=0 go build -o $(BENCH_BIN)/ ./cmd/... github.com/nats-io/nats-server/v2
 
 .PHONY: bench
-bench: bench-build ## Compare speed with nexus and nats-server, in about 9 minutes (BENCH='-only "1x1" -rounds 5')
+bench: bench-build ## Compare speed with nexus and nats-server, in about 17 minutes (BENCH='-only "1x1" -rounds 5')
 	@$(BENCH_BIN)/bench $(BENCH)
 
 .PHONY: bench-quick

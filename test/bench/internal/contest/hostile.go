@@ -74,6 +74,10 @@ func (cfg Config) hostile(ctx context.Context) (*hostileResults, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+	more := hostileLimits
+	if !cfg.Entries.MatchString(raw.String()) && cfg.Entries.MatchString(plain.String()) {
+		more += noLoop
+	}
 	var routers [2]*set // this and the other
 	for i := range routers {
 		at := filepath.Join(dir, strconv.Itoa(i))
@@ -82,7 +86,7 @@ func (cfg Config) hostile(ctx context.Context) (*hostileResults, error) {
 		}
 		s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
 		defer s.stop()
-		if err := startRouters(ctx, cfg.Bin, at, 1, hostileLimits, s); err != nil {
+		if err := startRouters(ctx, cfg.Bin, at, 1, more, s); err != nil {
 			return nil, err
 		}
 		routers[i] = s

@@ -38,7 +38,7 @@ func convertBondy(out *output, root *value) error {
 			why = "a prototype"
 		case from.yes("is_sso_realm"):
 			why = "for single sign-on"
-		case from.at("allow_connections") != nil && !from.yes("allow_connections"):
+		case turnedOff(all, from, "allow_connections"):
 			why = "which allows no connections"
 		}
 		if why != "" {
@@ -63,8 +63,16 @@ func convertBondy(out *output, root *value) error {
 	return nil
 }
 
+// turnedOff reports whether a property is false in a realm or, if the realm does not set it, in its prototype.
+func turnedOff(all map[string]*value, realm *value, property string) bool {
+	if realm.at(property) == nil {
+		realm = all[realm.word("prototype_uri")]
+	}
+	return realm.at(property) != nil && !realm.yes(property)
+}
+
 func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
-	r := &bondyRealm{uri: from.word("uri"), from: from, groups: map[string][]string{}}
+	r := &bondyRealm{uri: from.word("uri"), from: from, groups: map[string][]string{}, open: turnedOff(all, from, "security_enabled")}
 	for part, depth := from, 0; part != nil && depth < 10; part, depth = all[part.word("prototype_uri")], depth+1 {
 		if r.methods == nil {
 			r.methods = part.words("authmethods")
@@ -81,7 +89,6 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 		r.users = append(r.users, part.objects("users")...)
 		r.sources = append(r.sources, part.objects("sources")...)
 		r.grants = append(r.grants, part.objects("grants")...)
-		r.open = r.open || part.at("security_enabled") != nil && !part.yes("security_enabled")
 	}
 	return r
 }

@@ -344,3 +344,46 @@ func TestNexus(t *testing.T) {
 		}
 	}
 }
+
+func TestNexusTemplateAlone(t *testing.T) {
+	result, docs := converted(t, `{"router": {"realm_template": {"anonymous_auth": true}}}`)
+	if len(docs.Realms) != 1 || docs.Realms[0].Spec.Anonymous == nil || !bytes.Contains(result.Documents, []byte("made of realm_template")) {
+		t.Errorf("want one realm with the template's access, and a comment:\n%s", result.Documents)
+	}
+}
+
+func TestBondyRealmOverridesItsPrototype(t *testing.T) {
+	result, docs := converted(t, `[
+		{"uri": "base", "is_prototype": true, "security_enabled": false, "allow_connections": false},
+		{"uri": "closed", "prototype_uri": "base"},
+		{"uri": "open", "prototype_uri": "base", "allow_connections": true},
+		{"uri": "secured", "prototype_uri": "base", "allow_connections": true, "security_enabled": true}]`)
+	permissions := map[string]int{}
+	for _, r := range docs.Realms {
+		permissions[r.Spec.Realm] = len(r.Spec.Roles[0].Permissions)
+	}
+	if want := map[string]int{"open": 1, "secured": 0}; !maps.Equal(permissions, want) {
+		t.Errorf("permissions by realm: %v, want %v\n%s", permissions, want, result.Documents)
+	}
+}
+
+func TestCrossbarBridgeOptionsAreNamed(t *testing.T) {
+	result, _ := converted(t, node(`{"name": "cron"}`, `{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {"notify": {
+		"type": "publisher", "realm": "shop", "role": "cron",
+		"options": {"key": "k", "secret": "s", "debug": true, "post_body_limit": 100, "require_tls": true}}}}`, ""))
+	if want := "of the path /notify: post_body_limit, require_tls."; !bytes.Contains(result.Documents, []byte(want)) {
+		t.Errorf("want %q in:\n%s", want, result.Documents)
+	}
+}
+
+func TestCrossbarSaltedSecrets(t *testing.T) {
+	const key = "RyxIBlcHeAO+pBfKFVQHtg==" // by Python's hashlib.pbkdf2_hmac
+	for secret, want := range map[string]string{key: key, "from the environment": key, "${SHOP_SECRET}": key, "${UNSET}": ""} {
+		_, docs := converted(t, node(`{"name": "user"}`, web(`{"wampcra": {"type": "static", "users": {
+			"ann": {"secret": "`+secret+`", "role": "user", "salt": "pepper", "iterations": 100, "keylen": 16}}}}`), ""))
+		ref := docs.Realms[0].Spec.Principals[0].WampCRA.SecretRef
+		if values, _ := docs.Secret(docs.Realms[0].Namespace, ref.Name); string(values[ref.Key]) != want {
+			t.Errorf("the secret %q is stored as %q, want %q", secret, values[ref.Key], want)
+		}
+	}
+}

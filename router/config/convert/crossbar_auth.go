@@ -3,11 +3,13 @@ package convert
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
 // admit converts the authentication of all transports.
@@ -102,15 +104,7 @@ func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, path, method stri
 	case "ticket":
 		p.Ticket = &v1alpha1.TicketCredential{SecretRef: c.secret(p.AuthID, method, from.word("ticket"))}
 	case "wampcra":
-		p.WampCRA = &v1alpha1.CRACredential{SecretRef: c.secret(p.AuthID, method, from.word("secret"))}
-		if salt := from.word("salt"); salt != "" {
-			p.WampCRA.Salted = &v1alpha1.CRASalt{Salt: salt, Iterations: count(from, "iterations", 1000), KeyLength: count(from, "keylen", 32)}
-			if s := p.WampCRA.Salted; s.Iterations < 100 || s.Iterations > 10000000 || s.KeyLength < 16 || s.KeyLength > 64 {
-				p.WampCRA = nil
-				r.note("spec.principals", "%s needs a new secret: keys are derived with 100 to 10000000 iterations, and have 16 to 64 bytes.", p.AuthID)
-				c.hint("%s needs a new secret for wampcra: wamp-router credential wampcra", p.AuthID)
-			}
-		}
+		p.WampCRA = c.craCredential(r, p.AuthID, from)
 	case "scram":
 		p.SCRAM = &v1alpha1.SCRAMCredential{
 			KDF: v1alpha1.KDF(from.word("kdf")), Salt: from.word("salt"), Iterations: count(from, "iterations", 4096), Memory: count(from, "memory", 0),
@@ -135,6 +129,36 @@ func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, path, method stri
 	default:
 		r.note(path, "Without counterpart: the method %s.", method)
 	}
+}
+
+// craCredential returns the WAMP-CRA credential of a user, or nil if it cannot be used here.
+func (c *crossbar) craCredential(r *realm, authID string, from *value) *v1alpha1.CRACredential {
+	credential := &v1alpha1.CRACredential{}
+	secret := from.word("secret")
+	if salt := from.word("salt"); salt != "" {
+		credential.Salted = &v1alpha1.CRASalt{Salt: salt, Iterations: count(from, "iterations", 1000), KeyLength: count(from, "keylen", 32)}
+		var err error
+		if secret, err = c.saltedKey(secret, *credential.Salted); err != nil {
+			r.note("spec.principals", "%s needs a new secret: %s.", authID, err.Error())
+			c.hint("%s needs a new secret for wampcra: wamp-router credential wampcra", authID)
+			return nil
+		}
+	}
+	credential.SecretRef = c.secret(authID, "wampcra", secret)
+	return credential
+}
+
+// saltedKey returns the derived key for the secret of a user with a salt. In older versions of Crossbar.io
+// the secret is that key, in newer ones the password. An unset environment variable is returned as it is.
+func (c *crossbar) saltedKey(secret string, s v1alpha1.CRASalt) (string, error) {
+	if s.Iterations < 100 || s.Iterations > 10000000 || s.KeyLength < 16 || s.KeyLength > 64 {
+		return "", errors.New("keys are derived with 100 to 10000000 iterations, and have 16 to 64 bytes")
+	}
+	text, _ := c.expand(secret)
+	if text == "" || auth.Derived(strings.TrimSpace(text), int(s.KeyLength)) {
+		return secret, nil
+	}
+	return auth.DeriveCRA(text, s)
 }
 
 // publicKeys returns the valid keys of a principal.
@@ -165,14 +189,24 @@ func (c *crossbar) clientCertificate(r *realm, p *v1alpha1.Principal, sha1 strin
 	c.hint("%s logs in with a certificate that is known by its SHA-1 alone: put it beside %s and convert again", p.AuthID, c.in.Name)
 }
 
-// secret keeps a value. It can be the name of an environment variable of Crossbar.io.
-func (c *crossbar) secret(of, method, text string) v1alpha1.SecretKeyReference {
+// expand returns a text, or for ${NAME} the value of that environment variable. If the variable is not
+// set, it returns the name as unset.
+func (c *crossbar) expand(text string) (expanded, unset string) {
 	name, variable := strings.CutPrefix(text, "${")
 	name, closed := strings.CutSuffix(name, "}")
-	if !variable || !closed {
-		return c.secrets.keep(of, method, text)
+	if !variable || !closed || name == "" {
+		return text, ""
 	}
 	if text, ok := c.in.LookupEnv(name); ok {
+		return text, ""
+	}
+	return "", name
+}
+
+// secret keeps a value. It can be the name of an environment variable of Crossbar.io.
+func (c *crossbar) secret(of, method, text string) v1alpha1.SecretKeyReference {
+	text, name := c.expand(text)
+	if name == "" {
 		return c.secrets.keep(of, method, text)
 	}
 	ref := c.secrets.missing(of, method)

@@ -138,6 +138,9 @@ func (c *crossbar) newBridge(path, kind string, service *value) {
 			b.key, b.secret = b.webhook, secret
 		}
 	}
+	if names := options.unread("debug"); len(names) > 0 {
+		c.top.note("spec.listener", "Not converted, of the path %s: %s. See docs/http.md.", path, strings.Join(names, ", "))
+	}
 	c.bridges = append(c.bridges, b)
 }
 

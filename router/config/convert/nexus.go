@@ -10,21 +10,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
+// templateRealm names the realm of a configuration that has only a realm_template.
+const templateRealm = "realm1"
+
 func convertNexus(out *output, root *value) error {
 	router := root.object("router")
-	realms := router.objects("realms")
-	if len(realms) == 0 {
+	realms, template := router.objects("realms"), router.object("realm_template")
+	if len(realms) == 0 && template == nil {
 		return errors.New("router.realms is empty, so there is nothing to convert")
 	}
-	if err := out.begin(realms[0].required("uri")); err != nil {
+	first := templateRealm
+	if len(realms) > 0 {
+		first = realms[0].required("uri")
+	}
+	if err := out.begin(first); err != nil {
 		return err
 	}
-	if router.object("realm_template") != nil {
+	if template != nil {
 		out.top.note("spec.realms", "Without counterpart: realm_template. Add a WampRealm for each realm that clients use.")
 		out.hint("realms are not created on demand: add a WampRealm for each one that clients use")
 	}
 	for _, realm := range realms {
-		nexusRealm(out, realm)
+		nexusRealm(out, out.realm(realm.required("uri")), realm)
+	}
+	if len(realms) == 0 {
+		r := out.realm(templateRealm)
+		r.note("spec.realm", "made of realm_template: write the name that clients use")
+		nexusRealm(out, r, template)
 	}
 	nexusListener(out, root)
 	router.skip("realms", "realm_template")
@@ -34,8 +46,7 @@ func convertNexus(out *output, root *value) error {
 	return nil
 }
 
-func nexusRealm(out *output, from *value) {
-	r := out.realm(from.required("uri"))
+func nexusRealm(out *output, r *realm, from *value) {
 	if from.yes("anonymous_auth") {
 		const role = "anonymous"
 		all := []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe}

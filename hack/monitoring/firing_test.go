@@ -50,6 +50,8 @@ const good = `load 1m
   wamp_router_procedure_calls_total{namespace="apps", wamp_cluster="demo", pod="demo-0", realm="r", procedure="rare", match="exact", outcome="ok"} 0 0 1x58
   wamp_router_procedure_calls_total{namespace="apps", wamp_cluster="demo", pod="demo-0", realm="r", procedure="rare", match="exact", outcome="error"} 0 0 0 1x57
   wamp_router_procedure_calls_late_total{namespace="apps", wamp_cluster="demo", pod="demo-0", realm="r", procedure="rare", match="exact"} 0 0 0 1x57
+  wamp_router_webhook_events_total{namespace="apps", wamp_cluster="demo", pod="demo-0", realm="r", webhook="w", outcome="delivered"} 0+600x60
+  wamp_router_webhook_events_total{namespace="apps", wamp_cluster="demo", pod="demo-0", realm="r", webhook="w", outcome="rejected"} 2x60
   wamp_router_connections_dropped_total{namespace="apps", wamp_cluster="demo", pod="demo-0", reason="silence"} 0+1x60
   wamp_router_connections_dropped_total{namespace="apps", wamp_cluster="demo", pod="demo-0", reason="stall"} 4x60
   wamp_router_connections_refused_total{namespace="apps", wamp_cluster="demo", pod="demo-0", reason="full"} 0x60
@@ -85,6 +87,7 @@ const rollout = `load 1m
 
 const (
 	where     = `namespace="apps", wamp_cluster="demo"`
+	webhook   = where + `, pod="demo-0", realm="r", webhook="w"`
 	procedure = where + `, pod="demo-0", realm="r", procedure="p", match="exact"`
 )
 
@@ -116,6 +119,7 @@ var faults = map[string]string{
 	"WampProcedureHasNoCallee": `wamp_router_procedure_calls_total{` + procedure + `, outcome="no_callee"} 0+1x60`,
 	"WampProcedureFails":       `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+90x60` + "\n  " + `wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+10x60`,
 	"WampProcedureSlow":        `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_calls_late_total{` + procedure + `} 0+2x60`,
+	"WampWebhookDropsEvents":   `wamp_router_webhook_events_total{` + webhook + `, outcome="overflow"} 0+50x60`,
 	"WampClientsTooSlow":       `wamp_router_connections_dropped_total{` + where + `, reason="stall"} 0+1x60`,
 	"WampConnectionsRefused":   `wamp_router_connections_refused_total{` + where + `, reason="full"} 0+5x60`,
 	"WampLogInsFail": `wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="denied"} 0+30x60` + "\n  " +
@@ -126,6 +130,8 @@ var faults = map[string]string{
 var others = map[string]string{
 	// There are no pods to read metrics of.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
+	// A single event is lost.
+	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
 
 var calm = map[string]string{

@@ -251,6 +251,15 @@ groups:
       summary: The 99th percentile of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is above its latencyTarget.
       description: For 10 minutes more than 1% of the calls have taken longer than the latencyTarget of the WampProcedure.
       runbook: kubectl wamp top with the URI of the procedure shows whether one callee is slow. If calls wait for callees (wamp_router_procedure_call_wait_seconds), add some.
+  - alert: WampWebhookDropsEvents
+    expr: sum by (namespace, wamp_cluster, realm, webhook, outcome) (increase(wamp_router_webhook_events_total{outcome=~"rejected|expired|overflow"}[10m])) > 0
+    for: 1m
+    labels:
+      severity: warning
+    annotations:
+      summary: The webhook {{ $labels.webhook }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} drops events ({{ $labels.outcome }}).
+      description: In the last 10 minutes events were rejected by the receiver, waited longer than maxAge, or found the queue full. They are not sent again.
+      runbook: wamp_router_webhook_requests_total by result and the routers' logs show how attempts end. For denied, see the condition ResolvedRefs of the WampRealm. If the receiver answers but falls behind, raise concurrency or queueLength of the webhook.
   - alert: WampClientsTooSlow
     expr: sum by (namespace, wamp_cluster, reason) (rate(wamp_router_connections_dropped_total{reason=~"overflow|stall"}[10m])) > 0
     for: 10m

@@ -17,6 +17,7 @@ type bench struct {
 	*demo.Demo
 	figures map[string]float64
 	beyond  []string // what was beyond its budget
+	tokens  tokenSteps
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.

@@ -2,19 +2,44 @@ package e2e
 
 import (
 	"context"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
+func (s *site) operatorPod(t *testing.T, ctx context.Context) string {
+	t.Helper()
+	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator", "-o", "name")
+	must(t, err)
+	return strings.TrimPrefix(strings.Fields(out)[0], "pod/")
+}
+
+// operatorPID returns the id that the operator's process has on this machine.
+func (s *site) operatorPID(t *testing.T, ctx context.Context) int {
+	t.Helper()
+	out, err := s.Cluster.Kube(ctx, "pod-pids", demo.OperatorNamespace, s.operatorPod(t, ctx))
+	must(t, err)
+	pid, err := strconv.Atoi(strings.TrimSpace(out))
+	must(t, err)
+	return pid
+}
+
+// whileStopped runs f while a process is stopped.
+func whileStopped(t *testing.T, pid int, f func()) {
+	t.Helper()
+	must(t, syscall.Kill(pid, syscall.SIGSTOP))
+	defer func() { must(t, syscall.Kill(pid, syscall.SIGCONT)) }()
+	f()
+}
+
 // operatorKilled kills the operator and the router of the active callee at the same moment.
 func operatorKilled(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The operator is killed while a standby takes over")
-	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator", "-o", "name")
-	must(t, err)
-	operator := strings.TrimPrefix(strings.Fields(out)[0], "pod/")
+	operator := s.operatorPod(t, ctx)
 	active, others := s.active(t, ctx)
 	var lost time.Time
 	s.takeover(t, ctx, operatorTakeover, "com.example.primary", s.addressed(t, ctx, "realm1", others...), func() time.Time {
@@ -35,6 +60,7 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The API server is down while a standby takes over")
 	active, others := s.active(t, ctx)
 	before, callers := s.lives(t, ctx), s.addressed(t, ctx, "realm1", others...)
+	operator, routers := s.operatorPID(t, ctx), s.addressed(t, ctx, tokenRealm)
 	kube := func(args ...string) {
 		t.Helper()
 		s.Command("go run ./hack/kube " + strings.Join(args, " "))
@@ -50,6 +76,9 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 			_, _ = s.Cluster.Kube(context.WithoutCancel(ctx), "start-component", "kube-apiserver")
 		}
 	})
+	if s.tokens.issuer != nil { // the steps with tokens are selected, and have stopped the issuer
+		whileStopped(t, operator, func() { s.tokens.expectLogins(t, ctx, s, routers) })
+	}
 	s.takeover(t, ctx, apiTakeover, "com.example.primary", callers, func() time.Time { return s.kill(t, ctx, s.namespace, active) })
 	calm(ctx, time.Until(stopped.Add(apiOutage)))
 	kube("start-component", "kube-apiserver")

@@ -68,6 +68,7 @@ func demonstrated(t *testing.T, b *bench) {
 	b.local(t, "kubectl wamp", func(t *testing.T, ctx context.Context) { pluginTells(t, ctx, main) })
 	b.local(t, "Conditions follow the callees", func(t *testing.T, ctx context.Context) { conditionsFollow(t, ctx, main) })
 	b.local(t, "Another policy", func(t *testing.T, ctx context.Context) { policyChanges(t, ctx, main) })
+	b.local(t, "Outgoing requests", func(t *testing.T, ctx context.Context) { outgoingRequests(t, ctx, main) })
 	b.local(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, b) })
 	b.local(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, b) })
 }
@@ -75,6 +76,7 @@ func demonstrated(t *testing.T, b *bench) {
 // broken are the steps in which things go away while calls go on.
 func broken(t *testing.T, b *bench) {
 	main := b.main()
+	defer b.tokens.stopIssuer()
 	b.local(t, "Traffic", func(t *testing.T, ctx context.Context) {
 		must(t, b.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
 		main.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedures", "--all")
@@ -83,12 +85,15 @@ func broken(t *testing.T, b *bench) {
 		name string
 		run  func(*testing.T, context.Context, *site)
 	}{
+		{"Tokens", b.tokens.admit},
 		{"A procedure is deleted and created again", procedureAgain},
 		{"Scale", scale},
 		{"Another image", rollout},
 		{"Other people's clients stay", clientsStay},
+		{"Tokens of a new key", b.tokens.rotated},
 		{"The operator is killed", operatorKilled},
 		{"The API server is down", apiServerDown},
+		{"Tokens after the outages", b.tokens.afterOutages},
 		{"A node is lost", nodeLost},
 		{"A node loses its power", nodeKilled},
 		{"A node is drained", drainNode},

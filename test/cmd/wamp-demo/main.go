@@ -31,6 +31,7 @@ const usage = `usage: wamp-demo COMMAND
   load [-routers A,B] URI      call all the time until standard input ends
   register [-at ROUTER] [-invoke POLICY] URI   try to register
   login [-at ROUTER] -method METHOD -authid NAME -secret SECRET REALM   try to join
+  logins FILE                  join with the ticket in FILE for each GET /ROUTER on port 8080
   state -token TOKEN           what every router holds
   work URI                     answer calls until SIGTERM, and then those that have come
 `
@@ -74,12 +75,14 @@ func command(ctx context.Context, name string, args []string) error {
 	_ = flags.Parse(args)
 	uri := flags.Arg(0)
 	if uri == "" && name != "callees" && name != "state" {
-		return fmt.Errorf("%s needs a URI\n%s", name, usage)
+		return fmt.Errorf("%s needs an argument\n%s", name, usage)
 	}
 	out := json.NewEncoder(os.Stdout)
 	switch name {
 	case "work":
 		return work(ctx, routers, uri)
+	case "logins":
+		return serveLogins(ctx, routers, flags.Arg(0))
 	case "callees":
 		return callees(ctx, routers)
 	case "call":

@@ -1,0 +1,41 @@
+package e2e
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+)
+
+// hostAddress is this machine's end of the link into the network of hack/kube.
+const hostAddress = "198.18.0.1"
+
+// serverForPods returns an unstarted server that pods can reach.
+func serverForPods(t *testing.T, ctx context.Context, handler http.Handler) *httptest.Server {
+	t.Helper()
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(hostAddress, "0"))
+	must(t, err)
+	return &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}}
+}
+
+// requestPod sends a request to port 8080 of a pod, without a proxy, and returns the body of a
+// successful response.
+func requestPod(t *testing.T, ctx context.Context, method, podIP, path, body string) string {
+	t.Helper()
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+clientPort(podIP)+path, strings.NewReader(body))
+	must(t, err)
+	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := client.Do(request)
+	must(t, err)
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(response.Body)
+	must(t, err)
+	if response.StatusCode/100 != 2 {
+		t.Fatalf("%s %s: %s: %s", method, request.URL, response.Status, text)
+	}
+	return strings.TrimSpace(string(text))
+}

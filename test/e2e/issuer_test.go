@@ -1,0 +1,79 @@
+package e2e
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+)
+
+// issuer is an OpenID Connect issuer with one key at a time.
+type issuer struct {
+	*httptest.Server
+	authority string // of its certificate, in PEM
+	key       atomic.Pointer[jose.JSONWebKey]
+}
+
+// startIssuer returns a running issuer, which the caller has to close.
+func startIssuer(t *testing.T, ctx context.Context) *issuer {
+	t.Helper()
+	i := &issuer{}
+	i.rotate(t)
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, r *http.Request) {
+		_ = json.NewEncoder(w).Encode(map[string]string{"issuer": "https://" + r.Host, "jwks_uri": "https://" + r.Host + "/keys"})
+	})
+	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{i.key.Load().Public()}})
+	})
+	a, key := newAuthority(t), newKey(t)
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
+		IPAddresses: []net.IP{net.ParseIP(hostAddress)}, NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter,
+	}, a.certificate, key.Public(), a.key)
+	must(t, err)
+	i.authority = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
+	i.Server = serverForPods(t, ctx, mux)
+	i.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS13}
+	i.StartTLS()
+	return i
+}
+
+func newKey(t *testing.T) *ecdsa.PrivateKey {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	return key
+}
+
+// rotate replaces the key.
+func (i *issuer) rotate(t *testing.T) {
+	t.Helper()
+	i.key.Store(&jose.JSONWebKey{Key: newKey(t), KeyID: rand.Text(), Algorithm: string(jose.ES256), Use: "sig"})
+}
+
+// token signs a token for alice, after the changes to its claims.
+func (i *issuer) token(t *testing.T, changes ...func(*jwt.Claims)) string {
+	t.Helper()
+	claims := jwt.Claims{Issuer: i.URL, Subject: "alice", Audience: jwt.Audience{"routers"}, Expiry: jwt.NewNumericDate(time.Now().Add(time.Hour))}
+	for _, change := range changes {
+		change(&claims)
+	}
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: i.key.Load()}, nil)
+	must(t, err)
+	token, err := jwt.Signed(signer).Claims(claims).Serialize()
+	must(t, err)
+	return token
+}

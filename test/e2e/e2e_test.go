@@ -93,10 +93,10 @@ func broken(t *testing.T, b *bench) {
 		{"Tokens of a new key", b.tokens.rotated},
 		{"The operator is killed", operatorKilled},
 		{"The API server is down", apiServerDown},
-		{"Tokens after the outages", b.tokens.afterOutages},
 		{"A node is lost", nodeLost},
 		{"A node loses its power", nodeKilled},
 		{"A node is drained", drainNode},
+		{"Tokens after the outages", b.tokens.afterOutages},
 	} {
 		b.local(t, one.name, func(t *testing.T, ctx context.Context) { one.run(t, ctx, main) })
 	}

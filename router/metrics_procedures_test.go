@@ -61,6 +61,25 @@ func counted(all map[string][]*dto.Metric, name string) (n int) {
 	return n
 }
 
+// awaitCounted waits until n calls are in the metrics. A router counts a call after it has sent the answer.
+func awaitCounted(t *testing.T, dev *router.Dev, n int) {
+	t.Helper()
+	eventually(t, fmt.Sprint(n, " calls are counted"), func() bool {
+		all, ended, timed := series(t, dev), 0, 0
+		for name, metrics := range all {
+			switch family, _, _ := strings.Cut(name, " "); family {
+			case "wamp_router_procedure_calls_total":
+				ended += counted(all, name)
+			case "wamp_router_procedure_call_duration_seconds":
+				for _, m := range metrics {
+					timed += int(m.GetHistogram().GetSampleCount())
+				}
+			}
+		}
+		return min(ended, timed) >= n
+	})
+}
+
 // Each call of a declared procedure is counted once, by how it ended, wherever its callee is.
 func TestProcedureCalls(t *testing.T) {
 	declared(t, declaration("invoke: roundrobin", "latencyTarget: 20ms"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -69,6 +88,7 @@ func TestProcedureCalls(t *testing.T) {
 			t.Helper()
 			_, err := caller.Await(answer)
 			calls++
+			awaitCounted(t, dev, calls)
 			if got := counted(series(t, dev), "wamp_router_procedure_calls_total exact "+outcome+" "+uri+" realm1"); got != 1 {
 				t.Errorf("%d calls ended in %s, want 1: %v", got, outcome, err)
 			}
@@ -161,6 +181,7 @@ func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
 			}
 			return total, procedures
 		}
+		awaitCounted(t, dev, 3)
 		if total, procedures := count(); total != 3 || procedures != 1 {
 			t.Errorf("%d calls of %d procedures, want 3 of 1", total, procedures)
 		}
@@ -170,6 +191,7 @@ func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
 		}
 		rewrite(declaration("match: prefix"))
 		call(uri + ".again")
+		awaitCounted(t, dev, 1)
 		if total, procedures := count(); total != 1 || procedures != 1 {
 			t.Errorf("declared again: %d calls of %d procedures, want 1 of 1", total, procedures)
 		}
@@ -195,6 +217,7 @@ func TestCallsOfAnExactProcedureAndAPattern(t *testing.T) {
 			if _, err := caller.Call(uri); err != nil {
 				t.Fatal(err)
 			}
+			awaitCounted(t, dev, 2+i)
 			if exact, prefix := calls("exact ok", uri), calls("prefix ok", "com."); exact != i || prefix != 1 {
 				t.Errorf("%s has callees: %d calls of the exact procedure and %d of the pattern", c.uri, exact, prefix)
 			}

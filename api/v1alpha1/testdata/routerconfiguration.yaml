@@ -14,8 +14,8 @@ cluster:
 documents:
 - /etc/wamp/documents
 drainDelay: 5s
-eventLoop: Enabled
 drainTimeout: 20s
+eventLoop: Enabled
 kind: RouterConfiguration
 limits:
   callMemory: 32Mi

@@ -120,6 +120,10 @@ var pubsubScenarios = []scenario{
 	{"retained event", func(r *run) {
 		subscriber, publisher := r.far(), r.near()
 		publisher.publish(r.uri("topic"), list{"kept"}, nil, dict{"retain": true})
+		// An event that is still on its way to the subscriber's replica would arrive as a new one.
+		behind := subscriber.subscribe(r.uri("other"), nil)
+		publisher.publish(r.uri("other"), list{"end"}, nil, nil)
+		behind.hears("end")
 		topic := subscriber.subscribe(r.uri("topic"), dict{"get_retained": true})
 		if got := topic.hears("kept"); got.Details["retained"] != true {
 			r.Errorf("EVENT.Details.retained is not set: %v", got.Details)

@@ -18,7 +18,7 @@ const (
 // returned, so a reference that outlives its message never shows the bytes of another client.
 var idleBuffers = sync.Pool{New: func() any { return new([readIdle]byte) }}
 
-// borrowBuffer gives a connection without a read buffer a small one.
+// borrowBuffer takes a small read buffer from the pool if the connection has none.
 func (in *inbound) borrowBuffer() {
 	if in.buf == nil {
 		in.buf, in.use = idleBuffers.Get().(*[readIdle]byte)[:], bufferUnused

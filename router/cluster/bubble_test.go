@@ -21,14 +21,14 @@ func TestBubbleLossyGossip(t *testing.T) {
 		inBubble(t, n, func(b *bubble) {
 			b.load.begin()
 			time.Sleep(5 * time.Second)
-			b.net.weather(0.3, 0.1, 0.1)
+			b.net.Weather(0.3, 0.1, 0.1)
 			for range 100 {
 				time.Sleep(100 * time.Millisecond)
 				if err := b.together(); err != nil && len(b.live()[0].Members()) != n {
 					b.failf("%v", err)
 				}
 			}
-			b.net.weather(0, 0, 0)
+			b.net.Weather(0, 0, 0)
 			b.settled(time.Second)
 		})
 	}
@@ -122,10 +122,10 @@ func (b *bubble) splitAndHeal(size int, d time.Duration) {
 	live := b.live()
 	b.rng.Shuffle(len(live), func(i, j int) { live[i], live[j] = live[j], live[i] })
 	b.load.split(live[:size], live[size:])
-	b.net.split(addresses(live[:size]), addresses(live[size:]))
+	b.net.Split(addresses(live[:size]), addresses(live[size:]))
 	time.Sleep(d)
 	b.load.heal()
-	b.net.heal()
+	b.net.Heal()
 	healed := b.settled(3 * time.Second)
 	b.t.Logf("one cluster %v after the split healed", healed)
 }
@@ -148,9 +148,9 @@ func TestBubbleOneWayCut(t *testing.T) {
 			x := b.rng.IntN(3)
 			from, to := b.nodes[x], b.nodes[(x+1+b.rng.IntN(2))%3]
 			b.load.trouble(from, to)
-			b.net.cut(from.ip, to.ip)
+			b.net.Cut(from.ip, to.ip)
 			if both {
-				b.net.cut(to.ip, from.ip)
+				b.net.Cut(to.ip, from.ip)
 			}
 			time.Sleep(time.Second) // they notice
 			took := b.settled(3 * time.Second)
@@ -158,7 +158,7 @@ func TestBubbleOneWayCut(t *testing.T) {
 			b.load.calm()
 			time.Sleep(10 * time.Second)
 			b.load.trouble(from, to)
-			b.net.heal()
+			b.net.Heal()
 			time.Sleep(6 * time.Second) // links go back to the direct way
 			b.settled(time.Second)
 			b.load.calm()
@@ -192,7 +192,7 @@ func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
 	time.Sleep(time.Duration(b.rng.Int64N(int64(most))))
 	ip := n.ip
 	if moves {
-		b.net.withdraw(ip)
+		b.net.Withdraw(ip)
 		b.moved++
 		ip = fmt.Sprintf("10.0.1.%d", b.moved)
 	}
@@ -244,10 +244,10 @@ func TestBubblePause(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			n := b.nodes[b.rng.IntN(3)]
 			b.load.split([]*bubbleNode{b.nodes[(n.number+1)%3], b.nodes[(n.number+2)%3]}, []*bubbleNode{n})
-			n.host.pause()
+			n.host.Pause()
 			time.Sleep(d)
 			b.load.heal()
-			n.host.resume()
+			n.host.Resume()
 			b.settled(4 * time.Second)
 			b.load.calm()
 			time.Sleep(3 * time.Second)

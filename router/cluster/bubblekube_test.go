@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
 
 const (
@@ -41,7 +42,7 @@ type bubbleKube struct {
 	t     *testing.T
 	seed  uint64
 	rng   *rand.Rand
-	net   *bubbleNet
+	net   *memnet.Net
 	flaw  registry.Flaw
 	start time.Time
 
@@ -53,10 +54,10 @@ type bubbleKube struct {
 	old       []string // addresses of the pods before the last change
 	cached    []string
 	cachedAt  time.Time
-	endpoints []kubeChange[[]string]        // as they were published
-	lag       map[*bubbleHost]time.Duration // of kube-proxy on the node of a pod
-	noHairpin bool                          // a pod does not reach itself by the Service
-	prompt    bool                          // no kubelet has an old ConfigMap
+	endpoints []kubeChange[[]string]         // as they were published
+	lag       map[*memnet.Host]time.Duration // of kube-proxy on the node of a pod
+	noHairpin bool                           // a pod does not reach itself by the Service
+	prompt    bool                           // no kubelet has an old ConfigMap
 	config    []kubeChange[founding.Peers]
 	failed    []string
 }
@@ -81,28 +82,28 @@ type bubblePod struct {
 	*Node
 	number int
 	ip     string
-	host   *bubbleHost
+	host   *memnet.Host
 	began  time.Time
 	ready  bool
 }
 
 func newBubbleKube(t *testing.T, seed uint64, f registry.Flaw) *bubbleKube {
 	k := &bubbleKube{
-		t: t, seed: seed, flaw: f, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: newBubbleNet(seed), start: time.Now(),
-		pods: map[int]*bubblePod{}, lag: map[*bubbleHost]time.Duration{},
+		t: t, seed: seed, flaw: f, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: memnet.New(seed), start: time.Now(),
+		pods: map[int]*bubblePod{}, lag: map[*memnet.Host]time.Duration{},
 	}
 	k.turnDNS()
 	k.ttl = []time.Duration{5 * time.Second, 30 * time.Second}[k.rng.IntN(2)]
 	k.noHairpin = k.rng.IntN(4) == 0
 	k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
-	k.net.balance = k.balance
+	k.net.Balance = k.balance
 	return k
 }
 
 // turnDNS makes DNS answer in another way.
 func (k *bubbleKube) turnDNS() {
-	k.net.mu.Lock()
-	defer k.net.mu.Unlock()
+	k.net.Lock()
+	defer k.net.Unlock()
 	k.old = nil
 	for _, p := range k.pods {
 		k.old = append(k.old, p.ip)
@@ -130,13 +131,13 @@ func (k *bubbleKube) publish() {
 		ips = append(ips, p.ip)
 	}
 	slices.Sort(ips)
-	k.net.mu.Lock()
-	defer k.net.mu.Unlock()
+	k.net.Lock()
+	defer k.net.Unlock()
 	k.endpoints = append(k.endpoints, kubeChange[[]string]{time.Now().Add(k.within(time.Second)), ips})
 }
 
 // balance is kube-proxy: any endpoint that it knows of, and a refusal where it knows none.
-func (k *bubbleKube) balance(from *bubbleHost, address string) (string, error) {
+func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) {
 	if address != kubeService {
 		return address, nil
 	}
@@ -144,22 +145,22 @@ func (k *bubbleKube) balance(from *bubbleHost, address string) (string, error) {
 	if len(ips) == 0 {
 		return "", syscall.ECONNREFUSED
 	}
-	ip := ips[k.net.rng.IntN(len(ips))]
+	ip := ips[k.net.IntN(len(ips))]
 	if ip == from.ip && k.noHairpin {
 		return "10.255.255.255:1", nil // nobody answers
 	}
-	return net.JoinHostPort(ip, fmt.Sprint(bubbleGossip)), nil
+	return net.JoinHostPort(ip, fmt.Sprint(memnet.GossipPort)), nil
 }
 
 // kubeHost is the fabric of a pod.
 type kubeHost struct {
-	*bubbleHost
+	*memnet.Host
 	kube *bubbleKube
 }
 
 func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 	k := h.kube
-	h.net.mu.Lock()
+	k.net.Lock()
 	ips, mode := slices.Clone(valueAt(k.endpoints, time.Now())), k.dns
 	switch mode {
 	case dnsCached:
@@ -168,13 +169,13 @@ func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 		}
 		ips = slices.Clone(k.cached)
 	case dnsPartly:
-		ips = slices.DeleteFunc(ips, func(string) bool { return h.net.chance(0.5) })
+		ips = slices.DeleteFunc(ips, func(string) bool { return k.net.Chance(0.5) })
 	case dnsNew:
 		ips = slices.DeleteFunc(ips, func(ip string) bool { return slices.Contains(k.old, ip) })
 	case dnsEmpty:
 		ips = nil
 	}
-	h.net.mu.Unlock()
+	k.net.Unlock()
 	if mode == dnsDown {
 		<-ctx.Done()
 		return nil, &net.DNSError{Err: "i/o timeout", Name: name, IsTimeout: true}
@@ -196,10 +197,10 @@ func (k *bubbleKube) tell(replicas int, founder member.ID) {
 func (k *bubbleKube) create(number int) {
 	k.next++
 	ip := fmt.Sprintf("10.1.%d.%d", k.next/250, 1+k.next%250)
-	host := k.net.host(ip)
-	k.net.mu.Lock()
+	host := k.net.Host(ip)
+	k.net.Lock()
 	k.lag[host] = k.within(4 * time.Second)
-	k.net.mu.Unlock()
+	k.net.Unlock()
 	old := time.Duration(0)
 	if k.rng.IntN(4) == 0 && !k.prompt {
 		old = k.within(time.Minute)
@@ -211,7 +212,7 @@ func (k *bubbleKube) create(number int) {
 		logger = testLogger().With("on", replica)
 	}
 	n, err := Start(Config{
-		Cluster: "bubble", Replica: replica, Logger: logger, Host: silentHost{}, fabric: kubeHost{host, k}, flaw: k.flaw,
+		Cluster: "bubble", Replica: replica, Logger: logger, Host: silentHost{}, Fabric: kubeHost{host, k}, flaw: k.flaw,
 		Network: &Network{Gossip: "0.0.0.0:7946", Links: "0.0.0.0:7947", Advertise: ip, Join: []string{kubeName}, Peers: peers},
 	})
 	if err != nil {
@@ -236,9 +237,9 @@ func (k *bubbleKube) remove(gently bool, numbers ...int) {
 			_ = p.Drain(ctx)
 			cancel()
 			_ = p.Close()
-			p.host.kill(false)
+			p.host.Kill(false)
 		} else {
-			p.host.kill(true)
+			p.host.Kill(true)
 			p.shutdown()
 		}
 	}

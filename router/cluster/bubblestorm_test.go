@@ -17,7 +17,7 @@ func TestBubbleStorm(t *testing.T) {
 			b.load.begin()
 			for end := time.Now().Add(lasts); time.Now().Before(end); {
 				time.Sleep(2 * time.Second)
-				b.net.weather(b.rng.Float64()/4, b.rng.Float64()/10, b.rng.Float64()/10)
+				b.net.Weather(b.rng.Float64()/4, b.rng.Float64()/10, b.rng.Float64()/10)
 				what := b.misfortune()
 				took := b.settled(6 * time.Second)
 				if b.failedAlready() {
@@ -53,10 +53,10 @@ func (b *bubble) misfortune() string {
 	case 4:
 		others := slices.DeleteFunc(b.live(), func(m *bubbleNode) bool { return m == n })
 		b.load.split(others, []*bubbleNode{n})
-		n.host.pause()
+		n.host.Pause()
 		time.Sleep(pause)
 		b.load.heal()
-		n.host.resume()
+		n.host.Resume()
 		return fmt.Sprintf("pause of %s for %v", n.self.Replica, pause)
 	default:
 		m := b.nodes[(n.number+1)%len(b.nodes)]

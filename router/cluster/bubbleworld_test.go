@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
 
 var (
@@ -25,7 +26,7 @@ var (
 type bubble struct {
 	t     *testing.T
 	seed  uint64
-	net   *bubbleNet
+	net   *memnet.Net
 	rng   *rand.Rand
 	flaw  registry.Flaw
 	keys  [][]byte // in every third world gossip and links are encrypted
@@ -43,7 +44,7 @@ type bubbleNode struct {
 	*Node
 	number int
 	ip     string
-	host   *bubbleHost
+	host   *memnet.Host
 	router *bubbleRouter
 	dead   bool // was killed or left; it belongs to the lock of the bubble
 }
@@ -86,7 +87,7 @@ func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bu
 }
 
 func newBubble(t *testing.T, seed uint64) *bubble {
-	b := &bubble{t: t, seed: seed, net: newBubbleNet(seed), rng: rand.New(rand.NewPCG(seed, 1)), start: time.Now()}
+	b := &bubble{t: t, seed: seed, net: memnet.New(seed), rng: rand.New(rand.NewPCG(seed, 1)), start: time.Now()}
 	b.load = newBubbleLoad(b)
 	return b
 }
@@ -116,13 +117,13 @@ func (b *bubble) add() *bubbleNode {
 
 // startAt starts a replica at an address, perhaps again; it is known to the others by its number.
 func (b *bubble) startAt(number int, ip string) *bubbleNode {
-	n := &bubbleNode{number: number, ip: ip, host: b.net.host(ip), router: newBubbleRouter()}
+	n := &bubbleNode{number: number, ip: ip, host: b.net.Host(ip), router: newBubbleRouter()}
 	config := Config{
 		Cluster: "bubble", Replica: fmt.Sprintf("r%d", number), Logger: testLogger().With("on", fmt.Sprintf("r%d", number)),
-		Host: n.router, fabric: n.host, flaw: b.flaw,
+		Host: n.router, Fabric: n.host, flaw: b.flaw,
 		Network: &Network{
-			Gossip: fmt.Sprintf("0.0.0.0:%d", bubbleGossip), Links: fmt.Sprintf("0.0.0.0:%d", bubbleLinks),
-			Advertise: ip, Join: []string{bubbleRoutersName}, Keys: b.keys,
+			Gossip: fmt.Sprintf("0.0.0.0:%d", memnet.GossipPort), Links: fmt.Sprintf("0.0.0.0:%d", memnet.LinksPort),
+			Advertise: ip, Join: []string{memnet.RoutersName}, Keys: b.keys,
 		},
 	}
 	var err error
@@ -150,7 +151,7 @@ func (b *bubble) live() []*bubbleNode {
 // kill ends a replica without a word. Of a dark one the network tells nothing either.
 func (b *bubble) kill(n *bubbleNode, dark bool) {
 	b.load.crash(n)
-	n.host.kill(dark)
+	n.host.Kill(dark)
 	b.bury(n)
 	n.shutdown()
 }
@@ -171,7 +172,7 @@ func (b *bubble) leave(n *bubbleNode) {
 	b.load.leave(n)
 	b.bury(n)
 	_ = n.Close()
-	n.host.kill(false)
+	n.host.Kill(false)
 	b.load.over(n)
 }
 

@@ -10,13 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
 
 // A change of a list that was lost on its way is found by the next probe, although the links stand
 // and nothing else changes.
 func TestProbeFindsLostChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newBubbleNet(3)
+		net := memnet.New(3)
 		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
 		b, _ := startSpeaking(t, net, 2, member.Versions{Least: 3, Most: 3})
 		time.Sleep(founding.JoinWait)

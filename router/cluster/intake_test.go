@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,7 +18,7 @@ import (
 // both replicas have the same lists, also after the session with all of them has closed.
 func TestRegistrationsWaitForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newBubbleNet(1)
+		net := memnet.New(1)
 		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
 		b, _ := startSpeaking(t, net, 2, member.Versions{Least: 3, Most: 3})
 		time.Sleep(founding.JoinWait)

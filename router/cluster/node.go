@@ -20,6 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 )
 
 // tickInterval is the interval between ticks of the machine.
@@ -40,8 +41,9 @@ type Config struct {
 	// CallHeld is called, if it is not nil, when a call begins to wait for a callee and no other call of
 	// its URI waits here. It must not block, nor call the node.
 	CallHeld func()
+	// Fabric replaces the sockets of the operating system in the tests of this module.
+	Fabric fabric.Network
 
-	fabric fabric          // nil for sockets
 	speaks member.Versions // the zero value for those of this release
 	flaw   registry.Flaw
 }
@@ -107,8 +109,8 @@ func Start(c Config) (*Node, error) {
 	self := registry.NewMember(c.memberID(), c.Replica)
 	t := registry.New()
 	t.Flaw = c.flaw
-	if c.fabric == nil {
-		c.fabric = sockets{}
+	if c.Fabric == nil {
+		c.Fabric = fabric.Sockets{}
 	}
 	if c.speaks == (member.Versions{}) {
 		c.speaks = member.Versions{Least: linkProtocolLeast, Most: linkProtocol}
@@ -164,7 +166,7 @@ func (c *Config) memberID() member.ID {
 }
 
 func (n *Node) startNetwork(c *Config) error {
-	ln, err := c.fabric.listen(c.Network.Links)
+	ln, err := c.Fabric.Listen(c.Network.Links)
 	if err != nil {
 		return fmt.Errorf("listening for links of other replicas: %w", err)
 	}
@@ -179,7 +181,7 @@ func (n *Node) startNetwork(c *Config) error {
 	g := membership.Config{
 		Cluster: c.Cluster, Replica: c.Replica, ID: n.self.ID, Listen: c.Network.Gossip, Advertise: c.Network.Advertise,
 		Links: uint16(port), Join: c.Network.Join, Peers: c.Network.Peers, ListVersion: n.listVersion, Versions: c.speaks,
-		Network: c.fabric, Logger: c.Logger, NoRejoin: c.flaw == registry.FlawNoRejoin,
+		Network: c.Fabric, Logger: c.Logger, NoRejoin: c.flaw == registry.FlawNoRejoin,
 	}
 	if n.keys != nil {
 		g.Keys = n.keys.Gossip
@@ -194,7 +196,7 @@ func (n *Node) startNetwork(c *Config) error {
 	}
 	n.address = net.JoinHostPort(n.gossip.IP(), strconv.Itoa(port))
 	hello := link.Hello{Least: c.speaks.Least, Most: c.speaks.Most, Cluster: c.Cluster, From: n.self.ID, Replica: c.Replica}
-	n.links = link.NewMesh(hello, ln, n.keys.TLS(), c.fabric, c.Logger, n.serveLink, n.witnesses)
+	n.links = link.NewMesh(hello, ln, n.keys.TLS(), c.Fabric, c.Logger, n.serveLink, n.witnesses)
 	n.wg.Go(n.followGossip)
 	n.wg.Go(func() { n.gossip.JoinNamed(n.ctx) })
 	n.wg.Go(func() { n.gossip.JoinShared(n.ctx) })

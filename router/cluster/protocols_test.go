@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
 
 // logged keeps what a node logs.
@@ -32,16 +33,16 @@ func (l *logged) String() string {
 }
 
 // startSpeaking starts a node of a release that speaks these versions.
-func startSpeaking(t *testing.T, net *bubbleNet, number int, p member.Versions) (*Node, *logged) {
+func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logged) {
 	t.Helper()
 	ip := fmt.Sprintf("10.0.0.%d", number)
 	log := &logged{}
 	n, err := Start(Config{
 		Cluster: "bubble", Replica: fmt.Sprintf("r%d", number), Logger: slog.New(slog.NewTextHandler(log, nil)),
-		Host: silentHost{}, fabric: net.host(ip), speaks: p,
+		Host: silentHost{}, Fabric: net.Host(ip), speaks: p,
 		Network: &Network{
-			Gossip: fmt.Sprintf("0.0.0.0:%d", bubbleGossip), Links: fmt.Sprintf("0.0.0.0:%d", bubbleLinks),
-			Advertise: ip, Join: []string{bubbleRoutersName},
+			Gossip: fmt.Sprintf("0.0.0.0:%d", memnet.GossipPort), Links: fmt.Sprintf("0.0.0.0:%d", memnet.LinksPort),
+			Advertise: ip, Join: []string{memnet.RoutersName},
 		},
 	})
 	if err != nil {
@@ -54,7 +55,7 @@ func startSpeaking(t *testing.T, net *bubbleNet, number int, p member.Versions) 
 // unready and says why, as do they. When they are gone it serves.
 func TestReplicaOfAnotherRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newBubbleNet(1)
+		net := memnet.New(1)
 		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
 		time.Sleep(founding.JoinWait)
 		if !old.Joined() || old.Waiting() != "" {
@@ -84,7 +85,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 		if err := old.Close(); err != nil {
 			t.Error(err)
 		}
-		net.withdraw("10.0.0.1")
+		net.Withdraw("10.0.0.1")
 		time.Sleep(founding.JoinWait)
 		for _, n := range young {
 			if !n.Joined() || len(n.Members()) != 2 {
@@ -101,7 +102,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 // Releases that overlap are one cluster, and each pair speaks the highest version that both know.
 func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newBubbleNet(2)
+		net := memnet.New(2)
 		speaks := []member.Versions{{Least: 3, Most: 3}, {Least: 3, Most: 4}, {Least: 3, Most: 5}}
 		var nodes []*Node
 		for i, p := range speaks {

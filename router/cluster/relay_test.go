@@ -18,6 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -38,7 +40,7 @@ type dialedConn struct {
 
 // wallFabric is the network as one node sees it.
 type wallFabric struct {
-	sockets
+	fabric.Sockets
 	name string
 	w    *walls
 }
@@ -49,7 +51,7 @@ func (f wallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if f.w.between(f.name, addr) {
 		return nil, errWall
 	}
-	conn, err := f.sockets.Dial(ctx, addr)
+	conn, err := f.Sockets.Dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +102,7 @@ func startWalled(t *testing.T, n int, keys ...[]byte) ([]*Node, *walls) {
 	for i := range n {
 		name := fmt.Sprintf("r%d", i)
 		node, err := Start(Config{
-			Cluster: "test", Replica: name, Logger: testLogger(), Host: silentHost{}, fabric: wallFabric{name: name, w: w},
+			Cluster: "test", Replica: name, Logger: testLogger(), Host: silentHost{}, Fabric: wallFabric{name: name, w: w},
 			Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join, Keys: keys},
 		})
 		if err != nil {
@@ -280,7 +282,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 	for name, way := range map[string][2]int{"to the one that dials": {2, 1}, "from the one that dials": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				net := newBubbleNet(4)
+				net := memnet.New(4)
 				var nodes []*Node
 				for i := range 3 {
 					n, _ := startSpeaking(t, net, i+1, member.Versions{Least: 3, Most: 3})
@@ -289,7 +291,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				time.Sleep(founding.JoinWait)
 				broke := nodes[0].links.LinkTo(nodes[1].self.ID).Done
 				cut := time.Now()
-				net.cut(fmt.Sprintf("10.0.0.%d", way[0]), fmt.Sprintf("10.0.0.%d", way[1]))
+				net.Cut(fmt.Sprintf("10.0.0.%d", way[0]), fmt.Sprintf("10.0.0.%d", way[1]))
 				<-broke
 				if took := time.Since(cut); took > time.Second {
 					t.Errorf("the link broke after %v", took)
@@ -306,7 +308,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				if through, linked := via(nodes[0], nodes[1]); through != "r3" || !linked {
 					t.Errorf("a minute later: linked %v through %q", linked, through)
 				}
-				net.heal()
+				net.Heal()
 				healed := time.Now()
 				eventually(t, func() error {
 					if through, linked := via(nodes[0], nodes[1]); through != "" || !linked {

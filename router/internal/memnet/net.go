@@ -1,4 +1,5 @@
-package cluster
+// Package memnet is a network in memory, for tests that run in virtual time.
+package memnet
 
 import (
 	"context"
@@ -15,30 +16,31 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
+	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 )
 
 const (
-	bubbleGossip = 7946
-	bubbleLinks  = 7947
-	// bubbleRoutersName is resolved to every address that has, or had, a replica, as the name of a
+	GossipPort = 7946
+	LinksPort  = 7947
+	// RoutersName is resolved to every address that has, or had, a replica, as the name of a
 	// headless Service is that publishes addresses which are not ready.
-	bubbleRoutersName = "routers"
+	RoutersName = "routers"
 )
 
-// bubbleNet is a network in memory for whole nodes: hosts with an IP address each, connections
+// Net is a network in memory for whole nodes: hosts with an IP address each, connections
 // like those of TCP, and packets. All that waits in it waits on channels and timers, so that in
 // a bubble of testing/synctest its time is virtual.
 //
 // Delays, losses and so on come from the seed; but which goroutine asks first is decided by the
 // scheduler, so a world goes the same way twice only roughly.
-type bubbleNet struct {
+type Net struct {
 	mu    sync.Mutex
 	rng   *rand.Rand
-	hosts map[string]*bubbleHost // by IP: the one that has it now
-	names []string               // IPs that bubbleRoutersName resolves to
+	hosts map[string]*Host // by IP: the one that has it now
+	names []string         // IPs that RoutersName resolves to
 	// cut directions, and since when.
-	cuts  map[bubbleWay]time.Time
-	flows map[*bubbleFlow]struct{}
+	cuts  map[direction]time.Time
+	flows map[*flow]struct{}
 
 	// delay is the shortest time that anything takes; jitter is added, evenly distributed.
 	delay, jitter time.Duration
@@ -46,41 +48,42 @@ type bubbleNet struct {
 	// part that takes up to a second, and so arrives behind others.
 	loss, twice, late float64
 	packets, lost     int
-	// balance, if set, gives the address of a host in place of one that stands for several. It is called
+	// Balance, if set, gives the address of a host in place of one that stands for several. It is called
 	// with the lock.
-	balance func(from *bubbleHost, address string) (string, error)
+	Balance func(from *Host, address string) (string, error)
 }
 
-// bubbleWay is a direction between two hosts.
-type bubbleWay struct{ from, to string }
+// direction is a direction between two hosts.
+type direction struct{ from, to string }
 
-// bubbleHost is a machine with one process on it. A restart is another host, perhaps at the same
+// Host is a machine with one process on it. A restart is another host, perhaps at the same
 // IP: connections of the earlier one do not reach it.
-type bubbleHost struct {
-	net *bubbleNet
+type Host struct {
+	net *Net
 	ip  string
 	// gone: the process is not there any more, and the machine answers for it with a reset.
 	// dark: neither is the machine, and nothing answers. paused: the process does not run.
 	gone, dark, paused bool
-	ports              map[int]*bubbleListener
-	udp                *bubbleTransport
+	ports              map[int]*listener
+	udp                *transport
 	parked             []func() // packets that came during a pause
 	nextPort           int
 }
 
-func newBubbleNet(seed uint64) *bubbleNet {
+// New returns a network whose delays and losses come from the seed.
+func New(seed uint64) *Net {
 	rng := rand.New(rand.NewPCG(seed, 0xb0bb1e))
-	return &bubbleNet{
-		rng: rng, hosts: map[string]*bubbleHost{}, cuts: map[bubbleWay]time.Time{}, flows: map[*bubbleFlow]struct{}{},
+	return &Net{
+		rng: rng, hosts: map[string]*Host{}, cuts: map[direction]time.Time{}, flows: map[*flow]struct{}{},
 		delay: 100*time.Microsecond + time.Duration(rng.Int64N(int64(time.Millisecond))), jitter: 500 * time.Microsecond,
 	}
 }
 
-// host adds a host, or starts the machine at this IP again.
-func (n *bubbleNet) host(ip string) *bubbleHost {
+// Host adds a host, or starts the machine at this IP again.
+func (n *Net) Host(ip string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	h := &bubbleHost{net: n, ip: ip, ports: map[int]*bubbleListener{}, nextPort: 40000}
+	h := &Host{net: n, ip: ip, ports: map[int]*listener{}, nextPort: 40000}
 	n.hosts[ip] = h
 	if !slices.Contains(n.names, ip) {
 		n.names = append(n.names, ip)
@@ -88,38 +91,38 @@ func (n *bubbleNet) host(ip string) *bubbleHost {
 	return h
 }
 
-// withdraw takes an address out of the name.
-func (n *bubbleNet) withdraw(ip string) {
+// Withdraw takes an address out of the name.
+func (n *Net) Withdraw(ip string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.names = slices.DeleteFunc(n.names, func(s string) bool { return s == ip })
 }
 
-// cut lets nothing through in one direction any more. Connections stay: what is sent on them
+// Cut lets nothing through in one direction any more. Connections stay: what is sent on them
 // waits, as TCP sends again what is not acknowledged. Packets are lost.
-func (n *bubbleNet) cut(from, to string) {
+func (n *Net) Cut(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if _, ok := n.cuts[bubbleWay{from, to}]; !ok {
-		n.cuts[bubbleWay{from, to}] = time.Now()
+	if _, ok := n.cuts[direction{from, to}]; !ok {
+		n.cuts[direction{from, to}] = time.Now()
 	}
 }
 
-// split cuts groups of hosts off from one another.
-func (n *bubbleNet) split(groups ...[]string) {
+// Split cuts groups of hosts off from one another.
+func (n *Net) Split(groups ...[]string) {
 	for i, a := range groups {
 		for _, b := range slices.Concat(groups[i+1:]...) {
 			for _, a := range a {
-				n.cut(a, b)
-				n.cut(b, a)
+				n.Cut(a, b)
+				n.Cut(b, a)
 			}
 		}
 	}
 }
 
-// heal mends everything. TCP notices when it sends again: the longer the cut, the longer that may
+// Heal mends everything. TCP notices when it sends again: the longer the cut, the longer that may
 // take, here up to two seconds.
-func (n *bubbleNet) heal() {
+func (n *Net) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for way, since := range n.cuts {
@@ -136,23 +139,24 @@ func (n *bubbleNet) heal() {
 	}
 }
 
-// weather sets which parts of gossip's packets get lost, arrive twice, and come late.
-func (n *bubbleNet) weather(loss, twice, late float64) {
+// Weather sets which parts of gossip's packets get lost, arrive twice, and come late.
+func (n *Net) Weather(loss, twice, late float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.loss, n.twice, n.late = loss, twice, late
 }
 
-// pause stops what a process hears: what is sent to it waits in the machine, and what it sends
+// Pause stops what a process hears: what is sent to it waits in the machine, and what it sends
 // itself does not leave. Its goroutines go on, in a bubble nothing else can be had; a process that
 // is really stopped is for tests with processes.
-func (h *bubbleHost) pause() {
+func (h *Host) Pause() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.paused = true
 }
 
-func (h *bubbleHost) resume() {
+// Resume ends a pause.
+func (h *Host) Resume() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.paused = false
@@ -168,9 +172,9 @@ func (h *bubbleHost) resume() {
 	h.parked = nil
 }
 
-// kill ends a process. Of a dark machine nothing more is heard; else the machine resets the
+// Kill ends a process. Of a dark machine nothing more is heard; else the machine resets the
 // connections.
-func (h *bubbleHost) kill(dark bool) {
+func (h *Host) Kill(dark bool) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -183,27 +187,35 @@ func (h *bubbleHost) kill(dark bool) {
 }
 
 // passes tells whether what is sent now arrives.
-func (n *bubbleNet) passes(from, to *bubbleHost) bool {
-	_, cut := n.cuts[bubbleWay{from.ip, to.ip}]
+func (n *Net) passes(from, to *Host) bool {
+	_, cut := n.cuts[direction{from.ip, to.ip}]
 	return !cut && !from.dark && !to.dark && !from.paused && !to.paused
 }
 
 // transit draws the time that something takes.
-func (n *bubbleNet) transit() time.Duration { return n.delay + n.upTo(n.jitter) }
+func (n *Net) transit() time.Duration { return n.delay + n.upTo(n.jitter) }
 
-func (n *bubbleNet) upTo(most time.Duration) time.Duration {
+func (n *Net) upTo(most time.Duration) time.Duration {
 	if most <= 0 {
 		return 0
 	}
 	return time.Duration(n.rng.Int64N(int64(most)))
 }
 
-func (n *bubbleNet) chance(p float64) bool { return p > 0 && n.rng.Float64() < p }
+// Lock takes the lock of the network, for state that Balance reads. Unlock releases it.
+func (n *Net) Lock()   { n.mu.Lock() }
+func (n *Net) Unlock() { n.mu.Unlock() }
+
+// IntN returns a random number below most. The lock must be held.
+func (n *Net) IntN(most int) int { return n.rng.IntN(most) }
+
+// Chance reports true with probability p. The lock must be held.
+func (n *Net) Chance(p float64) bool { return p > 0 && n.rng.Float64() < p }
 
 // A host is the fabric of the node on it.
-var _ fabric = (*bubbleHost)(nil)
+var _ fabric.Network = (*Host)(nil)
 
-func (h *bubbleHost) listen(address string) (net.Listener, error) {
+func (h *Host) Listen(address string) (net.Listener, error) {
 	_, port, err := membership.SplitAddress(address)
 	if err != nil {
 		return nil, err
@@ -211,13 +223,13 @@ func (h *bubbleHost) listen(address string) (net.Listener, error) {
 	return h.listenAt(port)
 }
 
-func (h *bubbleHost) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, link.HandshakeWait)
 	defer cancel()
 	return h.connect(ctx, address)
 }
 
-func (h *bubbleHost) Resolve(ctx context.Context, name string) ([]string, error) {
+func (h *Host) Resolve(ctx context.Context, name string) ([]string, error) {
 	h.net.mu.Lock()
 	wait := 2 * h.net.transit()
 	names := slices.Clone(h.net.names)
@@ -230,26 +242,26 @@ func (h *bubbleHost) Resolve(ctx context.Context, name string) ([]string, error)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if name != bubbleRoutersName {
+	if name != RoutersName {
 		return nil, fmt.Errorf("no such host: %s", name)
 	}
 	return names, nil
 }
 
-func (h *bubbleHost) Transport(_ string, port int, _ *log.Logger) (memberlist.Transport, error) {
+func (h *Host) Transport(_ string, port int, _ *log.Logger) (memberlist.Transport, error) {
 	l, err := h.listenAt(port)
 	if err != nil {
 		return nil, err
 	}
-	return newBubbleTransport(h, l), nil
+	return newTransport(h, l), nil
 }
 
-func (h *bubbleHost) address(port int) net.Addr {
+func (h *Host) address(port int) net.Addr {
 	return &net.TCPAddr{IP: net.ParseIP(h.ip), Port: port}
 }
 
 // at gives the host that has an address now.
-func (n *bubbleNet) at(address string) (h *bubbleHost, port int) {
+func (n *Net) at(address string) (h *Host, port int) {
 	ip, p, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, 0

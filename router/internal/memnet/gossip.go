@@ -1,4 +1,4 @@
-package cluster
+package memnet
 
 import (
 	"context"
@@ -9,48 +9,48 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// bubbleTransport is what memberlist of one node needs of the network.
-type bubbleTransport struct {
-	host    *bubbleHost
-	streams *bubbleListener
+// transport is what memberlist of one node needs of the network.
+type transport struct {
+	host    *Host
+	streams *listener
 	packets chan *memberlist.Packet
 	once    sync.Once
 }
 
-func newBubbleTransport(h *bubbleHost, l *bubbleListener) *bubbleTransport {
-	t := &bubbleTransport{host: h, streams: l, packets: make(chan *memberlist.Packet, 1024)}
+func newTransport(h *Host, l *listener) *transport {
+	t := &transport{host: h, streams: l, packets: make(chan *memberlist.Packet, 1024)}
 	h.net.mu.Lock()
 	h.udp = t
 	h.net.mu.Unlock()
 	return t
 }
 
-func (t *bubbleTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
+func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return net.ParseIP(t.host.ip).To4(), t.streams.port, nil
 }
 
 // WriteTo sends a packet, which may be lost, arrive late, or twice.
-func (t *bubbleTransport) WriteTo(b []byte, address string) (time.Time, error) {
+func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 	n := t.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.packets++
 	to, _ := n.at(address)
-	if to == nil || t.host.gone || t.host.paused || n.chance(n.loss) {
+	if to == nil || t.host.gone || t.host.paused || n.Chance(n.loss) {
 		n.lost++
 		return time.Now(), nil
 	}
 	t.send(to, append([]byte(nil), b...))
-	if n.chance(n.twice) {
+	if n.Chance(n.twice) {
 		t.send(to, append([]byte(nil), b...))
 	}
 	return time.Now(), nil
 }
 
-func (t *bubbleTransport) send(to *bubbleHost, b []byte) {
+func (t *transport) send(to *Host, b []byte) {
 	n := t.host.net
 	after := n.transit()
-	if n.chance(n.late) {
+	if n.Chance(n.late) {
 		after += n.upTo(time.Second)
 	}
 	time.AfterFunc(after, func() {
@@ -66,7 +66,7 @@ func (t *bubbleTransport) send(to *bubbleHost, b []byte) {
 	})
 }
 
-func (t *bubbleTransport) arrive(to *bubbleHost, b []byte) {
+func (t *transport) arrive(to *Host, b []byte) {
 	if to.gone || to.udp == nil {
 		return
 	}
@@ -77,17 +77,17 @@ func (t *bubbleTransport) arrive(to *bubbleHost, b []byte) {
 	}
 }
 
-func (t *bubbleTransport) PacketCh() <-chan *memberlist.Packet { return t.packets }
+func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
-func (t *bubbleTransport) StreamCh() <-chan net.Conn { return t.streams.conns }
+func (t *transport) StreamCh() <-chan net.Conn { return t.streams.conns }
 
-func (t *bubbleTransport) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
+func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return t.host.connect(ctx, address)
 }
 
-func (t *bubbleTransport) Shutdown() error {
+func (t *transport) Shutdown() error {
 	t.once.Do(func() {
 		t.host.net.mu.Lock()
 		t.host.udp = nil

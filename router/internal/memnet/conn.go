@@ -1,4 +1,4 @@
-package cluster
+package memnet
 
 import (
 	"context"
@@ -11,52 +11,52 @@ import (
 	"time"
 )
 
-// bubbleWindow is how many bytes of a connection are sent before the other side must have
+// window is how many bytes of a connection are sent before the other side must have
 // acknowledged some.
-const bubbleWindow = 512 << 10
+const window = 512 << 10
 
-// bubbleFlow is one direction of a connection: bytes in order, each with the time it arrives. One
+// flow is one direction of a connection: bytes in order, each with the time it arrives. One
 // goroutine reads and one writes. All fields belong to the lock of the network.
-type bubbleFlow struct {
-	net      *bubbleNet
-	from, to *bubbleHost
-	segments []bubbleSegment
+type flow struct {
+	net      *Net
+	from, to *Host
+	segments []segment
 	last     time.Time // when the last segment arrives
 	unread   int       // bytes sent that were not read
 	unacked  int       // bytes read whose acknowledgement does not get through
-	broken   *bubbleReset
+	broken   *reset
 
 	readEnd, writeEnd        bool // closed at that end
 	readDeadline, writeUntil time.Time
 	readable, room           chan struct{} // wakes the reader, the writer
-	back                     *bubbleFlow   // the other direction
+	back                     *flow         // the other direction
 }
 
-// bubbleReset is word of a machine that it does not know the connection, or does not read it
+// reset is word of a machine that it does not know the connection, or does not read it
 // any more.
-type bubbleReset struct {
-	by, to *bubbleHost
+type reset struct {
+	by, to *Host
 	at     time.Time
 }
 
-type bubbleSegment struct {
+type segment struct {
 	at    time.Time
 	bytes []byte // none: the end of the stream
 }
 
 // newFlows makes a connection.
-func (n *bubbleNet) newFlows(from, to *bubbleHost) (there, back *bubbleFlow) {
-	flow := func(from, to *bubbleHost) *bubbleFlow {
-		f := &bubbleFlow{net: n, from: from, to: to, readable: make(chan struct{}, 1), room: make(chan struct{}, 1)}
+func (n *Net) newFlows(from, to *Host) (there, back *flow) {
+	add := func(from, to *Host) *flow {
+		f := &flow{net: n, from: from, to: to, readable: make(chan struct{}, 1), room: make(chan struct{}, 1)}
 		n.flows[f] = struct{}{}
 		return f
 	}
-	there, back = flow(from, to), flow(to, from)
+	there, back = add(from, to), add(to, from)
 	there.back, back.back = back, there
 	return there, back
 }
 
-func bubbleWake(c chan struct{}) {
+func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -64,7 +64,7 @@ func bubbleWake(c chan struct{}) {
 }
 
 // hold delays all that is on its way until a time.
-func (f *bubbleFlow) hold(until time.Time) {
+func (f *flow) hold(until time.Time) {
 	for i := range f.segments {
 		if f.segments[i].at.Before(until) {
 			f.segments[i].at = until
@@ -73,28 +73,28 @@ func (f *bubbleFlow) hold(until time.Time) {
 	if f.last.Before(until) && len(f.segments) > 0 {
 		f.last = until
 	}
-	bubbleWake(f.readable)
+	wake(f.readable)
 }
 
 // credit: acknowledgements get through again.
-func (f *bubbleFlow) credit() {
+func (f *flow) credit() {
 	f.unacked = 0
-	bubbleWake(f.room)
+	wake(f.room)
 }
 
 // reset breaks both directions for a host, which another tells so.
-func (f *bubbleFlow) reset(by, to *bubbleHost) {
-	for _, f := range []*bubbleFlow{f, f.back} {
+func (f *flow) reset(by, to *Host) {
+	for _, f := range []*flow{f, f.back} {
 		if f.broken == nil {
-			f.broken = &bubbleReset{by, to, time.Now().Add(f.net.transit())}
+			f.broken = &reset{by, to, time.Now().Add(f.net.transit())}
 		}
-		bubbleWake(f.readable)
-		bubbleWake(f.room)
+		wake(f.readable)
+		wake(f.room)
 	}
 }
 
 // failed tells one end whether it has been told that the connection is broken, or when it will be.
-func (f *bubbleFlow) failed(end *bubbleHost) (bool, time.Time) {
+func (f *flow) failed(end *Host) (bool, time.Time) {
 	r := f.broken
 	if r == nil || r.to != end || !f.net.passes(r.by, r.to) {
 		return false, time.Time{}
@@ -102,18 +102,18 @@ func (f *bubbleFlow) failed(end *bubbleHost) (bool, time.Time) {
 	return !r.at.After(time.Now()), r.at
 }
 
-func (f *bubbleFlow) push(b []byte) {
+func (f *flow) push(b []byte) {
 	at := time.Now().Add(f.net.transit())
 	if at.Before(f.last) {
 		at = f.last
 	}
 	f.last = at
-	f.segments = append(f.segments, bubbleSegment{at, b})
-	bubbleWake(f.readable)
+	f.segments = append(f.segments, segment{at, b})
+	wake(f.readable)
 }
 
 // take gives what has arrived, or how long to wait for the next (0: until woken).
-func (f *bubbleFlow) take(b []byte) (n int, wait time.Duration, err error) {
+func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 	now := time.Now()
 	later := func(at time.Time) bool {
 		if !at.After(now) {
@@ -149,11 +149,11 @@ func (f *bubbleFlow) take(b []byte) (n int, wait time.Duration, err error) {
 	if !f.net.passes(f.to, f.from) {
 		f.unacked += n
 	}
-	bubbleWake(f.room)
+	wake(f.room)
 	return n, 0, nil
 }
 
-func (f *bubbleFlow) read(b []byte) (int, error) {
+func (f *flow) read(b []byte) (int, error) {
 	for {
 		f.net.mu.Lock()
 		n, wait, err := f.take(b)
@@ -161,11 +161,11 @@ func (f *bubbleFlow) read(b []byte) (int, error) {
 		if n > 0 || err != nil {
 			return n, err
 		}
-		bubbleWait(f.readable, wait)
+		await(f.readable, wait)
 	}
 }
 
-func bubbleWait(woken chan struct{}, most time.Duration) {
+func await(woken chan struct{}, most time.Duration) {
 	if most == 0 {
 		<-woken
 		return
@@ -178,7 +178,7 @@ func bubbleWait(woken chan struct{}, most time.Duration) {
 	}
 }
 
-func (f *bubbleFlow) write(b []byte) (int, error) {
+func (f *flow) write(b []byte) (int, error) {
 	done := 0
 	for done < len(b) {
 		f.net.mu.Lock()
@@ -189,14 +189,14 @@ func (f *bubbleFlow) write(b []byte) (int, error) {
 			return done, err
 		}
 		if n == 0 {
-			bubbleWait(f.room, wait)
+			await(f.room, wait)
 		}
 	}
 	return done, nil
 }
 
 // put sends what there is room for, or says how long to wait for room (0: until woken).
-func (f *bubbleFlow) put(b []byte) (n int, wait time.Duration, err error) {
+func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	broken, at := f.failed(f.from)
 	switch {
 	case f.writeEnd:
@@ -206,7 +206,7 @@ func (f *bubbleFlow) put(b []byte) (n int, wait time.Duration, err error) {
 	case broken:
 		return 0, 0, syscall.ECONNRESET
 	}
-	n = min(len(b), bubbleWindow-f.unread-f.unacked)
+	n = min(len(b), window-f.unread-f.unacked)
 	if n <= 0 {
 		for _, end := range []time.Time{f.writeUntil, at} {
 			if d := time.Until(end); !end.IsZero() && (wait == 0 || d < wait) {
@@ -224,32 +224,32 @@ func (f *bubbleFlow) put(b []byte) (n int, wait time.Duration, err error) {
 	return n, 0, nil
 }
 
-// bubbleConn is one end of a connection.
-type bubbleConn struct {
-	net           *bubbleNet
-	in, out       *bubbleFlow
+// endpoint is one end of a connection.
+type endpoint struct {
+	net           *Net
+	in, out       *flow
 	local, remote net.Addr
 	once          sync.Once
 }
 
-func (c *bubbleConn) Read(b []byte) (int, error) { return c.in.read(b) }
+func (c *endpoint) Read(b []byte) (int, error) { return c.in.read(b) }
 
-func (c *bubbleConn) Write(b []byte) (int, error) { return c.out.write(b) }
+func (c *endpoint) Write(b []byte) (int, error) { return c.out.write(b) }
 
-func (c *bubbleConn) LocalAddr() net.Addr { return c.local }
+func (c *endpoint) LocalAddr() net.Addr { return c.local }
 
-func (c *bubbleConn) RemoteAddr() net.Addr { return c.remote }
+func (c *endpoint) RemoteAddr() net.Addr { return c.remote }
 
 // Close sends the end of the stream behind what was written.
-func (c *bubbleConn) Close() error {
+func (c *endpoint) Close() error {
 	err := net.ErrClosed
 	c.once.Do(func() {
 		c.net.mu.Lock()
 		defer c.net.mu.Unlock()
 		err = nil
 		c.in.readEnd, c.out.writeEnd = true, true
-		bubbleWake(c.in.readable)
-		bubbleWake(c.out.room)
+		wake(c.in.readable)
+		wake(c.out.room)
 		if len(c.in.segments) > 0 && c.net.passes(c.out.from, c.out.to) {
 			c.out.reset(c.out.from, c.out.to) // closed with bytes unread
 		} else {
@@ -264,37 +264,37 @@ func (c *bubbleConn) Close() error {
 	return err
 }
 
-func (c *bubbleConn) SetDeadline(t time.Time) error {
+func (c *endpoint) SetDeadline(t time.Time) error {
 	_ = c.SetReadDeadline(t)
 	return c.SetWriteDeadline(t)
 }
 
-func (c *bubbleConn) SetReadDeadline(t time.Time) error {
+func (c *endpoint) SetReadDeadline(t time.Time) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
 	c.in.readDeadline = t
-	bubbleWake(c.in.readable)
+	wake(c.in.readable)
 	return nil
 }
 
-func (c *bubbleConn) SetWriteDeadline(t time.Time) error {
+func (c *endpoint) SetWriteDeadline(t time.Time) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
 	c.out.writeUntil = t
-	bubbleWake(c.out.room)
+	wake(c.out.room)
 	return nil
 }
 
-// bubbleListener takes connections at one port of a host.
-type bubbleListener struct {
-	host  *bubbleHost
+// listener takes connections at one port of a host.
+type listener struct {
+	host  *Host
 	port  int
 	conns chan net.Conn
 	done  chan struct{}
 	once  sync.Once
 }
 
-func (h *bubbleHost) listenAt(port int) (*bubbleListener, error) {
+func (h *Host) listenAt(port int) (*listener, error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	if port == 0 {
@@ -304,12 +304,12 @@ func (h *bubbleHost) listenAt(port int) (*bubbleListener, error) {
 	if h.ports[port] != nil {
 		return nil, fmt.Errorf("listen %s:%d: %w", h.ip, port, syscall.EADDRINUSE)
 	}
-	l := &bubbleListener{host: h, port: port, conns: make(chan net.Conn, 128), done: make(chan struct{})}
+	l := &listener{host: h, port: port, conns: make(chan net.Conn, 128), done: make(chan struct{})}
 	h.ports[port] = l
 	return l, nil
 }
 
-func (l *bubbleListener) Accept() (net.Conn, error) {
+func (l *listener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conns:
 		return c, nil
@@ -318,7 +318,7 @@ func (l *bubbleListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *bubbleListener) Close() error {
+func (l *listener) Close() error {
 	l.once.Do(func() {
 		l.host.net.mu.Lock()
 		delete(l.host.ports, l.port)
@@ -336,11 +336,11 @@ func (l *bubbleListener) Close() error {
 	return nil
 }
 
-func (l *bubbleListener) Addr() net.Addr { return l.host.address(l.port) }
+func (l *listener) Addr() net.Addr { return l.host.address(l.port) }
 
 // connect opens a connection. When nothing answers it tries again after 1 s, then after 2 s, and so
 // on, as TCP does, until the context is over.
-func (h *bubbleHost) connect(ctx context.Context, address string) (net.Conn, error) {
+func (h *Host) connect(ctx context.Context, address string) (net.Conn, error) {
 	again := time.Second
 	for {
 		conn, wait, err := h.tryConnect(address)
@@ -367,12 +367,12 @@ func (h *bubbleHost) connect(ctx context.Context, address string) (net.Conn, err
 
 // tryConnect gives a connection or an error, which is there after a while; a negative one: nothing
 // comes back.
-func (h *bubbleHost) tryConnect(address string) (conn net.Conn, after time.Duration, err error) {
+func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, err error) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.balance != nil {
-		if address, err = n.balance(h, address); err != nil {
+	if n.Balance != nil {
+		if address, err = n.Balance(h, address); err != nil {
 			return nil, n.transit(), err
 		}
 	}
@@ -389,6 +389,6 @@ func (h *bubbleHost) tryConnect(address string) (conn net.Conn, after time.Durat
 	there, back := n.newFlows(h, to)
 	here, far := h.address(h.nextPort), l.Addr()
 	there.last = time.Now().Add(after)
-	l.conns <- &bubbleConn{net: n, in: there, out: back, local: far, remote: here}
-	return &bubbleConn{net: n, in: back, out: there, local: here, remote: far}, after, nil
+	l.conns <- &endpoint{net: n, in: there, out: back, local: far, remote: here}
+	return &endpoint{net: n, in: back, out: there, local: here, remote: far}, after, nil
 }

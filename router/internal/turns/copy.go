@@ -1,21 +1,12 @@
 package turns
 
-import (
-	"runtime"
-	"sync"
-)
+import "runtime"
 
 // copyChunk is how many bytes are copied without a chance to preempt the goroutine.
 const copyChunk = 64 << 10
 
 // copying admits large copies to half of the processors, so that others are free for small messages.
-var copying = struct {
-	sync.Mutex
-	done    sync.Cond
-	running int
-}{}
-
-func init() { copying.done.L = &copying.Mutex }
+var copying = make(semaphore, runtime.NumCPU())
 
 // Resize returns a new buffer of the given size that begins with b. The first use of megabytes of memory can
 // take tens of milliseconds. A plain copy cannot be preempted meanwhile, and so stops the whole
@@ -26,20 +17,11 @@ func Resize(b []byte, size int) []byte {
 		copy(to, b)
 		return to
 	}
-	copying.Lock()
-	for copying.running >= max(1, runtime.GOMAXPROCS(0)/2) {
-		copying.done.Wait()
-	}
-	copying.running++
-	copying.Unlock()
+	defer copying[:max(1, min(len(copying), runtime.GOMAXPROCS(0)/2))].acquire().Unlock()
 	to := make([]byte, size)
 	for at := 0; at < len(b); at += copyChunk {
 		copy(to[at:], b[at:min(at+copyChunk, len(b))])
 		runtime.Gosched()
 	}
-	copying.Lock()
-	copying.running--
-	copying.done.Signal()
-	copying.Unlock()
 	return to
 }

@@ -4,6 +4,7 @@ package turns
 
 import (
 	"math"
+	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"sync"
@@ -21,7 +22,7 @@ const (
 // to use.
 type Turns struct {
 	once  sync.Once
-	taken chan struct{}
+	taken semaphore
 }
 
 // Take waits to be admitted when bytes is large. Call done afterwards.
@@ -29,9 +30,24 @@ func (t *Turns) Take(bytes int) (done func()) {
 	if bytes < large {
 		return func() {}
 	}
-	t.once.Do(func() { t.taken = make(chan struct{}, places(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
-	t.taken <- struct{}{}
-	return func() { <-t.taken }
+	t.once.Do(func() { t.taken = make(semaphore, places(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
+	return t.taken.acquire().Unlock
+}
+
+// semaphore has a mutex for each place. It is shared by the whole process, which testing/synctest
+// does not allow for a channel or a sync.Cond.
+type semaphore []sync.Mutex
+
+// acquire locks a free place, or waits for any one.
+func (s semaphore) acquire() *sync.Mutex {
+	for i := range s {
+		if s[i].TryLock() {
+			return &s[i]
+		}
+	}
+	place := &s[rand.IntN(len(s))]
+	place.Lock()
+	return place
 }
 
 func places(processors int, memory int64) int {

@@ -22,6 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -60,6 +61,8 @@ type Config struct {
 	AuthenticatorWait time.Duration
 	// Page is served on the administration port, beside its own paths. Nil serves none.
 	Page http.Handler
+	// Fabric replaces the sockets of the operating system in the tests of this module.
+	Fabric fabric.Network
 
 	Logger *slog.Logger
 }
@@ -116,6 +119,9 @@ func Start(cfg Config) (*Router, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}
+	if cfg.Fabric == nil {
+		cfg.Fabric = fabric.Sockets{}
+	}
 	config.DefaultRouter(cfg.Configuration)
 	if cfg.HandshakeTimeout <= 0 {
 		cfg.HandshakeTimeout = cfg.Configuration.Limits.HandshakeTimeout.Duration
@@ -170,14 +176,14 @@ func (r *Router) start() error {
 		}
 	}
 	var err error
-	if r.adminListener, err = net.Listen("tcp", c.Admin.Listen); err != nil {
+	if r.adminListener, err = r.cfg.Fabric.Listen(c.Admin.Listen); err != nil {
 		return fmt.Errorf("listening for administration (admin.listen): %w", err)
 	}
 	if token == nil && !onLoopback(r.adminListener) {
 		r.log.Warn("the administration port requires no token and shows all procedures and callees: set admin.tokenFile, or admin.listen to 127.0.0.1:9090",
 			"admin", r.adminListener.Addr())
 	}
-	if r.clientListener, err = net.Listen("tcp", c.Listen); err != nil {
+	if r.clientListener, err = r.cfg.Fabric.Listen(c.Listen); err != nil {
 		return fmt.Errorf("listening for clients (listen): %w", err)
 	}
 	if c.UnixSocket != nil {
@@ -210,7 +216,7 @@ func (r *Router) clientCAFailed(err error) {
 
 // join starts the replica's part of the cluster.
 func (r *Router) join() error {
-	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: (*host)(r), Memory: r.memory, CallHeld: r.admin.CallHeld}
+	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: (*host)(r), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	if spec := r.cfg.Configuration.Cluster; spec != nil {
 		c.Cluster, c.Replica = spec.Name, spec.Replica
 		c.Network = &cluster.Network{Gossip: spec.Gossip, Links: spec.Links, Advertise: spec.Advertise, Join: spec.Join}
@@ -236,6 +242,11 @@ func (r *Router) join() error {
 	return nil
 }
 
+// documentSource is a fabric that also replaces the files of the documents.
+type documentSource interface {
+	WatchDocuments(apply func(*config.Documents, error))
+}
+
 func (r *Router) serve() {
 	r.wg.Go(func() {
 		if err := r.admin.Serve(r.adminListener); err != nil {
@@ -252,7 +263,9 @@ func (r *Router) serve() {
 			}
 		})
 	}
-	if r.cfg.Documents != nil || len(r.cfg.Configuration.Documents) == 0 {
+	if source, ok := r.cfg.Fabric.(documentSource); ok {
+		source.WatchDocuments(r.apply)
+	} else if r.cfg.Documents != nil || len(r.cfg.Configuration.Documents) == 0 {
 		docs := r.cfg.Documents
 		if docs == nil {
 			docs = &config.Documents{}

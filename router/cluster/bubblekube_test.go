@@ -146,7 +146,7 @@ func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) 
 		return "", syscall.ECONNREFUSED
 	}
 	ip := ips[k.net.IntN(len(ips))]
-	if ip == from.ip && k.noHairpin {
+	if ip == from.IP() && k.noHairpin {
 		return "10.255.255.255:1", nil // nobody answers
 	}
 	return net.JoinHostPort(ip, fmt.Sprint(memnet.GossipPort)), nil

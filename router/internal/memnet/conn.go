@@ -126,7 +126,7 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 	}
 	broken, at := f.failed(f.to)
 	switch {
-	case f.readEnd:
+	case f.readEnd || f.to.gone:
 		return 0, 0, net.ErrClosed
 	case !f.readDeadline.IsZero() && !later(f.readDeadline):
 		return 0, 0, os.ErrDeadlineExceeded
@@ -199,7 +199,7 @@ func (f *flow) write(b []byte) (int, error) {
 func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	broken, at := f.failed(f.from)
 	switch {
-	case f.writeEnd:
+	case f.writeEnd || f.from.gone:
 		return 0, 0, net.ErrClosed
 	case !f.writeUntil.IsZero() && !f.writeUntil.After(time.Now()):
 		return 0, 0, os.ErrDeadlineExceeded
@@ -217,6 +217,7 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	}
 	f.push(append([]byte(nil), b[:n]...))
 	f.unread += n
+	f.net.sent[direction{f.from.ip, f.to.ip}] += n
 	// A machine answers for a connection that nobody has there, one that was started again does.
 	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.net.passes(f.from, f.to)) {
 		f.reset(now, f.from)
@@ -371,6 +372,9 @@ func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, e
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if h.gone {
+		return nil, n.transit(), net.ErrClosed
+	}
 	if n.Balance != nil {
 		if address, err = n.Balance(h, address); err != nil {
 			return nil, n.transit(), err

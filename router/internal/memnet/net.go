@@ -41,6 +41,7 @@ type Net struct {
 	// cut directions, and since when.
 	cuts  map[direction]time.Time
 	flows map[*flow]struct{}
+	sent  map[direction]int
 
 	// delay is the shortest time that anything takes; jitter is added, evenly distributed.
 	delay, jitter time.Duration
@@ -75,7 +76,7 @@ func New(seed uint64) *Net {
 	rng := rand.New(rand.NewPCG(seed, 0xb0bb1e))
 	return &Net{
 		rng: rng, hosts: map[string]*Host{}, cuts: map[direction]time.Time{}, flows: map[*flow]struct{}{},
-		delay: 100*time.Microsecond + time.Duration(rng.Int64N(int64(time.Millisecond))), jitter: 500 * time.Microsecond,
+		sent: map[direction]int{}, delay: 100*time.Microsecond + time.Duration(rng.Int64N(int64(time.Millisecond))), jitter: 500 * time.Microsecond,
 	}
 }
 
@@ -139,6 +140,20 @@ func (n *Net) Heal() {
 	}
 }
 
+// SetDelay sets the shortest time that anything takes, and the most that is added to it.
+func (n *Net) SetDelay(delay, jitter time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delay, n.jitter = delay, jitter
+}
+
+// Sent returns how many bytes were written to connections from one IP address to another.
+func (n *Net) Sent(from, to string) int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.sent[direction{from, to}]
+}
+
 // Weather sets which parts of gossip's packets get lost, arrive twice, and come late.
 func (n *Net) Weather(loss, twice, late float64) {
 	n.mu.Lock()
@@ -183,6 +198,8 @@ func (h *Host) Kill(dark bool) {
 		if f.from == h && !dark {
 			f.reset(h, f.to)
 		}
+		wake(f.readable)
+		wake(f.room)
 	}
 }
 
@@ -269,3 +286,6 @@ func (n *Net) at(address string) (h *Host, port int) {
 	port, _ = strconv.Atoi(p)
 	return n.hosts[ip], port
 }
+
+// IP returns the address of the host.
+func (h *Host) IP() string { return h.ip }

@@ -1,0 +1,34 @@
+package routertest
+
+import "fmt"
+
+// Realm is the realm that Join enters.
+const Realm = "realm1"
+
+// OpenRealm declares Realm, in which anonymous clients may do everything.
+const OpenRealm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  anonymous: {role: all}
+  roles:
+    - name: all
+      permissions:
+        - {uri: "", match: prefix, allow: [call, register, publish, subscribe, disclose]}
+        - {uri: wamp., match: prefix, allow: [call, subscribe]}
+`
+
+// Procedure returns a WampProcedure of Realm, to be appended to other documents. The fields are
+// those of its spec: "invoke: first, hold: 5s".
+func Procedure(uri, fields string) string {
+	return fmt.Sprintf(`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: %[1]s}
+spec: {clusterRef: {name: test}, realm: realm1, uri: %[1]s, %[2]s}
+`, uri, fields)
+}

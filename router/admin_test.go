@@ -45,6 +45,7 @@ func readyWith(metrics string, n int) bool {
 }
 
 func TestProbes(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	for path, want := range map[string]string{"/healthz": "ok\n", "/readyz": "ok\n"} {
 		if code, body := get(t, dev.Routers[0], path); code != 200 || body != want {
@@ -54,6 +55,7 @@ func TestProbes(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	caller, _ := callee(t, dev, 0, "first")
 	who(t, caller)
@@ -137,6 +139,7 @@ func (s *stream) until(wanted func(v1alpha1.RouterState) bool) v1alpha1.RouterSt
 
 // Every replica streams the whole cluster's procedures.
 func TestStateStream(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		s := watch(t, dev.Routers[len(dev.Routers)-1])
 		first := s.next()
@@ -175,6 +178,7 @@ func TestStateStream(t *testing.T) {
 
 // With procedures=declared a stream has the procedures that a WampProcedure declares, from the moment that it does.
 func TestStateStreamOfDeclaredProcedures(t *testing.T) {
+	t.Parallel()
 	declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		const query = "watch=true&procedures=declared"
 		s := watchState(t, dev.Routers[0], query)

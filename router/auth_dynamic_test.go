@@ -37,6 +37,7 @@ func authenticator(t *testing.T, s *site, know func(authID string, details map[s
 
 // The procedure of an authenticator, wherever it is, decides who gets in and as what.
 func TestDynamicAuthenticator(t *testing.T) {
+	t.Parallel()
 	key := hex.EncodeToString(aliceKey.Public().(ed25519.PublicKey))
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		authenticator(t, s, func(authID string, details map[string]any) any {
@@ -93,6 +94,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 
 // While an authenticator thinks, others log in; and it has its time.
 func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		asked := make(chan *wamptest.Message, 1)
 		last := len(s.dev.Routers) - 1
@@ -130,6 +132,7 @@ func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 
 // Where nobody can be asked the router says so, and lets nobody in.
 func TestNoAuthenticator(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		for i, c := range []struct {
 			realm string
@@ -153,6 +156,7 @@ func TestNoAuthenticator(t *testing.T) {
 // What a client is asked for a name tells on no replica, and from the first attempt on, whether the
 // authenticator knows it: neither who it is there, nor its role, nor that its key is salted.
 func TestChallengesOfAnAuthenticatorTellNothing(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realms.yaml")
 	if err := os.WriteFile(file, []byte(salting), 0o600); err != nil {
 		t.Fatal(err)

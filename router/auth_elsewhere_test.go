@@ -71,6 +71,7 @@ func hallsEverywhere(t *testing.T, test func(t *testing.T, s *site)) {
 // A client joins the realm that the authenticator names, or none: not the one that it asked for, with a role of another.
 // Who asks for none is told where it is.
 func TestAuthenticatorChoosesTheRealm(t *testing.T) {
+	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
 		authenticator(t, s, func(authID string, _ map[string]any) any {
 			if authID == "" {
@@ -101,6 +102,7 @@ func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 // What the authenticator answers with an ERROR is what the client is told, with all arguments; what a library says when
 // the code of the procedure fails is not.
 func TestAuthenticatorRefusesInItsWords(t *testing.T) {
+	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
 		last := len(s.dev.Routers) - 1
 		callee := wamptest.Join(t, rawsocket(s.dev.Routers[last]), "people", wamp.CBOR)
@@ -140,6 +142,7 @@ func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 
 // A client that comes before the authenticator does, as after a restart of both, gets in when it is there.
 func TestClientWaitsForTheAuthenticator(t *testing.T) {
+	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
 		conn := dial(t, s.dev.Routers[0], wamp.JSON)
 		if err := conn.Send(wamptest.HelloWith("east", wamp.JSON, map[string]any{"authid": "joe", "authmethods": []string{"ticket"}})); err != nil {
@@ -158,6 +161,7 @@ func TestClientWaitsForTheAuthenticator(t *testing.T) {
 
 // An authenticator is told the headers and the cookies of the request that a connection began with.
 func TestAuthenticatorSeesHeaders(t *testing.T) {
+	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
 		seen := make(chan map[string]any, 1)
 		authenticator(t, s, func(_ string, details map[string]any) any {
@@ -186,6 +190,7 @@ func TestAuthenticatorSeesHeaders(t *testing.T) {
 
 // A secret that is salted is what the client knows, or the key that is derived from it.
 func TestSaltedSecretOfAnAuthenticator(t *testing.T) {
+	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
 		derived, err := auth.DeriveCRA(password, v1alpha1.CRASalt{Salt: "saltsalt", Iterations: 100, KeyLength: 32})
 		if err != nil {

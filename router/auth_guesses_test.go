@@ -13,6 +13,7 @@ import (
 // Wrong log-ins that follow others are answered later, and metrics tell; right ones and those of other
 // names are not among them.
 func TestWrongLoginsAreDelayed(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(guarded), 0o600); err != nil {
 		t.Fatal(err)
@@ -41,6 +42,7 @@ func TestWrongLoginsAreDelayed(t *testing.T) {
 
 // For development wrong log-ins are answered at once, so that tests of an application do not wait.
 func TestWrongLoginsInDevelopment(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(guarded), 0o600); err != nil {
 		t.Fatal(err)

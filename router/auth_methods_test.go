@@ -13,6 +13,7 @@ import (
 
 // Whoever knows the secret gets in, under the declared name and role, on every replica.
 func TestRightSecretsGetIn(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		for i, c := range []struct {
 			name   string
@@ -49,6 +50,7 @@ func TestRightSecretsGetIn(t *testing.T) {
 // A wrong secret, a name that nobody has, a method that the principal does not have, and a
 // principal whose Secret is missing: the same ABORT, word for word.
 func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		refused := map[string][]string{}
 		for i, l := range []*wamptest.Login{
@@ -79,6 +81,7 @@ func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
 }
 
 func TestMethodsThatAreNotThere(t *testing.T) {
+	t.Parallel()
 	s := openGates(t, 1, false)
 	for _, c := range []struct {
 		login *wamptest.Login
@@ -98,6 +101,7 @@ func TestMethodsThatAreNotThere(t *testing.T) {
 
 // What proved a name once proves nothing again.
 func TestSignaturesCannotBeReplayed(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		for i, l := range []*wamptest.Login{
 			wamptest.WithCRA("alice", password), wamptest.WithSCRAM("alice", password, ""), wamptest.WithCryptosign("alice", aliceKey, ""),
@@ -123,6 +127,7 @@ func TestSignaturesCannotBeReplayed(t *testing.T) {
 
 // A signature is good on the one TLS connection that it was made for.
 func TestChannelBinding(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, true, func(t *testing.T, s *site) {
 		twelve := func(c *tls.Config) { c.MaxVersion = tls.VersionTLS12 }
 		for i, c := range []struct {
@@ -162,6 +167,7 @@ func TestChannelBinding(t *testing.T) {
 
 // Without TLS there is nothing to bind to, and the client that wants it is not let in without.
 func TestChannelBindingNeedsTLS(t *testing.T) {
+	t.Parallel()
 	s := openGates(t, 1, false)
 	for _, l := range []*wamptest.Login{
 		wamptest.WithCryptosign("alice", aliceKey, "tls-exporter"), wamptest.WithSCRAM("alice", password, "tls-unique"),
@@ -173,6 +179,7 @@ func TestChannelBindingNeedsTLS(t *testing.T) {
 }
 
 func TestClientCertificates(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, true, func(t *testing.T, s *site) {
 		for i, c := range []struct {
 			name  string

@@ -30,6 +30,7 @@ func (s *site) everybodyServes(t *testing.T) {
 
 // A new secret holds for those who come after it; those who are there stay.
 func TestSecretsRotate(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		there, err := s.logIn(t, 0, "gates", wamptest.WithTicket("alice", password))
 		if err != nil {
@@ -68,6 +69,7 @@ func TestSecretsRotate(t *testing.T) {
 // A principal whose Secret is missing is named where people look for it, and is all that is
 // missing.
 func TestMissingSecretsAreReported(t *testing.T) {
+	t.Parallel()
 	s := openGates(t, 1, false)
 	documents := s.dev.Routers[0].State().Documents
 	const want = "principal carol of realm gates cannot log in by ticket: there is no Secret carol"
@@ -81,6 +83,7 @@ func TestMissingSecretsAreReported(t *testing.T) {
 
 // Sessions of a principal that is removed are told to leave, on every replica, and nobody else's.
 func TestRemovedPrincipalsLeave(t *testing.T) {
+	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
 		var alices, others []*wamptest.Client
 		for i := range s.dev.Routers {

@@ -105,6 +105,7 @@ func refusal(err error) string {
 }
 
 func TestAuthorizerDecides(t *testing.T) {
+	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
 		r := &rules{answer: func(uri, action string) any { return action == "register" || uri == "com.shop.open" }}
@@ -147,6 +148,7 @@ func TestAuthorizerDecides(t *testing.T) {
 
 // Cached answers hold without the authorizer, until an event clears them on every replica.
 func TestAuthorizerIsCached(t *testing.T) {
+	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
 		allow := true

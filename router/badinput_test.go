@@ -17,6 +17,7 @@ import (
 // What breaks the protocol ends that connection with an ABORT that says why, and disturbs
 // nobody else.
 func TestMessagesOutOfOrder(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	good := join(t, dev, 0)
 	if _, err := good.Register(uri, nil, func(m *wamptest.Message) { good.Yield(m, "still here") }); err != nil {
@@ -73,6 +74,7 @@ func expectAbort(t *testing.T, conn transport.Conn, uri, says string) {
 }
 
 func TestUndecodableMessages(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	for _, f := range wamp.Formats {
 		for name, frame := range map[string][]byte{
@@ -92,6 +94,7 @@ func TestUndecodableMessages(t *testing.T) {
 }
 
 func TestOversizedFrame(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, func(c *router.DevConfig) { c.Limits.MaxMessage = 64 << 10 })
 	for name, address := range map[string]string{"rawsocket": rawsocket(dev.Routers[0]), "websocket": websocket(dev.Routers[0])} {
 		t.Run(name, func(t *testing.T) {
@@ -132,6 +135,7 @@ func TestOversizedFrame(t *testing.T) {
 }
 
 func TestGarbageStreams(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	good := join(t, dev, 0)
 	if _, err := good.Register(uri, nil, func(m *wamptest.Message) { good.Yield(m, "still here") }); err != nil {
@@ -164,11 +168,13 @@ func TestGarbageStreams(t *testing.T) {
 }
 
 func TestHandshakeTimeout(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, func(c *router.DevConfig) { c.HandshakeTimeout = 50 * time.Millisecond })
 	expectAbort(t, dial(t, dev.Routers[0], wamp.CBOR), wamp.ErrTimeout, "no HELLO within 50ms")
 }
 
 func TestGoodbye(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c := join(t, dev, 0)
 	_ = c.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
@@ -179,6 +185,7 @@ func TestGoodbye(t *testing.T) {
 }
 
 func TestWelcomeAnnouncesWhatIsThere(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	for _, f := range wamp.Formats {
 		for _, address := range []string{rawsocket(dev.Routers[0]), websocket(dev.Routers[0])} {

@@ -44,6 +44,7 @@ func (l *logbook) has(words ...string) bool {
 
 // Who runs a router reads, without changing the level of the log, which clients it ended or refused, and why.
 func TestLogNamesClientsThatAreEnded(t *testing.T) {
+	t.Parallel()
 	var log logbook
 	dev := start(t, 1, func(c *router.DevConfig) {
 		c.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))

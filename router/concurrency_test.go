@@ -63,6 +63,7 @@ func holdings(t *testing.T, dev *router.Dev, invoke string, asked ...int) []*hol
 // Each callee has as many calls at once as is declared, or as it asked for when that is less, by every
 // policy, and all calls are answered.
 func TestDeclaredConcurrency(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []string{"roundrobin", "random", "first", "last"} {
 		t.Run(policy, func(t *testing.T) {
 			declared(t, declaration("invoke: "+policy, "concurrency: 2"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -104,6 +105,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 
 // A change of the declared concurrency holds for the callees that are there, without a new REGISTER.
 func TestDeclaredConcurrencyChanges(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("concurrency: 2"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		callee, caller := holdings(t, dev, "single", 0)[0], join(t, dev, 1)
 		var answers []<-chan *wamptest.Message
@@ -146,6 +148,7 @@ func TestDeclaredConcurrencyChanges(t *testing.T) {
 
 // Calls that come faster than their callee may have them are all answered, whatever replica they come from.
 func TestDeclaredConcurrencyRefusesNothing(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("concurrency: 1"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee := join(t, dev, 0)
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {

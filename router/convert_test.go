@@ -64,6 +64,7 @@ var crossbarNode = template.Must(template.New("config.json").Parse(`{
 
 // Clients of a node of Crossbar.io join the converted realm with the same secrets, keys and certificates.
 func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
+	t.Parallel()
 	dir, salt := t.TempDir(), []byte("salt of a test.")
 	theo, authority := newCertificate(t, "theo", nil), newCertificate(t, "authority", nil)
 	theo.write(t, dir, "theo")

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -107,14 +108,14 @@ listen: 127.0.0.1:%d
 admin: {listen: "127.0.0.1:%d"}
 documents: [docs.yaml]
 cluster:
-  name: crash
+  name: %s
   replica: replica-%d
   gossip: 127.0.0.1:%d
   links: 127.0.0.1:%d
   advertise: 127.0.0.1
   keyFile: key
   join:%s
-`, p[0], p[1], i, p[2], p[3], join))
+`, p[0], p[1], wamptest.Cluster(t), i, p[2], p[3], join))
 		replicas = append(replicas, replica{
 			address: "tcp://127.0.0.1:" + strconv.Itoa(p[0]), metrics: fmt.Sprintf("http://127.0.0.1:%d/metrics", p[1]), path: path,
 		})
@@ -126,6 +127,9 @@ cluster:
 	return replicas
 }
 
+// takenPorts has the ports that freePorts has returned. They look free while a replica restarts.
+var takenPorts sync.Map
+
 // freePorts finds ports that are free now, below those that systems give to connections and to listeners that
 // ask for any: a process that starts a moment later finds them free, too.
 func freePorts(t *testing.T, n int) []int {
@@ -133,6 +137,9 @@ func freePorts(t *testing.T, n int) []int {
 	ports := make([]int, n)
 	for i, tries := 0, 0; i < n; tries++ {
 		ports[i] = 16_000 + rand.IntN(16_000)
+		if _, taken := takenPorts.LoadOrStore(ports[i], nil); taken && tries <= 1000 {
+			continue
+		}
 		ln, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[i])))
 		if err == nil {
 			defer ln.Close()
@@ -147,6 +154,7 @@ func freePorts(t *testing.T, n int) []int {
 // A replica is killed without a word while its callee is the active one: the standby on another
 // replica takes over in a moment, and every call is answered.
 func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
+	t.Parallel()
 	replicas := processes(t, 3)
 	for i := range 2 {
 		c := wamptest.Join(t, replicas[i].address, "realm1", wamp.MessagePack)

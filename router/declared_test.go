@@ -48,6 +48,7 @@ func declared(t *testing.T, content string, test func(t *testing.T, dev *router.
 // With rotation: Replica each replica takes the callees in turn for its own callers, whatever the
 // others do, nobody is skipped when the list changes, and it can be switched while the list lives.
 func TestRotationOfEachReplica(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		var callees []*wamptest.Client
 		for i := range 3 {
@@ -94,6 +95,7 @@ func TestRotationOfEachReplica(t *testing.T) {
 
 // Concurrent calls of one replica take one turn each.
 func TestRotationOfAReplicaUnderLoad(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		var counts [5]int
 		var mu sync.Mutex
@@ -134,6 +136,7 @@ func TestRotationOfAReplicaUnderLoad(t *testing.T) {
 
 // A callee at its concurrency is passed over, and calls wait when all are.
 func TestRotationOfAReplicaMindsConcurrency(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		boxes := []inbox{newInbox(), newInbox()}
 		var clients []*wamptest.Client

@@ -71,6 +71,7 @@ func watchPage(t *testing.T, r *router.Router) (address string, next func() page
 
 // The page gets callees, turns and take-overs as they happen.
 func TestPageOfDevelopmentCluster(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 3)
 	address, next := watchPage(t, dev.Routers[2])
 	id := ""

@@ -44,6 +44,7 @@ func crossbarEverywhere(t *testing.T, test func(t *testing.T, dev *router.Dev)) 
 
 // Timeouts are in seconds, for the router and for a callee that minds them itself. Who may not be named is not refused.
 func TestCrossbarCalls(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		caller, callee := join(t, dev, 0), join(t, dev, 1)
 		got := make(chan *wamptest.Message, 1)
@@ -69,6 +70,7 @@ func TestCrossbarCalls(t *testing.T) {
 // Who publishes with disclose_me and may not is not refused; on_leave has the session id alone; the newest event of the
 // history comes first, in one list.
 func TestCrossbarEvents(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		watcher, leaver := join(t, dev, 0), join(t, dev, 1)
 		left := watcher.Listen("wamp.session.on_leave", nil)
@@ -114,6 +116,7 @@ func TestCrossbarEvents(t *testing.T) {
 
 // The exact permission decides, then the wildcard alone, then the longest prefix.
 func TestCrossbarPermissions(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 1)
 		for uri, want := range map[string]string{
@@ -139,6 +142,7 @@ func TestCrossbarPermissions(t *testing.T) {
 
 // Who flushes testaments is told how many there were.
 func TestCrossbarTestaments(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 0)
 		for range 2 {
@@ -156,6 +160,7 @@ func TestCrossbarTestaments(t *testing.T) {
 
 // The lists of registrations and subscriptions can be those of one session.
 func TestCrossbarListsOfASession(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		one, other := join(t, dev, 0), join(t, dev, 1)
 		nothing := func(*wamptest.Message) {}
@@ -191,6 +196,7 @@ func TestCrossbarListsOfASession(t *testing.T) {
 
 // What a client or its authenticator says in authextra is told with the session.
 func TestCrossbarAuthExtra(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		watcher := join(t, dev, 0)
 		joined := watcher.Listen("wamp.session.on_join", nil)
@@ -229,6 +235,7 @@ func TestCrossbarAuthExtra(t *testing.T) {
 
 // Who published a retained event gets it when it subscribes later.
 func TestCrossbarRetainedEvent(t *testing.T) {
+	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 1)
 		if _, err := c.Publish("com.example.price", map[string]any{"retain": true}, 7); err != nil {

@@ -50,6 +50,7 @@ func named(t *testing.T, details map[string]any, key string, c *wamptest.Client)
 // A realm can have callers and publishers named whether they ask for it, ask not to be, or are of a library
 // that cannot ask; from the next request on, and wherever the callees and subscribers are.
 func TestAlwaysDisclosed(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			documents := &served{t: t, path: filepath.Join(t.TempDir(), "docs.yaml")}

@@ -19,6 +19,7 @@ import (
 
 // A replica that is told to stop answers the calls that are in flight before it says GOODBYE.
 func TestDrainFinishesCalls(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		leaving := dev.Routers[0]
 		slow := join(t, dev, 0)
@@ -69,6 +70,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 // A replica with a drainDelay serves as before until that is over: clients that come join, and those that are there
 // stay. It says at once that it is stopping.
 func TestDrainDelayAdmitsClients(t *testing.T) {
+	t.Parallel()
 	const delay = 5 * time.Second // in which clients have to join
 	dev := start(t, 2, func(cfg *router.DevConfig) {
 		cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.DrainDelay = &metav1.Duration{Duration: delay} }
@@ -110,6 +112,7 @@ func TestDrainDelayAdmitsClients(t *testing.T) {
 // Clients that would never connect again after a GOODBYE, as the libraries for JavaScript, see their
 // connection end instead, whether they are there when the replica stops or come while it does.
 func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	leaving := dev.Routers[0]
 	browser := transport.Dialer{Header: http.Header{"Origin": {"http://" + leaving.Address()}}}
@@ -163,6 +166,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 
 // While a replica drains and stops, calls through the others go on without a failure.
 func TestDrainMovesCallsElsewhere(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 3)
 	for i := range 3 {
 		callee(t, dev, i, "roundrobin")

@@ -24,6 +24,7 @@ spec:
 // The empty prefix matches everything: for a gateway that answers what no other callee does, and for a logger.
 // That a permission keeps clients from procedures of the router does not stand in their way.
 func TestEmptyPrefix(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		dev := start(t, replicas, withDocument(t, openButForKill))
 		gateway, logger, client := join(t, dev, 0), join(t, dev, 1), join(t, dev, 2)
@@ -85,6 +86,7 @@ func TestEmptyPrefix(t *testing.T) {
 
 // Everything is more than a role may register, or subscribe to, that may not for one URI.
 func TestEmptyPrefixNeedsAllPermissions(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, withDocument(t, narrow))
 	c := join(t, dev, 0)
 	if _, err := c.Register("", byPrefix, nil); wamptest.URI(err) != wamp.ErrNotAuthorized {

@@ -32,6 +32,7 @@ func guess(ctx context.Context, g *failedLogins, who loginSource, right bool) ti
 // Wrong log-ins are answered later and later, those of one name at one address; right ones are not, and
 // after a quiet while all is forgotten.
 func TestWrongLoginsSlowDown(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := newFailedLogins()
 		who := guesserAt(t, g, "192.0.2.1", "alice")
@@ -67,6 +68,7 @@ func TestWrongLoginsSlowDown(t *testing.T) {
 // but for a moment; without an attack 15,000 of them do not wait at all, although some client of theirs
 // keeps failing.
 func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		guessers int
 		most     time.Duration
@@ -111,6 +113,7 @@ func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
 
 // Clients cannot make the table grow, an address of IPv6 is one of a network, and Unix sockets do not count.
 func TestGuessersAreBounded(t *testing.T) {
+	t.Parallel()
 	g := newFailedLogins()
 	now := time.Now()
 	often := guesserAt(t, g, "192.0.2.1", "alice")

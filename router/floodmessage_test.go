@@ -137,6 +137,7 @@ func frame(f wamp.Format, web bool, n int) []byte {
 
 // A flood that sent garbage only would show little.
 func TestFloodMessagesAreMessages(t *testing.T) {
+	t.Parallel()
 	for kind := range layouts {
 		for _, f := range wamp.Formats {
 			for _, b := range []body{

@@ -15,6 +15,7 @@ import (
 
 // After GOODBYE a client may open another session on the same connection, which has nothing of the first.
 func TestSessionsOneAfterTheOther(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		conn := dial(t, dev.Routers[0], wamp.MessagePack)
 		seen := map[wamp.ID]bool{}
@@ -36,6 +37,7 @@ func TestSessionsOneAfterTheOther(t *testing.T) {
 
 // A client on RawSocket that takes no message as large as WELCOME is told so.
 func TestWelcomeLargerThanTheClientTakes(t *testing.T) {
+	t.Parallel()
 	realm := strings.Repeat("x", 250)
 	dev := start(t, 1, withDocument(t, strings.ReplaceAll(openButForKill, "realm: realm1", "realm: "+realm)))
 	nc, err := net.Dial("tcp", dev.Routers[0].Address())

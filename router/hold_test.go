@@ -19,6 +19,7 @@ import (
 // its session go on meanwhile. The calls come in their order, but in a rotation, whose owner may know
 // the callee a moment later than the caller's replica.
 func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []string{"single", "roundrobin", "random"} {
 		t.Run(policy, func(t *testing.T) {
 			declared(t, declaration("invoke: "+policy, "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -57,6 +58,7 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 // When the hold is over, the answer names it; a call with less time ends before, and a canceled one at
 // once.
 func TestHeldCallEnds(t *testing.T) {
+	t.Parallel()
 	const hold = 5 * time.Second
 	declared(t, declaration("invoke: single", "hold: 5s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		var callers []*wamptest.Client
@@ -94,6 +96,7 @@ func TestHeldCallEnds(t *testing.T) {
 
 // What a session has left behind is not sent to the callee that comes.
 func TestHeldCallEndsWithItsSession(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		gone, stays := join(t, dev, 0), join(t, dev, 0)
 		gone.StartCall(uri, "gone")
@@ -116,6 +119,7 @@ func TestHeldCallEndsWithItsSession(t *testing.T) {
 // A hold of a pattern is for all that it matches, and a call that is sent on has all that it was made
 // with.
 func TestPatternHoldsACall(t *testing.T) {
+	t.Parallel()
 	content := strings.Replace(declaration("invoke: single", "match: prefix", "hold: 1m"), uri, "com.example.", 1)
 	declared(t, content, func(t *testing.T, dev *router.Dev, _ func(string)) {
 		caller, parts := join(t, dev, 0), newInbox()
@@ -140,6 +144,7 @@ func TestPatternHoldsACall(t *testing.T) {
 // Calls that wait at a callee for its concurrency go to the next when it leaves, also when there is
 // none yet.
 func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range dev.Routers {
 			first, box := join(t, dev, at), newInbox()
@@ -252,6 +257,7 @@ func (v *visitor) call(calls *atomic.Int64) {
 // All replicas are restarted one after the other, and with them the connections of all callees: with a
 // hold no call fails.
 func TestRollingRestartFailsNoHeldCall(t *testing.T) {
+	t.Parallel()
 	for policy, callees := range map[string]int{"single": 1, "roundrobin": 2} {
 		t.Run(policy, func(t *testing.T) {
 			replicas := processes(t, 3, declaration("invoke: "+policy, "hold: 1m"))

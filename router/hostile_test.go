@@ -34,6 +34,7 @@ const upgradeToJSON = "GET /ws HTTP/1.1\r\nHost: router\r\nUpgrade: websocket\r\
 
 // Each kind of nonsense ends its own connection, in the words that fit it, and no other.
 func TestNonsenseEndsItsOwnConnection(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	good := join(t, dev, 0)
 	if _, err := good.Register(uri, nil, func(m *wamptest.Message) { good.Yield(m, "still here") }); err != nil {
@@ -140,6 +141,7 @@ func stalls(t *testing.T, dev *router.Dev) (n int) {
 // A callee that stops reading is dropped after the time that is stated, and whoever called it gets an
 // answer; those who called another are not held up.
 func TestCalleeThatStopsReading(t *testing.T) {
+	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const procedure, calls = "com.example.deaf", 150
 		deaf(t, dev, 0, &wamp.Message{Type: wamp.Register, Request: 1, URI: procedure})
@@ -188,6 +190,7 @@ func TestCalleeThatStopsReading(t *testing.T) {
 // A subscriber that stops reading is dropped after the time that is stated; the publisher and other
 // subscribers lose nothing.
 func TestSubscriberThatStopsReading(t *testing.T) {
+	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const topic, events = "com.example.deaf", 150
 		conn := deaf(t, dev, 0, &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: topic})

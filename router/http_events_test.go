@@ -97,6 +97,7 @@ func (s *sse) want(topic string, arg any) {
 
 // A stream has the events of all replicas, and continues at another replica after the last one.
 func TestEventStreams(t *testing.T) {
+	t.Parallel()
 	declared(t, remembered, func(t *testing.T, dev *router.Dev, _ func(string)) {
 		replica := func(i int) *router.Router { return dev.Routers[i%len(dev.Routers)] }
 		publisher := wamptest.Join(t, rawsocket(replica(1)), "streams", wamp.MessagePack)
@@ -169,6 +170,7 @@ spec:
 
 // New permissions end the streams that they no longer allow, and no others.
 func TestStreamsFollowPermissions(t *testing.T) {
+	t.Parallel()
 	declared(t, watched, func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		c := wamptest.Join(t, rawsocket(dev.Routers[0]), "watched", wamp.MessagePack)
 		if _, err := c.Register("com.example.authorize", nil, func(m *wamptest.Message) {

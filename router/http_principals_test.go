@@ -61,6 +61,7 @@ func signed(key, secret, body string, at time.Time) url.Values {
 
 // Who sends a request has the permissions of its principal, and callees learn its name as that of a client.
 func TestPrincipalsOfRequests(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(webRealm), 0o600); err != nil {
 		t.Fatal(err)
@@ -142,6 +143,7 @@ func TestPrincipalsOfRequests(t *testing.T) {
 
 // Webhooks become events with their payload and headers, for the role of the principal that signed them.
 func TestWebhooks(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	hooks := strings.NewReplacer("role: reader", "role: user").Replace(webRealm)
 	if err := os.WriteFile(file, []byte(hooks), 0o600); err != nil {

@@ -102,6 +102,7 @@ func postOnce(ctx context.Context, url, body string) (string, error) {
 // All replicas are replaced one after the other, and with them the connections of the only callee. No HTTP
 // request fails, although none is repeated by its client.
 func TestReplacedRoutersFailNoRequest(t *testing.T) {
+	t.Parallel()
 	replicas := processes(t, 3, declaration("invoke: single", "hold: 1m", "idempotent: true"))
 	service := newService(t, replicas)
 	serving, stopServing := context.WithCancel(t.Context())

@@ -114,6 +114,7 @@ func registerExamples(t *testing.T, c *wamptest.Client) {
 
 // Scripts for Crossbar.io's HTTP bridge get the answers that they are written for.
 func TestRequestsForCrossbar(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		registerExamples(t, join(t, dev, 1))
 		w := newWeb(t, dev.Routers[0], "realm1")
@@ -150,6 +151,7 @@ func TestRequestsForCrossbar(t *testing.T) {
 
 // With the URI in the path people write little, and errors have an HTTP status.
 func TestRequestsWithTheURIInThePath(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		registerExamples(t, join(t, dev, 1))
 		w := newWeb(t, dev.Routers[0], "realm1")
@@ -206,6 +208,7 @@ func TestRequestsWithTheURIInThePath(t *testing.T) {
 
 // A callee is interrupted when the client leaves, and a declared timeout ends a request.
 func TestRequestsEnd(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: single", "timeout: 100ms"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		c, invocations, interrupts := join(t, dev, 1), newInbox(), newInbox()
 		c.On(wamp.Interrupt, interrupts.put)
@@ -231,6 +234,7 @@ func TestRequestsEnd(t *testing.T) {
 
 // The OpenAPI document has the declared procedures that its reader may call, with paths that work.
 func TestOpenAPI(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	hidden := strings.NewReplacer("whoami}", "hidden}", "com.example.whoami", "com.example.hidden").Replace(declaration("invoke: single"))
 	realm := strings.Replace(realmYAML("realm1", everything), "---", "        - {uri: com.example.hidden, allow: []}\n---", 1)
@@ -254,6 +258,7 @@ func TestOpenAPI(t *testing.T) {
 
 // Large bodies and frequent requests get a status of their own, and a realm without http has no such paths.
 func TestLimitsOfRequests(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	off := strings.Replace(realmYAML("realm2", everything), "  http: {}\n", "", 1)
 	if err := os.WriteFile(file, []byte(realmYAML("realm1", everything)+off), 0o600); err != nil {

@@ -23,6 +23,7 @@ func taker(t *testing.T, dev *router.Dev, i int, invoke string) (*wamptest.Clien
 // A call of an idempotent procedure whose callee is lost goes to the next one by the policy, as it
 // was, wherever caller and callees are connected; its turn is used.
 func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin", "random"} {
 		t.Run(policy, func(t *testing.T) {
 			declared(t, declaration("invoke: "+policy, "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -76,6 +77,7 @@ func invoked(t *testing.T, boxes map[int]inbox) (who int, m *wamptest.Message) {
 
 // A callee that registers after the only one was lost gets the call, too.
 func TestLostCallWaitsForACallee(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: single", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for _, at := range []int{0, 1} {
 			first, box, _ := taker(t, dev, at, "single")
@@ -98,6 +100,7 @@ func TestLostCallWaitsForACallee(t *testing.T) {
 
 // A callee that was told to leave answers too late: the answer of the next one counts, once.
 func TestLateAnswerOfALostCallee(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for _, at := range []int{0, 1} {
 			first, box, _ := taker(t, dev, at, "first")
@@ -122,6 +125,7 @@ func TestLateAnswerOfALostCallee(t *testing.T) {
 
 // What is done to a call after it was sent again reaches the callee that has it.
 func TestCallThatWasSentAgainEnds(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range 3 {
 			for _, end := range []struct {
@@ -158,6 +162,7 @@ func TestCallThatWasSentAgainEnds(t *testing.T) {
 
 // When the caller has a part of the result, the whole of another callee is not for it.
 func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range 2 {
 			first, box, _ := taker(t, dev, at, "first")
@@ -182,6 +187,7 @@ func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
 // A replica is killed without a word, with calls in flight at its callees: no call of an idempotent
 // procedure fails.
 func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin"} {
 		t.Run(policy, func(t *testing.T) {
 			replicas := processes(t, 3, declaration("invoke: "+policy, "idempotent: true"))

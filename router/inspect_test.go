@@ -23,6 +23,7 @@ func inspect[T any](t *testing.T, r *router.Router, path string) (out T) {
 
 // Every replica names the others, with links that stand.
 func TestLinksAreTold(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for _, r := range dev.Routers {
 			links := inspect[v1alpha1.RouterLinks](t, r, "/v1/links")
@@ -41,6 +42,7 @@ func TestLinksAreTold(t *testing.T) {
 // Whoever asks for a procedure learns who the callees are from any replica, and from the one that
 // deals the turns who had the last.
 func TestCalleesAreTold(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		first, _ := callee(t, dev, 0, "roundrobin")
 		second, _ := callee(t, dev, 1, "roundrobin")

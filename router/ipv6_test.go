@@ -30,6 +30,7 @@ func needIPv6(t *testing.T) {
 // On a machine with IPv6 alone replicas meet, call one another and take over, whether they listen on one
 // address or, as in a pod, on all and are told what theirs is.
 func TestReplicasOverIPv6(t *testing.T) {
+	t.Parallel()
 	needIPv6(t)
 	pod := func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Gossip, c.Cluster.Links = "[::]:0", ":0" }
 	for how, configure := range map[string]func(int, *v1alpha1.RouterConfiguration){"one address": nil, "all addresses": pod} {
@@ -76,6 +77,7 @@ func name3(i int) string { return name(i % 3) }
 
 // A load balancer that connects over IPv6 tells of clients over IPv6.
 func TestProxyOverIPv6(t *testing.T) {
+	t.Parallel()
 	needIPv6(t)
 	dev := start(t, 1, func(c *router.DevConfig) {
 		c.Listen = "[::1]:0"

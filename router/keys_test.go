@@ -15,6 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 )
 
 // keyFile is the key file of one replica.
@@ -76,7 +77,7 @@ func lateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, c
 	c := &v1alpha1.RouterConfiguration{
 		Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"},
 		Cluster: &v1alpha1.RouterClusterConfiguration{
-			Name: "dev", Replica: name, Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join,
+			Name: wamptest.Cluster(t), Replica: name, Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join,
 		},
 	}
 	change(c)
@@ -92,6 +93,7 @@ func lateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, c
 // The replicas take each step at a time of their own. Afterwards a replica with the new key can
 // join, and one with the old key cannot.
 func TestKeysAreReplacedUnderLoad(t *testing.T) {
+	t.Parallel()
 	old, fresh := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210")
 	dev, files := startKeyed(t, 3, old)
 	for i := range 3 {
@@ -155,6 +157,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 
 // A file that cannot be used leaves the keys as they were, and the replica says what is wrong.
 func TestKeysThatCannotBeUsedStayOut(t *testing.T) {
+	t.Parallel()
 	old := []byte("0123456789abcdef")
 	dev, files := startKeyed(t, 2, old)
 	for content, want := range map[string]string{

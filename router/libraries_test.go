@@ -230,6 +230,7 @@ stringData: {peter: %q, paula: %q}
 
 // Libraries that test/interop does not run: the messages that they write, and what they read of the answers.
 func TestMessagesOfOtherLibraries(t *testing.T) {
+	t.Parallel()
 	derived, err := auth.DeriveCRA(password, v1alpha1.CRASalt{Salt: "saltsalt", Iterations: 100, KeyLength: 32})
 	if err != nil {
 		t.Fatal(err)

@@ -39,6 +39,7 @@ func ptr[T any](v T) *T { return &v }
 
 // A client too many is told so on either transport, whoever is there goes on, and metrics tell.
 func TestConnectionLimitOfConfiguration(t *testing.T) {
+	t.Parallel()
 	dev := limited(t, v1alpha1.RouterLimits{Connections: ptr[int32](2)})
 	r := dev.Routers[0]
 	a, b := join(t, dev, 0), join(t, dev, 0)
@@ -53,6 +54,7 @@ func TestConnectionLimitOfConfiguration(t *testing.T) {
 
 // A message above the limit ends its connection and no other, and metrics tell.
 func TestMessageSizeOfConfiguration(t *testing.T) {
+	t.Parallel()
 	dev := limited(t, v1alpha1.RouterLimits{MessageSize: ptr(resource.MustParse("64Ki"))})
 	r := dev.Routers[0]
 	conn := wamptest.Dial(t, websocket(r), wamp.JSON)
@@ -77,6 +79,7 @@ func exchangeSmall(t *testing.T, a, b *wamptest.Client) {
 // Whoever says nothing valid is gone when the time for it is over: before the transport's handshake and
 // before HELLO.
 func TestHandshakeTimeoutOfConfiguration(t *testing.T) {
+	t.Parallel()
 	dev := limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 2 * time.Second}})
 	r := dev.Routers[0]
 	starts := []string{"", "\x7f", "GET /ws HTTP/1.1\r\n", "\x7f\xf1\x00\x00", "\x7f\xf1\x00\x00\x00\x00"}
@@ -104,6 +107,7 @@ func TestHandshakeTimeoutOfConfiguration(t *testing.T) {
 
 // A flood beyond the rate is read more slowly, loses nothing, and disturbs nobody beside it.
 func TestMessageRateOfConfiguration(t *testing.T) {
+	t.Parallel()
 	dev := limited(t, v1alpha1.RouterLimits{MessagesPerSecond: ptr[int32](500), MessageBurst: ptr[int32](50)})
 	callee, flood, other := join(t, dev, 0), join(t, dev, 0), join(t, dev, 0)
 	if _, err := callee.Subscribe("com.example.flood", func(*wamptest.Message) {}); err != nil {
@@ -125,6 +129,7 @@ func TestMessageRateOfConfiguration(t *testing.T) {
 // Slow bytes, one a second, do not hold a place for longer than a handshake may take, and those who
 // behave notice nothing.
 func TestSlowBytesAreCutOff(t *testing.T) {
+	t.Parallel()
 	dev := limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 5 * time.Second}}) // in which a and b join
 	r := dev.Routers[0]
 	a, b := join(t, dev, 0), join(t, dev, 0)
@@ -171,6 +176,7 @@ func TestSlowBytesAreCutOff(t *testing.T) {
 
 // Text that is no UTF-8 ends the session that sent it with a reason.
 func TestInvalidUTF8(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	for _, batched := range []bool{false, true} {
 		d := &transport.Dialer{Batched: batched}

@@ -35,6 +35,7 @@ stringData: {ann: "of ann", bob: "of bob"}
 // One principal cannot take up a cluster, whichever replicas it turns to; the others, and those
 // without a name, do not notice.
 func TestSessionsPerPrincipal(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(guarded), 0o600); err != nil {
 		t.Fatal(err)

@@ -28,6 +28,7 @@ func smallURIs(c *router.DevConfig) {
 // Whatever carries a URI is refused when the URI is too long, has too many components or characters that
 // cannot be seen; the session goes on.
 func TestURILimits(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, smallURIs)
 	c := join(t, dev, 0)
 	if _, err := c.Register(uri, nil, func(m *wamptest.Message) { c.Fail(m, m.Args[0].(string)) }); err != nil {
@@ -72,6 +73,7 @@ func match(how string) map[string]any { return map[string]any{"match": how} }
 
 // Outside of a session, and at its end, the answer is ABORT.
 func TestURILimitsWithoutSession(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, smallURIs)
 	for _, bad := range badURIs {
 		t.Run(bad.name, func(t *testing.T) {

@@ -29,6 +29,7 @@ func loadOf(t *testing.T, dev *router.Dev) (sum v1alpha1.RouterProcedureLoad) {
 // Each call is counted by one replica: while it is held, while it waits for room, and while a callee
 // works on it.
 func TestLoadCountsEachCallOnce(t *testing.T) {
+	t.Parallel()
 	for name, spec := range map[string][]string{
 		"queued":     {"invoke: roundrobin", "concurrency: 2", "hold: 1m"},
 		"least busy": {"invoke: random", "selection: {by: LeastBusy}", "concurrency: 2", "hold: 1m"},
@@ -74,6 +75,7 @@ func TestLoadCountsEachCallOnce(t *testing.T) {
 
 // A call that waits without a callee counts for the declared pattern that it matches.
 func TestLoadOfAPattern(t *testing.T) {
+	t.Parallel()
 	content := strings.Replace(declaration("invoke: single", "match: prefix", "hold: 1m"), uri, "com.example.", 1)
 	declared(t, content, func(t *testing.T, dev *router.Dev, _ func(string)) {
 		caller := join(t, dev, 0)

@@ -10,6 +10,7 @@ import (
 // A storm of failed log-ins is counted whole and logged in part, and no line is lost without being
 // mentioned.
 func TestLoginsAreLoggedInMeasure(t *testing.T) {
+	t.Parallel()
 	var l logins
 	now := time.Now()
 	key := login{realm: "realm1", method: "ticket", result: loginDenied}

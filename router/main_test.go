@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
@@ -27,6 +28,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	testrun.Parallel(8)
 	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
 	// within the timeout of a connection.
 	goleak.VerifyTestMain(looptest.Main{M: m}, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
@@ -52,6 +54,7 @@ func start(t testing.TB, replicas int, change ...func(*router.DevConfig)) *route
 	}
 	configure := cfg.Configure
 	cfg.Configure = func(i int, c *v1alpha1.RouterConfiguration) {
+		c.Cluster.Name = wamptest.Cluster(t)
 		if c.EventLoop = v1alpha1.EventLoopDisabled; looptest.Enabled() {
 			c.EventLoop = v1alpha1.EventLoopEnabled
 		}
@@ -99,10 +102,11 @@ func dial(t testing.TB, r *router.Router, f wamp.Format) transport.Conn {
 // eventually waits for a condition that other goroutines bring about.
 func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !condition(); {
-		if time.Now().After(end) {
+	for began := time.Now(); !condition(); {
+		waited := time.Since(began)
+		if waited > patience {
 			t.Fatalf("not within %v: %s", patience, what)
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(min(time.Millisecond+waited/4, 50*time.Millisecond))
 	}
 }

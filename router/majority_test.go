@@ -21,6 +21,7 @@ func clusterYAML(policy string) string {
 // It is ready again when enough others are there, and also when the document asks for no majority
 // any more.
 func TestMajorityByDocument(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	write := func(policy string) {
 		t.Helper()

@@ -17,6 +17,7 @@ import (
 // Large calls that wait for a callee, or that may have to be sent again, are kept up to limits.callMemory.
 // The others wait with their client, and none is lost.
 func TestLargeCallsAreBoundedInBytes(t *testing.T) {
+	t.Parallel()
 	const calls, size, most = 200, 80 << 10, 320 << 10
 	for _, declared := range []string{"hold: 30s", "idempotent: true"} {
 		t.Run(declared, func(t *testing.T) {

@@ -20,6 +20,7 @@ func request(t *testing.T, conn transport.Conn, m *wamp.Message) *wamptest.Messa
 
 // A session that is killed is gone at once, however long its client takes to answer GOODBYE.
 func TestKilledSessionIsGoneAtOnce(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		killer, heir := join(t, dev, 0), join(t, dev, 1)
 		left := make(chan *wamptest.Message, 9)
@@ -56,6 +57,7 @@ func TestKilledSessionIsGoneAtOnce(t *testing.T) {
 
 // A client that says GOODBYE waits for the answer, and not for events about itself.
 func TestSessionIsNotToldOfItsOwnEnd(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for i := range 20 {
 			conn := dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack)

@@ -12,6 +12,7 @@ import (
 )
 
 func TestRegistrationMetaProcedures(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var callees []wamp.ID
 		var first wamp.ID
@@ -84,6 +85,7 @@ func TestRegistrationMetaProcedures(t *testing.T) {
 }
 
 func TestRegistrationMetaArguments(t *testing.T) {
+	t.Parallel()
 	c := join(t, start(t, 1), 0)
 	for _, x := range []struct {
 		procedure string
@@ -111,6 +113,7 @@ func TestRegistrationMetaArguments(t *testing.T) {
 
 // Ids can be given by name, by that of Crossbar.io too.
 func TestMetaArgumentsByName(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c, peer := join(t, dev, 0), join(t, dev, 0)
 	nothing := func(*wamptest.Message) {}
@@ -189,6 +192,7 @@ func (w *told) expect(t *testing.T, want ...string) {
 
 // Each subscriber learns of each change once, in order, on whatever replica it happens.
 func TestRegistrationEvents(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var watchers []*told
 		for i := range 3 {
@@ -221,6 +225,7 @@ func TestRegistrationEvents(t *testing.T) {
 }
 
 func TestRemoveCallee(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		admin, stays, goes := join(t, dev, 0), join(t, dev, 2), join(t, dev, 1)
 		revoked := make(chan *wamptest.Message, 1)

@@ -40,6 +40,7 @@ func same(a, b any) bool {
 }
 
 func TestSessionsAreTheSameEverywhere(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		clients := []*wamptest.Client{join(t, dev, 0), join(t, dev, 1), join(t, dev, 2)}
 		want := ids(clients[0].ID, clients[1].ID, clients[2].ID)
@@ -72,6 +73,7 @@ func TestSessionsAreTheSameEverywhere(t *testing.T) {
 
 // Each subscriber learns of each session once that it comes, and once that it goes.
 func TestSessionEvents(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var joins, leaves []<-chan *wamptest.Message
 		for i := range 3 {
@@ -119,6 +121,7 @@ func TestSessionEvents(t *testing.T) {
 }
 
 func TestSessionKill(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		killer := join(t, dev, 0)
 		for name, x := range map[string]struct {
@@ -169,6 +172,7 @@ func TestSessionKill(t *testing.T) {
 
 // Those who kill many never kill themselves.
 func TestSessionKillMany(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		killer := join(t, dev, 0)
 		crowd := func() (all []*wamptest.Client) {
@@ -216,6 +220,7 @@ func TestSessionKillMany(t *testing.T) {
 
 // Who subscribes to on_join learns of those that join after it, and not of itself.
 func TestSessionIsNotToldOfItsOwnBeginning(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for range 100 {
 			c := join(t, dev, 0)

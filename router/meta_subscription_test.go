@@ -10,6 +10,7 @@ import (
 )
 
 func TestSubscriptionMetaProcedures(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var sessions []wamp.ID
 		var exact wamp.ID
@@ -72,6 +73,7 @@ func TestSubscriptionMetaProcedures(t *testing.T) {
 }
 
 func TestSubscriptionEvents(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var watchers []*told
 		for i := range 3 {
@@ -106,6 +108,7 @@ func TestSubscriptionEvents(t *testing.T) {
 }
 
 func TestRemoveSubscriber(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		admin, goes, quiet := join(t, dev, 0), join(t, dev, 1), without(t, dev, 1, "subscriber.subscription_revocation")
 		revoked := make(chan *wamptest.Message, 1)
@@ -130,16 +133,14 @@ func TestRemoveSubscriber(t *testing.T) {
 		if _, err := admin.Publish(topic, nil); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := goes.Call("wamp.session.count"); err != nil {
-			t.Fatal(err)
-		}
-		wamptest.Nothing(t, got)
-		wamptest.Nothing(t, gotQuiet)
+		wamptest.Nothing(t, got, admin, goes)
+		wamptest.Nothing(t, gotQuiet, admin, quiet)
 	})
 }
 
 // The protocol's own names are for the router.
 func TestNobodySpeaksForTheRouter(t *testing.T) {
+	t.Parallel()
 	c := join(t, start(t, 1), 0)
 	if _, err := c.Register("wamp.session.count", nil, nil); wamptest.URI(err) != wamp.ErrInvalidURI {
 		t.Errorf("REGISTER: %v", err)

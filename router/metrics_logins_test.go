@@ -10,6 +10,7 @@ import (
 
 // Who runs a router sees log-ins that fail, and clients cannot make the metrics grow with names.
 func TestLoginsAreCounted(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	join(t, dev, 0)
 	for _, realm := range []string{"com.example.nowhere", "com.example.elsewhere"} {

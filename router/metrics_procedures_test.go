@@ -82,6 +82,7 @@ func awaitCounted(t *testing.T, dev *router.Dev, n int) {
 
 // Each call of a declared procedure is counted once, by how it ended, wherever its callee is.
 func TestProcedureCalls(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "latencyTarget: 20ms"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		caller, calls := join(t, dev, 0), 0
 		ends := func(outcome string, answer <-chan *wamptest.Message) {
@@ -149,6 +150,7 @@ func TestProcedureCalls(t *testing.T) {
 // A call of a pattern counts for the declaration of the procedure that gets it. Clients cannot create
 // series.
 func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("match: prefix"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		caller, echo := join(t, dev, 0), join(t, dev, 1)
 		register := func(uri, match string) {
@@ -201,6 +203,7 @@ func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
 // Where an exact declaration and a pattern match the same URI, a call counts for the one whose callee
 // gets it, and without callees for the exact one.
 func TestCallsOfAnExactProcedureAndAPattern(t *testing.T) {
+	t.Parallel()
 	pattern := strings.NewReplacer("name: whoami", "name: pattern", uri, "com.").Replace(declaration("match: prefix"))
 	declared(t, declaration("invoke: roundrobin")+pattern, func(t *testing.T, dev *router.Dev, _ func(string)) {
 		caller, callee := join(t, dev, 0), join(t, dev, 1)

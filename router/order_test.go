@@ -32,6 +32,7 @@ func succeeds(t *testing.T, c *wamptest.Client, replies ...<-chan *wamptest.Mess
 }
 
 func TestPublishBehindSubscribe(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, _, _ := spread(t, dev)
 		events, toItself := make(chan *wamptest.Message, pipelined), wamp.MustDict(wamp.MessagePack, map[string]any{"exclude_me": false, "acknowledge": true})
@@ -47,6 +48,7 @@ func TestPublishBehindSubscribe(t *testing.T) {
 
 // The callee publishes from another replica.
 func TestCallBehindSubscribe(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, service, _ := spread(t, dev)
 		if _, err := service.Register("com.example.greet", nil, func(m *wamptest.Message) {
@@ -69,6 +71,7 @@ func TestCallBehindSubscribe(t *testing.T) {
 }
 
 func TestCallBehindRegisterAndUnregister(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, _, _ := spread(t, dev)
 		for i := range pipelined {
@@ -86,6 +89,7 @@ func TestCallBehindRegisterAndUnregister(t *testing.T) {
 
 // A service publishes the first value of a topic when it learns that somebody has subscribed.
 func TestFirstValueForNewSubscribers(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		_, service, c := spread(t, dev)
 		created := func(m *wamptest.Message) {
@@ -104,6 +108,7 @@ func TestFirstValueForNewSubscribers(t *testing.T) {
 
 // A standby registers a procedure when it learns that it is free.
 func TestRegisterAfterOnDelete(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		_, standby, c := spread(t, dev)
 		free, answers := map[wamp.ID]string{}, make(chan *wamptest.Message, 1)
@@ -132,6 +137,7 @@ func TestRegisterAfterOnDelete(t *testing.T) {
 
 // Whoever has its WELCOME is known to all replicas.
 func TestSessionsAreKnownAtOnce(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		admin, _, _ := spread(t, dev)
 		for i := range pipelined {
@@ -150,6 +156,7 @@ func TestSessionsAreKnownAtOnce(t *testing.T) {
 
 // One caller, one callee, and procedures that are dealt by different replicas or by none.
 func TestCallsArriveInOrder(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		const procedures, calls = 12, 600
 		callee, caller, _ := spread(t, dev)

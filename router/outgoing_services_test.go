@@ -55,6 +55,7 @@ func (s serviceTest) want(answer <-chan *wamptest.Message, want string) {
 }
 
 func TestHTTPServiceAnswers(t *testing.T) {
+	t.Parallel()
 	declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		s := serviceTest{newHTTPBackend(t), join(t, dev, 0)}
 		rewrite(serviceYAML(s.httpBackend, "retries: 1, maxResponseBytes: 60"))
@@ -105,6 +106,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 }
 
 func TestHTTPServiceRegistration(t *testing.T) {
+	t.Parallel()
 	declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		s := serviceTest{newHTTPBackend(t), join(t, dev, 0)}
 		documents := strings.Replace(serviceYAML(s.httpBackend, "", "concurrency: 1"), "Override", "Require", 1)
@@ -142,6 +144,7 @@ func TestHTTPServiceRegistration(t *testing.T) {
 
 // A replica that drains answers the calls of other replicas. Idempotent calls survive one that stops at once.
 func TestHTTPServiceWhileReplicasStop(t *testing.T) {
+	t.Parallel()
 	b := newHTTPBackend(t)
 	dev := start(t, 3, documents(t, realmYAML("realm1", everything)+serviceYAML(b, "", "idempotent: true", "selection: {by: LeastBusy}")))
 	awaitCallees(t, 3, dev.Routers...)

@@ -127,6 +127,7 @@ spec:
 }
 
 func TestOutgoingWebhooks(t *testing.T) {
+	t.Parallel()
 	declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		b := newHTTPBackend(t)
 		rewrite(webhookRealm(b))
@@ -189,6 +190,7 @@ func TestOutgoingWebhooks(t *testing.T) {
 
 // The testament of a session whose replica was killed is sent by each other replica, with one id.
 func TestWebhookGetsTestamentOfKilledReplica(t *testing.T) {
+	t.Parallel()
 	b := newHTTPBackend(t)
 	replicas := processes(t, 3, loopbackEgress, webhookRealm(b))
 	c := wamptest.Join(t, replicas[0].address, "shop", wamp.JSON)

@@ -63,6 +63,7 @@ func everywhereEjected(t *testing.T, dev *router.Dev, want ...*unsteady) {
 // A callee that fails one call after another gets no more from any replica, whatever chooses the
 // callees, until its time is over.
 func TestFailingCalleeIsEjected(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		invoke, selection string
 		bad               int
@@ -136,6 +137,7 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 
 // When all callees are ejected, none is, and a single callee never is.
 func TestLastCalleeIsNotEjected(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 1h}"),
 		func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 			a, b := newUnsteady(t, dev, 0, "roundrobin"), newUnsteady(t, dev, 1, "roundrobin")

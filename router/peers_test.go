@@ -10,10 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 )
 
 // A replica that is told of others waits for them and says so, until it is told that there are none.
 func TestReplicaWaitsForTheOthers(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := config.PeersFile(filepath.Join(dir, "router.yaml"))
 	tell := func(replicas string) {
@@ -32,7 +34,7 @@ func TestReplicaWaitsForTheOthers(t *testing.T) {
 		Configuration: &v1alpha1.RouterConfiguration{
 			Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"},
 			Cluster: &v1alpha1.RouterClusterConfiguration{
-				Name: "dev", Replica: "a", Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1",
+				Name: wamptest.Cluster(t), Replica: "a", Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1",
 			},
 		},
 	})

@@ -37,6 +37,7 @@ func who(t testing.TB, caller *wamptest.Client) string {
 }
 
 func TestRoundRobinIsOneRotation(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var callees []*wamptest.Client
 		for i := range 3 {
@@ -73,6 +74,7 @@ func listed(r *router.Router) []uint64 {
 }
 
 func TestFirstAndLastChooseTheSameFromEverywhere(t *testing.T) {
+	t.Parallel()
 	for policy, order := range map[string][]int{"first": {0, 1, 2}, "last": {2, 1, 0}} {
 		t.Run(policy, func(t *testing.T) {
 			everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -103,6 +105,7 @@ func TestFirstAndLastChooseTheSameFromEverywhere(t *testing.T) {
 }
 
 func TestRandomReachesEveryCallee(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for i := range 3 {
 			callee(t, dev, i, "random")
@@ -120,6 +123,7 @@ func TestRandomReachesEveryCallee(t *testing.T) {
 }
 
 func TestSingleIsGrantedOnce(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		first, id := callee(t, dev, 0, "single")
 		second := join(t, dev, 1)
@@ -147,6 +151,7 @@ func TestSingleIsGrantedOnce(t *testing.T) {
 
 // Two replicas are asked at the same instant: one wins.
 func TestSingleAtTheSameInstant(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for round := range 20 {
 			procedure := fmt.Sprintf("com.example.once%d", round)
@@ -172,6 +177,7 @@ func TestSingleAtTheSameInstant(t *testing.T) {
 }
 
 func TestPolicyMismatchIsRefused(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		_, id := callee(t, dev, 0, "last")
 		other := join(t, dev, 1)
@@ -188,6 +194,7 @@ func TestPolicyMismatchIsRefused(t *testing.T) {
 }
 
 func TestSameSessionRegistersAgain(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		first, id := callee(t, dev, 0, "roundrobin")
 		callee(t, dev, 1, "roundrobin")
@@ -208,6 +215,7 @@ func TestSameSessionRegistersAgain(t *testing.T) {
 }
 
 func TestUnregisterNotOnTheList(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		first, id := callee(t, dev, 0, "first")
 		other := join(t, dev, 1)
@@ -224,6 +232,7 @@ func TestUnregisterNotOnTheList(t *testing.T) {
 }
 
 func TestCalleeLostDuringACall(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		lost := join(t, dev, 0)
 		invoked := make(chan struct{})
@@ -241,6 +250,7 @@ func TestCalleeLostDuringACall(t *testing.T) {
 }
 
 func TestRegisterArguments(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c := join(t, dev, 0)
 	for _, r := range []struct {

@@ -10,6 +10,7 @@ import (
 
 // Who may have an event is the same wherever the subscribers are connected.
 func TestSubscriberBlackAndWhitelisting(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		publisher := join(t, dev, 0)
 		var clients []*wamptest.Client
@@ -59,6 +60,7 @@ func TestSubscriberBlackAndWhitelisting(t *testing.T) {
 
 // Subscribers are chosen by what they say of themselves in HELLO, wherever they are connected: the options of nexus.
 func TestAudienceByAttribute(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		publisher := join(t, dev, 0)
 		var inboxes []<-chan *wamptest.Message
@@ -102,6 +104,7 @@ func TestAudienceByAttribute(t *testing.T) {
 }
 
 func TestPublishOptionsOfTheWrongType(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c, publisher := join(t, dev, 0), join(t, dev, 0)
 	got := c.Listen(topic, nil)

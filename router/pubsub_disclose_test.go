@@ -9,6 +9,7 @@ import (
 )
 
 func TestPublisherIdentification(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, publisher := join(t, dev, 0), join(t, dev, 1)
 		got, pattern := c.Listen(topic, nil), c.Listen("com.", byPrefix)
@@ -32,6 +33,7 @@ func TestPublisherIdentification(t *testing.T) {
 
 // The role must be allowed to disclose itself; its trust level is told without being asked.
 func TestDisclosureIsForThoseWhoMay(t *testing.T) {
+	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{serve(t, narrowDocument).router}}
 	c, publisher := join(t, dev, 0), join(t, dev, 0)
 	got, open := c.Listen(topic, nil), c.Listen("com.example.open.a", nil)
@@ -45,10 +47,11 @@ func TestDisclosureIsForThoseWhoMay(t *testing.T) {
 	if d := wamptest.Details(receive(t, open)); d["publisher"] != int64(publisher.ID) || d["trustlevel"] != int64(3) {
 		t.Errorf("EVENT.Details %v", d)
 	}
-	wamptest.Nothing(t, got)
+	wamptest.Nothing(t, got, publisher, c)
 }
 
 func TestPublicationTrustLevels(t *testing.T) {
+	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{serve(t, narrowDocument).router}}
 	c, publisher := join(t, dev, 0), join(t, dev, 0)
 	got := c.Listen(topic, nil)

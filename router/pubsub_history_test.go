@@ -62,6 +62,7 @@ func firsts(events []map[string]any) (all []int) {
 
 // Every replica remembers the same events in the same order, also those that nobody subscribed to.
 func TestEventHistory(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		dev := start(t, replicas, documents(t, historyDocument))
 		for i := range 8 {
@@ -120,6 +121,7 @@ func TestEventHistory(t *testing.T) {
 
 // The pattern's own history can be asked for by who does not subscribe; it tells the topics.
 func TestHistoryOfAPattern(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, documents(t, historyDocument))
 	c := join(t, dev, 0)
 	for i, topic := range []string{"com.a.news", "com.b.news"} {
@@ -141,6 +143,7 @@ func TestHistoryOfAPattern(t *testing.T) {
 }
 
 func TestHistoryArguments(t *testing.T) {
+	t.Parallel()
 	c := join(t, start(t, 1), 0)
 	id, err := c.Subscribe(topic, nil)
 	if err != nil {

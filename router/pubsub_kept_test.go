@@ -14,6 +14,7 @@ import (
 
 // What is kept is handed over to a replica that joins, so it outlives each of the replicas.
 func TestKeptEventsOutliveReplicas(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, documents(t, historyDocument))
 	publisher := join(t, dev, 0)
 	for i := range 3 {
@@ -48,7 +49,7 @@ func joinCluster(t *testing.T, gossip string) *router.Router {
 		Configuration: &v1alpha1.RouterConfiguration{
 			Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"},
 			Cluster: &v1alpha1.RouterClusterConfiguration{
-				Name: "dev", Replica: "late", Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{gossip},
+				Name: wamptest.Cluster(t), Replica: "late", Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{gossip},
 			},
 		},
 		Documents: docs, Version: "test", Logger: logger(),

@@ -24,6 +24,7 @@ func without(t *testing.T, dev *router.Dev, i int, feature string) *wamptest.Cli
 // A payload that the router does not look at goes to every subscriber, also to those who did not announce that
 // they know what to do with it: the details say what it is.
 func TestPublishInPayloadPassthruMode(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		publisher, able := join(t, dev, 0), join(t, dev, 1)
 		inboxes := []<-chan *wamptest.Message{
@@ -48,6 +49,7 @@ func TestPublishInPayloadPassthruMode(t *testing.T) {
 }
 
 func TestPassthruUnannouncedIsAViolation(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	publisher := without(t, dev, 0, "publisher.payload_passthru_mode")
 	if _, err := publisher.Publish(topic, ppt, []byte{1}); err == nil {

@@ -16,6 +16,7 @@ var (
 
 // One EVENT for each subscription that matches; those to patterns say on which topic it was.
 func TestPatternSubscriptions(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, publisher := join(t, dev, 0), join(t, dev, 1)
 		exact := c.Listen("com.example.a.b", nil)
@@ -60,6 +61,7 @@ func TestPatternSubscriptions(t *testing.T) {
 }
 
 func TestPatternsAreSubscriptionsOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, other, publisher := join(t, dev, 0), join(t, dev, 1), join(t, dev, 2)
 		got := make(chan *wamptest.Message, 9)
@@ -93,11 +95,12 @@ func TestPatternsAreSubscriptionsOfTheirOwn(t *testing.T) {
 			}
 			delete(ids, id)
 		}
-		wamptest.Nothing(t, got)
+		wamptest.Nothing(t, got, publisher, c)
 	})
 }
 
 func TestPatternArguments(t *testing.T) {
+	t.Parallel()
 	c := join(t, start(t, 1), 0)
 	for pattern, want := range map[string]string{
 		"com.a b":     wamp.ErrInvalidURI,
@@ -133,6 +136,7 @@ spec:
 
 // A wide pattern must not give what a narrow permission takes.
 func TestPatternSubscribersGetOnlyWhatTheyMaySubscribeTo(t *testing.T) {
+	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{serve(t, narrowDocument).router}}
 	c, publisher := join(t, dev, 0), join(t, dev, 0)
 	if _, err := c.Subscribe("com.example.secret.a", nil); wamptest.URI(err) != wamp.ErrNotAuthorized {

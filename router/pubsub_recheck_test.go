@@ -23,6 +23,7 @@ func recheckYAML(permissions ...string) string {
 // A permission that is taken away takes with it what was subscribed and registered by it, on every
 // replica, and what is still allowed stays.
 func TestRevokedPermissionEndsWhatItAllowed(t *testing.T) {
+	t.Parallel()
 	docs := filepath.Join(t.TempDir(), "docs.yaml")
 	write := func(content string) {
 		t.Helper()
@@ -92,7 +93,7 @@ func TestRevokedPermissionEndsWhatItAllowed(t *testing.T) {
 	}
 	for _, c := range clients {
 		receive(t, c.keptEvent)
-		wamptest.Nothing(t, c.lostEvents)
+		wamptest.Nothing(t, c.lostEvents, publisher, c.Client)
 	}
 	eventually(t, "no callee is left", func() bool {
 		_, err := publisher.Call("com.lost.add")

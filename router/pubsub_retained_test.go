@@ -16,6 +16,7 @@ var (
 // The last retained event of a topic is the same on every replica, whichever it was published on, and
 // comes before all later events.
 func TestEventRetention(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		var inboxes []<-chan *wamptest.Message
 		for i := range 3 {
@@ -57,6 +58,7 @@ func TestEventRetention(t *testing.T) {
 }
 
 func TestRetainedEventsOfAPattern(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, publisher := join(t, dev, 0), join(t, dev, 0)
 		for _, topic := range []string{"com.a.x", "com.b.x", "com.b.y", "org.a.x"} {
@@ -72,13 +74,14 @@ func TestRetainedEventsOfAPattern(t *testing.T) {
 					t.Errorf("%s: %v %v, want %s", pattern, m.Args, d, topic)
 				}
 			}
-			wamptest.Nothing(t, got)
+			wamptest.Nothing(t, got, publisher, c)
 		}
 	})
 }
 
 // Nobody gets a retained event that would not have got it when it was published.
 func TestRetainedEventsKeepTheirAudience(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		chosen, publisher := join(t, dev, 1), join(t, dev, 0)
 		options := map[string]any{"retain": true, "eligible": []any{uint64(chosen.ID), uint64(publisher.ID)}}

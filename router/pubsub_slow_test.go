@@ -13,6 +13,7 @@ import (
 // A publisher is slowed to the pace of a subscriber that takes its time, on whatever replica that is:
 // it loses no event and is not dropped.
 func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		dev := start(t, replicas, func(c *router.DevConfig) {
 			c.Limits = transport.Config{SoftLimit: 256 << 10, HardLimit: 16 << 20, MaxMessage: 1 << 20}

@@ -11,6 +11,7 @@ import (
 const topic = "com.example.news"
 
 func TestEventsReachEverySubscriberInOrder(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		const events = 500
 		formats := []wamp.Format{wamp.MessagePack, wamp.JSON, wamp.CBOR}
@@ -57,6 +58,7 @@ func receive(t *testing.T, from <-chan *wamptest.Message) *wamptest.Message {
 }
 
 func TestPublisherIsExcludedUnlessItAsks(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c := join(t, dev, 0)
 	got := make(chan *wamptest.Message, 2)
@@ -75,6 +77,7 @@ func TestPublisherIsExcludedUnlessItAsks(t *testing.T) {
 }
 
 func TestUnsubscribe(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c, publisher := join(t, dev, 0), join(t, dev, 1)
 		got := make(chan *wamptest.Message, 1)
@@ -108,6 +111,7 @@ func TestUnsubscribe(t *testing.T) {
 }
 
 func TestPubSubArguments(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	c := join(t, dev, 0)
 	if _, err := c.Subscribe("com..x", nil); wamptest.URI(err) != wamp.ErrInvalidURI {
@@ -125,6 +129,7 @@ func TestPubSubArguments(t *testing.T) {
 // A subscriber that reads nothing does not stop its publisher, and costs bounded memory: it is
 // dropped at the limit.
 func TestStuckSubscriberIsDropped(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, func(c *router.DevConfig) { c.Limits.SoftLimit, c.Limits.HardLimit = 64<<10, 256<<10 })
 	stuck := dial(t, dev.Routers[0], wamp.MessagePack)
 	_ = stuck.Send(wamptest.Hello("realm1", wamp.MessagePack))

@@ -30,11 +30,10 @@ func inherited(t *testing.T, from <-chan *wamptest.Message, of wamp.ID) {
 }
 
 func TestTestaments(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
-		var inboxes []<-chan *wamptest.Message
-		for i := range 3 {
-			inboxes = append(inboxes, join(t, dev, i).Listen(topic, nil))
-		}
+		heir := join(t, dev, 0)
+		inboxes := []<-chan *wamptest.Message{heir.Listen(topic, nil), join(t, dev, 1).Listen(topic, nil), join(t, dev, 2).Listen(topic, nil)}
 		for name, end := range map[string]func(*wamptest.Client){
 			"goodbye": func(c *wamptest.Client) {
 				_ = c.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
@@ -44,7 +43,7 @@ func TestTestaments(t *testing.T) {
 		} {
 			c := join(t, dev, 1)
 			bequeath(t, c)
-			wamptest.Nothing(t, inboxes[0])
+			wamptest.Nothing(t, inboxes[0], c, heir)
 			end(c)
 			for i, inbox := range inboxes {
 				t.Logf("%s, subscriber %d", name, i)
@@ -55,6 +54,7 @@ func TestTestaments(t *testing.T) {
 }
 
 func TestTestamentsAreFlushedByScope(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		got := join(t, dev, 0).Listen(topic, nil)
 		c := join(t, dev, 1)
@@ -82,6 +82,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 
 // A testament outlives the replica that it was given to.
 func TestTestamentsOfAReplicaThatDies(t *testing.T) {
+	t.Parallel()
 	replicas := processes(t, 3)
 	c := wamptest.Join(t, replicas[0].address, "realm1", wamp.MessagePack)
 	var inboxes []<-chan *wamptest.Message
@@ -99,6 +100,7 @@ func TestTestamentsOfAReplicaThatDies(t *testing.T) {
 }
 
 func TestTestamentArguments(t *testing.T) {
+	t.Parallel()
 	c := join(t, start(t, 1), 0)
 	for name, x := range map[string]struct {
 		args   []any

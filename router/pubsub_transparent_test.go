@@ -32,6 +32,7 @@ func element(t *testing.T, conn transport.Conn, of wamp.MessageType, place int) 
 
 // Autobahn|Python sends a payload that only peers understand as one value in place of the arguments.
 func TestPayloadTransparency(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		blob := "\x00" + base64.StdEncoding.EncodeToString([]byte{0, 1, 255})
 		quoted, _ := json.Marshal(blob)

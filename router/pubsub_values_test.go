@@ -11,6 +11,7 @@ import (
 
 // What is kept for later comes out exactly, in the serialization of whoever gets it.
 func TestValuesInTestamentsAndHistory(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1, documents(t, historyDocument))
 	url := websocket(dev.Routers[0])
 	subscriber := wamptest.Join(t, url, "realm1", wamp.MessagePack)

@@ -90,6 +90,7 @@ func (s *served) join(realm string) (*wamptest.Client, error) {
 const everything = "call, register, publish, subscribe"
 
 func TestPermissionsHoldFromTheNextRequest(t *testing.T) {
+	t.Parallel()
 	s := serve(t, realmYAML("realm1", everything))
 	c, err := s.join("realm1")
 	if err != nil {
@@ -128,6 +129,7 @@ func TestPermissionsHoldFromTheNextRequest(t *testing.T) {
 }
 
 func TestRealmsComeAndGo(t *testing.T) {
+	t.Parallel()
 	s := serve(t, realmYAML("realm1", everything))
 	if _, err := s.join("realm2"); wamptest.URI(err) != wamp.ErrNoSuchRealm {
 		t.Errorf("join before: %v", err)
@@ -155,6 +157,7 @@ func TestRealmsComeAndGo(t *testing.T) {
 
 // A broken file keeps the last good one, and the state says which line is wrong.
 func TestBrokenDocumentsKeepTheLastGoodOnes(t *testing.T) {
+	t.Parallel()
 	good := realmYAML("realm1", everything)
 	s := serve(t, good)
 	hash := s.router.State().Documents.Hash
@@ -179,6 +182,7 @@ func TestBrokenDocumentsKeepTheLastGoodOnes(t *testing.T) {
 }
 
 func TestDeclaredProcedure(t *testing.T) {
+	t.Parallel()
 	s := serve(t, realmYAML("realm1", everything)+procedureYAML("roundrobin", "Require"))
 	c, err := s.join("realm1")
 	if err != nil {
@@ -197,6 +201,7 @@ func TestDeclaredProcedure(t *testing.T) {
 }
 
 func TestNobodyGetsInWithoutAnonymous(t *testing.T) {
+	t.Parallel()
 	s := serve(t, strings.Replace(realmYAML("realm1", everything), "  anonymous: {role: guest}\n", "", 1))
 	if _, err := s.join("realm1"); wamptest.URI(err) != wamp.ErrAuthenticationRequired {
 		t.Errorf("join: %v", err)

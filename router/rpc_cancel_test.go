@@ -71,6 +71,7 @@ func apart(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller
 
 // A canceled call ends at once, and its callee learns that nobody waits for it.
 func TestCancelKillNoWait(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, policy := range []string{"single", "roundrobin"} {
 			callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
@@ -94,6 +95,7 @@ func TestCancelKillNoWait(t *testing.T) {
 
 // With kill the callee has the last word.
 func TestCancelKill(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
@@ -116,6 +118,7 @@ func TestCancelKill(t *testing.T) {
 
 // With skip the callee is left alone, and what it answers goes nowhere.
 func TestCancelSkip(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
@@ -139,6 +142,7 @@ func TestCancelSkip(t *testing.T) {
 // A callee that did not announce call canceling is not sent what it does not know; its caller
 // gets its answer all the same.
 func TestCancelAtACalleeThatCannot(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := plain(t, dev, calleeAt, "callee.call_canceling"), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
@@ -160,6 +164,7 @@ func TestCancelAtACalleeThatCannot(t *testing.T) {
 
 // Work for a caller that left is stopped.
 func TestCallerLeavesDuringACall(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, policy := range []string{"single", "roundrobin"} {
 			callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
@@ -186,6 +191,7 @@ func TestCallerLeavesDuringACall(t *testing.T) {
 
 // Nonsense in CANCEL is refused, and what is not open is not canceled.
 func TestCancelOfNothing(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	callee, caller := join(t, dev, 0), wamptest.Dial(t, rawsocket(dev.Routers[0]), wamp.JSON)
 	uri, invocations, _ := silent(t, callee, nil)
@@ -213,6 +219,7 @@ func TestCancelOfNothing(t *testing.T) {
 
 // A call ends when its time is over, and its callee is told.
 func TestCallTimeout(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
@@ -244,6 +251,7 @@ func TestCallTimeout(t *testing.T) {
 // A callee that minds timeouts itself is told how long it has; if it forgets, the call ends a
 // little later.
 func TestForwardedTimeout(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, map[string]any{"forward_timeout": true})

@@ -11,6 +11,7 @@ import (
 // The context of a trace, and other options of applications, reach the callee as they are. Options that
 // are not known do not.
 func TestCustomOptions(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := fresh(), join(t, dev, calleeAt), join(t, dev, callerAt)
 		details := make(chan map[string]any, 1)

@@ -11,6 +11,7 @@ import (
 // Of the callees that share a procedure, those are told who calls who asked for it, and no others,
 // wherever they are; all are when it is the caller who wants it.
 func TestCallerIdentificationIsPerCallee(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for at := range dev.Routers {
 			uri, caller, seen := fresh(), join(t, dev, 0), newInbox()

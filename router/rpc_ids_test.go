@@ -24,6 +24,7 @@ func enterRaw(t *testing.T, r *router.Router) transport.Conn {
 
 // Clients draw the ids of their requests at random, count for each type of message, or leave ids out.
 func TestRequestIDsOfClientsInUse(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		conn := enterRaw(t, dev.Routers[len(dev.Routers)-1])
 		callee(t, dev, 0, "single")
@@ -60,6 +61,7 @@ func TestRequestIDsOfClientsInUse(t *testing.T) {
 // Two calls that are open at once cannot have one id: the answers could not be told apart. The second is
 // refused, the first and the session go on.
 func TestRequestIDOfAnOpenCall(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 0)
 		invoked := make(chan *wamptest.Message, 2)

@@ -17,6 +17,7 @@ var passthru = map[string]any{
 // What peers say of a payload that only they understand reaches the other side, in CALL, YIELD
 // and ERROR, also piece by piece.
 func TestPayloadPassthru(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := fresh(), join(t, dev, calleeAt), join(t, dev, callerAt)
 		blob := []byte{0, 1, 2, 255}
@@ -52,6 +53,7 @@ func TestPayloadPassthru(t *testing.T) {
 
 // Nobody gets such a payload who did not announce that he knows what to do with it.
 func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := plain(t, dev, calleeAt, "callee.payload_passthru_mode"), join(t, dev, callerAt)
 		uri, _, _ := silent(t, callee, nil)
@@ -72,6 +74,7 @@ func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
 
 // Whoever uses it without having announced it broke the protocol.
 func TestPayloadPassthruUnannounced(t *testing.T) {
+	t.Parallel()
 	dev := start(t, 1)
 	caller := plain(t, dev, 0, "caller.payload_passthru_mode")
 	caller.StartOptions(uri, passthru, nil, []byte{1})

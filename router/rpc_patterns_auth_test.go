@@ -28,6 +28,7 @@ spec:
 
 // Nobody gets the calls of a URI by a pattern that he may not register by its name.
 func TestPatternIsRefusedWhereOneOfItsURIsIs(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(narrow), 0o600); err != nil {
 		t.Fatal(err)
@@ -68,6 +69,7 @@ spec:
 
 // A wildcard permission takes away what a prefix allows, for every action and at every replica.
 func TestWildcardPermissionTakesAway(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
 	if err := os.WriteFile(file, []byte(privatePart), 0o600); err != nil {
 		t.Fatal(err)

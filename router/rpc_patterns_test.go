@@ -13,6 +13,7 @@ import (
 // The most specific registration gets the call: the exact one, the longest prefix, then the
 // wildcard pattern with the longest literal head; and its callee is told what was called.
 func TestPatternRegistrations(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for i, r := range []struct{ uri, match string }{
 			{"com.example.exact", "exact"},
@@ -69,6 +70,7 @@ func TestPatternRegistrations(t *testing.T) {
 
 // A pattern has a list of callees and a rotation as any procedure has.
 func TestSharedPatternRegistration(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		options := map[string]any{"match": "prefix", "invoke": "roundrobin"}
 		for i := range 3 {
@@ -135,6 +137,7 @@ func withDocument(t testing.TB, text string) func(*router.DevConfig) {
 // A callee is told who calls when the caller or the callee asks for it and may; and always how
 // much the caller is trusted.
 func TestCallerIdentification(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		dev := start(t, replicas, withDocument(t, disclosing))
 		callee, caller := join(t, dev, 1), join(t, dev, 0)

@@ -13,6 +13,7 @@ import (
 
 // Progressive results reach the caller in order and before the final one.
 func TestProgressiveResults(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		const pieces = 200
 		for _, policy := range []string{"single", "roundrobin"} {
@@ -48,6 +49,7 @@ func TestProgressiveResults(t *testing.T) {
 // Progress that nobody asked for, or from a callee that did not announce what it takes, does not
 // reach the caller, who would take it for the result.
 func TestProgressThatNobodyAskedFor(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, without := range []string{"", "callee.progressive_call_results"} {
 			uri, callee, caller := fresh(), plain(t, dev, calleeAt, without), join(t, dev, callerAt)
@@ -72,6 +74,7 @@ func TestProgressThatNobodyAskedFor(t *testing.T) {
 
 // The timeout of a call with progressive results is for each gap between them.
 func TestTimeoutBetweenProgressiveResults(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
@@ -97,6 +100,7 @@ func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 // A callee is not faster than its caller: what is on the way is bounded, and nobody is dropped for
 // it.
 func TestProgressToASlowCaller(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		dev := start(t, replicas, func(c *router.DevConfig) {
 			c.Limits = transport.Config{SoftLimit: 256 << 10, HardLimit: 4 << 20, MaxMessage: 1 << 20}
@@ -126,6 +130,7 @@ func TestProgressToASlowCaller(t *testing.T) {
 
 // The pieces of a progressive call reach one callee, under one invocation, in order.
 func TestProgressiveInvocations(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		const pieces = 100
 		for _, policy := range []string{"roundrobin", "random", "first"} {
@@ -174,6 +179,7 @@ func TestProgressiveInvocations(t *testing.T) {
 
 // A stream in both directions at once.
 func TestProgressBothWays(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := fresh(), join(t, dev, calleeAt), join(t, dev, callerAt)
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
@@ -199,6 +205,7 @@ func TestProgressBothWays(t *testing.T) {
 
 // A progressive call to a callee that cannot take it is refused, once.
 func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, without := range []string{"callee.progressive_call_invocations"} {
 			uri, callee, caller := fresh(), plain(t, dev, calleeAt, without), join(t, dev, callerAt)
@@ -219,6 +226,7 @@ func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
 
 // A callee that got a part of a call is told when its caller leaves.
 func TestCallerLeavesDuringAProgressiveCall(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)

@@ -15,6 +15,7 @@ import (
 // further piece of one that has, and no further part of a result; and a callee that may not know who
 // calls is not told. What a callee has, it answers.
 func TestPermissionTakenAwayEndsCalls(t *testing.T) {
+	t.Parallel()
 	procedure := func(uri, spec string) string {
 		name := strings.ReplaceAll(uri, ".", "-")
 		return strings.NewReplacer("com.example.whoami", uri, "name: whoami", "name: "+name).Replace(declaration("invoke: single", spec))
@@ -114,9 +115,10 @@ func TestPermissionTakenAwayEndsCalls(t *testing.T) {
 		dying.Kill()
 		fails(t, caller, again, wamp.ErrNotAuthorized)
 		tells(false)
-		for _, box := range []inbox{found, queue, pieces, results} {
-			wamptest.Nothing(t, box)
+		for _, box := range []inbox{found, queue, pieces} {
+			wamptest.Nothing(t, box, caller, callee)
 		}
+		wamptest.Nothing(t, results, callee, caller)
 		rewrite(before...)
 		tells(true)
 		callee.Kill()

@@ -12,6 +12,7 @@ import (
 // A call to a callee that is not available goes on by the rules of its policy; the caller does
 // not notice.
 func TestReroute(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for policy, want := range map[string][]any{
 			"first": {"callee-0", "callee-1", "callee-2"},
@@ -49,6 +50,7 @@ func TestReroute(t *testing.T) {
 
 // Policies that rotate or choose ask each callee at most once.
 func TestRerouteOfARotation(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for _, policy := range []string{"roundrobin", "random"} {
 			uri := fresh()
@@ -75,6 +77,7 @@ func TestRerouteOfARotation(t *testing.T) {
 
 // When no callee is available, the caller learns that.
 func TestNoCalleeIsAvailable(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for _, policy := range []string{"single", "roundrobin", "random", "first", "last"} {
 			uri := fresh()
@@ -99,6 +102,7 @@ func TestNoCalleeIsAvailable(t *testing.T) {
 
 // A callee that did not announce rerouting means its caller with wamp.error.unavailable.
 func TestUnavailableWithoutReroute(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for i := range 2 {
 			c := plain(t, dev, i, "callee.call_reroute")
@@ -116,6 +120,7 @@ func TestUnavailableWithoutReroute(t *testing.T) {
 // No callee has more open invocations than it asked for; what is more waits its turn, and goes to
 // a callee that is free where there is one.
 func TestConcurrency(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for _, policy := range []string{"single", "roundrobin", "random", "first", "last"} {
 			uri, all := fresh(), newInbox()
@@ -176,6 +181,7 @@ func TestConcurrency(t *testing.T) {
 // Calls that wait for a callee find another when it leaves, or get their answer; those that are
 // canceled meanwhile are not delivered.
 func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, _ := silent(t, callee, map[string]any{"invoke": "last", "concurrency": 1})

@@ -11,6 +11,7 @@ import (
 // A registration that an administrator takes away: the client is told when it announced that it
 // wants to be, gets no further call, and still answers those that it has.
 func TestRegistrationRevocation(t *testing.T) {
+	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		revoked := newInbox()

@@ -15,6 +15,7 @@ import (
 // Whatever callers and callees do at once, every call ends exactly once: the test client complains
 // of an answer to a request that is not open, and waits for each that is.
 func TestEveryCallEndsOnce(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		seed := rand.Uint64()
 		t.Logf("seed %d", seed)

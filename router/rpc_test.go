@@ -15,6 +15,7 @@ import (
 
 // Peers with different serializations understand one another.
 func TestSerializationsMeet(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		sent := []any{int64(1), "zwei", 3.5, true, nil, []any{int64(-4)}, map[string]any{"k": "v"}}
 		for i, from := range wamp.Formats {
@@ -36,6 +37,7 @@ func TestSerializationsMeet(t *testing.T) {
 
 // What one serialization lacks has a form in it, whichever way a value goes.
 func TestForeignValuesArrive(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		inJSON := wamptest.Join(t, websocket(dev.Routers[0]), "realm1", wamp.JSON)
 		if _, err := inJSON.Register("com.example.json", nil, func(m *wamptest.Message) { inJSON.Yield(m, m.Args...) }); err != nil {
@@ -67,6 +69,7 @@ func TestForeignValuesArrive(t *testing.T) {
 }
 
 func TestErrorOfACallee(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 0)
 		if _, err := c.Register(uri, nil, func(m *wamptest.Message) { c.Fail(m, m.Args[0].(string), "because") }); err != nil {
@@ -97,6 +100,7 @@ func TestErrorOfACallee(t *testing.T) {
 // Registrations come and go under load: REGISTERED comes before the first INVOCATION and none
 // comes after UNREGISTERED (the test client complains), and every call is answered.
 func TestRegistrationChurnUnderLoad(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		callee(t, dev, 0, "roundrobin") // one is always there
 		stop := make(chan struct{})
@@ -134,6 +138,7 @@ func TestRegistrationChurnUnderLoad(t *testing.T) {
 
 // A client that calls without end is slowed down, not refused.
 func TestManyLargeCallsInFlight(t *testing.T) {
+	t.Parallel()
 	everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := join(t, dev, 0)
 		if _, err := c.Register(uri, nil, func(m *wamptest.Message) { c.Yield(m, m.Args...) }); err != nil {

@@ -17,6 +17,7 @@ import (
 // Calls with one key reach one callee, from every replica and in every serialization; when a callee
 // leaves, only its keys go to others.
 func TestSelectionByKey(t *testing.T) {
+	t.Parallel()
 	for _, invoke := range []string{"random", "roundrobin"} {
 		declared(t, declaration("invoke: "+invoke, "selection: {by: Key, key: {argument: 0}}"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 			var callees []*wamptest.Client
@@ -73,6 +74,7 @@ func TestSelectionByKey(t *testing.T) {
 
 // A callee that is connected to the caller's replica gets its calls, until it is gone.
 func TestSelectionLocalFirst(t *testing.T) {
+	t.Parallel()
 	for _, invoke := range []string{"random", "roundrobin"} {
 		declared(t, declaration("invoke: "+invoke, "selection: {by: LocalFirst}"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 			if len(dev.Routers) == 1 {
@@ -107,6 +109,7 @@ func TestSelectionLocalFirst(t *testing.T) {
 // Calls go to the callee that has the fewest, whichever replica they come from; when all are full they wait for the first one
 // that has room, and none is left behind a slow one.
 func TestSelectionLeastBusy(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: roundrobin", "selection: {by: LeastBusy}", "concurrency: 2"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		var callees []*wamptest.Client
 		var boxes []inbox
@@ -162,6 +165,7 @@ func TestSelectionLeastBusy(t *testing.T) {
 // Without a concurrency, calls are dealt evenly from the first one on, and later ones avoid a callee that
 // keeps its calls, wherever it is.
 func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
+	t.Parallel()
 	const each = 5
 	for slow := range 3 {
 		declared(t, declaration("invoke: roundrobin", "selection: {by: LeastBusy}"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -230,6 +234,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 // Calls that wait for the least busy callee are at their callers' replicas: none is lost when the replica that chooses the
 // callees leaves.
 func TestLeastBusyOwnerLeaves(t *testing.T) {
+	t.Parallel()
 	const procedures, calls = 6, 40 // each replica chooses for some
 	uriOf := func(i int) string { return fmt.Sprintf("%s.p%d", uri, i) }
 	var content strings.Builder
@@ -273,6 +278,7 @@ func TestLeastBusyOwnerLeaves(t *testing.T) {
 
 // A call that waits for the least busy callee can be canceled like any other.
 func TestCancelWhileAllAreBusy(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("invoke: random", "selection: {by: LeastBusy}", "concurrency: 1"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range dev.Routers {
 			busy, box, _ := taker(t, dev, at, "random")

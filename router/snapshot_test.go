@@ -28,6 +28,7 @@ func snapshot(policy string, n int, fields ...string) [][]byte {
 // A snapshot whose parts arrive one after the other changes nothing before it is whole, and the state says
 // what is waited for.
 func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			dir := t.TempDir()
@@ -99,6 +100,7 @@ func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 // A router that is older than the operator serves what it knows of the procedures, and says what it does
 // not.
 func TestSnapshotOfALaterVersion(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			dir := t.TempDir()

@@ -13,6 +13,7 @@ import (
 // What a router tells of itself when it starts is what whoever runs it has to know: that the
 // administration port is open to others, that nobody can join yet, and which port is taken.
 func TestWhatARouterTellsWhenItStarts(t *testing.T) {
+	t.Parallel()
 	const open, nobody = "requires no token", "no realm is served until they are corrected"
 	folder := t.TempDir()
 	for _, c := range []struct {

@@ -39,6 +39,7 @@ func callees(t *testing.T, c *wamptest.Client, uri string) []any {
 // A service that comes back, before anybody noticed that its connection was lost, takes its procedure
 // over, wherever it was; who had it is told.
 func TestForceReregister(t *testing.T) {
+	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin", "first"} {
 		t.Run(invoke, func(t *testing.T) {
 			everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -75,6 +76,7 @@ func TestForceReregister(t *testing.T) {
 
 // Another policy may come with it, unless one is declared: then nobody is taken anything from.
 func TestForceReregisterWithAnotherPolicy(t *testing.T) {
+	t.Parallel()
 	documents := filepath.Join(t.TempDir(), "docs.yaml")
 	(&served{t: t, path: documents}).write(realmYAML("realm1", everything) + procedureYAML("roundrobin", "Require"))
 	dev := start(t, 3, func(c *router.DevConfig) { c.Documents = []string{filepath.Dir(documents)} })
@@ -102,6 +104,7 @@ func TestForceReregisterWithAnotherPolicy(t *testing.T) {
 
 // It needs the permission for what it does.
 func TestForceReregisterIsForThoseWhoMay(t *testing.T) {
+	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{serve(t, `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: realm1}
@@ -127,6 +130,7 @@ spec:
 // Of many who take over at the same instant one is left in the end, and every one was told that it
 // had the procedure.
 func TestForceReregisterAtOnce(t *testing.T) {
+	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
 			everywhere(t, func(t *testing.T, dev *router.Dev) {

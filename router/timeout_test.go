@@ -33,6 +33,7 @@ func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]
 // A declared timeout ends the calls of a procedure wherever caller and callee are, unless they ask for
 // a shorter one; a change holds from the next call on.
 func TestDeclaredTimeout(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		callee := join(t, dev, 0)
 		other, _, interrupts := silent(t, callee, nil)
@@ -61,17 +62,18 @@ func TestDeclaredTimeout(t *testing.T) {
 		invocation := invocations.next(t)
 		rewrite(declaration("timeout: 100ms"))
 		ends(t, caller, uri, nil, interrupts, 100*time.Millisecond)
-		wamptest.Nothing(t, long)
+		wamptest.Nothing(t, long, callee, caller)
 		callee.Yield(invocation)
 		if _, err := caller.Await(long); err != nil {
 			t.Errorf("a call that began under a longer timeout: %v", err)
 		}
-		wamptest.Nothing(t, unbound)
+		wamptest.Nothing(t, unbound, callee, caller)
 	})
 }
 
 // With progressive results a declared timeout is the time for each gap.
 func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
+	t.Parallel()
 	declared(t, declaration("timeout: 1s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee, caller := join(t, dev, 1), join(t, dev, 0)
 		invocations, interrupts, progress := newInbox(), newInbox(), newInbox()
@@ -98,6 +100,7 @@ func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 // The declaration of a pattern bounds the calls that go to it, and no others. Calls that wait for a
 // callee are bounded as well.
 func TestDeclaredTimeoutOfAPattern(t *testing.T) {
+	t.Parallel()
 	pattern := strings.NewReplacer("com.example.whoami", "com.example.", "match: exact", "match: prefix")
 	declared(t, pattern.Replace(declaration("match: exact", "timeout: 100ms", "hold: 1m")), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee, caller := join(t, dev, 1), join(t, dev, 2)

@@ -61,6 +61,7 @@ func writeCertificate(t *testing.T, dir string, serial int64) (certFile, keyFile
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	certFile, keyFile, pool := writeCertificate(t, t.TempDir(), 1)
 	docs, err := config.ParseDocuments("dev.yaml", openRealm)
 	if err != nil {
@@ -104,6 +105,7 @@ func TestTLS(t *testing.T) {
 
 // A certificate that is renewed is served without a restart; one that is broken is not.
 func TestCertificateIsReadAgain(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	certFile, keyFile, _ := writeCertificate(t, dir, 1)
 	c, err := newCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))

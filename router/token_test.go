@@ -73,6 +73,7 @@ func startWithTokens(t *testing.T, replicas int, change ...func(*router.DevConfi
 
 // The session of a callee ends with its token. The callee is back with a new one, and no call is lost.
 func TestSessionEndsWithItsToken(t *testing.T) {
+	t.Parallel()
 	dev := startWithTokens(t, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -128,6 +129,7 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 
 // The log has the reason for which a token was refused.
 func TestRefusedTokenIsLogged(t *testing.T) {
+	t.Parallel()
 	var log logbook
 	dev := startWithTokens(t, 1, func(c *router.DevConfig) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	old, err := loginToken(-time.Minute)
@@ -141,6 +143,7 @@ func TestRefusedTokenIsLogged(t *testing.T) {
 }
 
 func TestTokenInTheHeader(t *testing.T) {
+	t.Parallel()
 	dev := startWithTokens(t, 1)
 	token, err := loginToken(time.Hour)
 	if err != nil {

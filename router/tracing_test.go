@@ -56,6 +56,7 @@ func (s *spans) get(name string) *otlp.Span {
 // A call whose caller sends a sampled trace context has a span at the caller's replica and one at the
 // callee's, and the callee continues the trace. Other calls have none.
 func TestSpansOfCalls(t *testing.T) {
+	t.Parallel()
 	ln, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

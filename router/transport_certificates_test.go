@@ -18,6 +18,7 @@ import (
 // Clients are asked for a certificate as the configuration says, and only those of its authorities are
 // taken.
 func TestClientCertificatesOfConfiguration(t *testing.T) {
+	t.Parallel()
 	dirs := [3]string{t.TempDir(), t.TempDir(), t.TempDir()}
 	certFile, keyFile, pool := writeCertificate(t, dirs[0], 1)
 	good, goodKey, _ := writeCertificate(t, dirs[1], 2)
@@ -73,6 +74,7 @@ func TestClientCertificatesOfConfiguration(t *testing.T) {
 // A file of authorities that cannot be used is a mistake at the start, and nothing that ends a router
 // later.
 func TestAuthoritiesThatCannotBeUsed(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	certFile, _, _ := writeCertificate(t, dir, 1)
 	path := filepath.Join(dir, "ca.crt")

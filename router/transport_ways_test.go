@@ -53,6 +53,7 @@ func dialWith(d *transport.Dialer, url func(r *router.Router, i int) string) fun
 // Every way to connect carries calls, events and large payloads between clients that use different
 // ways, on different replicas.
 func TestEveryTransportReachesEveryOther(t *testing.T) {
+	t.Parallel()
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			sockets, change := withEverything(t)

@@ -45,6 +45,7 @@ func settled(t *testing.T, r *Router, want int64, when string) {
 // What sessions register, subscribe to, leave and publish is taken from the memory of their router, and all
 // of it is given back, on whatever way it ends.
 func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
+	t.Parallel()
 	dev := replicas(t, 2, nil)
 	for seed := range uint64(6) {
 		random := rand.New(rand.NewPCG(seed, 5))
@@ -116,6 +117,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 
 // A realm that is removed takes its sessions and its events with it.
 func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
+	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
 	c := enter(t, r)
 	if _, err := c.Register("com.example.add", nil, nil); err != nil {
@@ -134,6 +136,7 @@ func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 // When the memory is used up, what would need more is refused in words that name the limit, and works again
 // when there is room.
 func TestUsedUpMemoryRefusesURIs(t *testing.T) {
+	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
 	c := enter(t, r)
 	requests := map[string]func() error{
@@ -166,6 +169,7 @@ func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 
 // A limit on how many a session may have bounds the bytes of their URIs too.
 func TestBytesOfURIsAreLimited(t *testing.T) {
+	t.Parallel()
 	r := replicas(t, 1, func(_ int, c *v1alpha1.RouterConfiguration) {
 		three := int32(3)
 		c.Limits.Registrations, c.Limits.Subscriptions = &three, &three

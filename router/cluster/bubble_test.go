@@ -17,6 +17,7 @@ import (
 // At rest everything is exact, and gossip that loses, repeats and delays a third of its packets
 // loses nobody.
 func TestBubbleLossyGossip(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
 			b.load.begin()
@@ -37,6 +38,7 @@ func TestBubbleLossyGossip(t *testing.T) {
 // A replica that falls silent is avoided by new calls before it is found dead, and gone in two
 // seconds; one that crashes on a machine that lives is gone at once.
 func TestBubbleDeath(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		nodes          int
 		dark           bool
@@ -95,6 +97,7 @@ func (b *bubble) standby() time.Duration {
 
 // Both sides of a split serve, and are one again within three seconds after it heals.
 func TestBubbleSplit(t *testing.T) {
+	t.Parallel()
 	for _, sizes := range [][]int{{2, 1}, {3, 2}} {
 		inBubble(t, sizes[0]+sizes[1], func(b *bubble) {
 			b.load.begin()
@@ -108,6 +111,7 @@ func TestBubbleSplit(t *testing.T) {
 
 // Splits that follow one another so soon that links of the last one still go round it.
 func TestBubbleSplitAgain(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 5, func(b *bubble) {
 		b.load.begin()
 		for range 5 {
@@ -141,6 +145,7 @@ func addresses(nodes []*bubbleNode) []string {
 // Two replicas of which one does not hear the other go on as one cluster with the third: their links
 // go through it.
 func TestBubbleOneWayCut(t *testing.T) {
+	t.Parallel()
 	for _, both := range []bool{false, true} {
 		inBubble(t, 3, func(b *bubble) {
 			b.load.begin()
@@ -170,6 +175,7 @@ func TestBubbleOneWayCut(t *testing.T) {
 // A replica that crashed and is back at once, at its address or another one, is a new member, and the
 // earlier one is gone.
 func TestBubbleRestart(t *testing.T) {
+	t.Parallel()
 	for _, dark := range []bool{false, true} {
 		inBubble(t, 3, func(b *bubble) {
 			b.load.begin()
@@ -201,6 +207,7 @@ func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
 
 // Six replicas that join three at the same instant.
 func TestBubbleJoinStorm(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
 		b.load.demand()
 		b.load.begin()
@@ -216,6 +223,7 @@ func TestBubbleJoinStorm(t *testing.T) {
 // Replicas that are told to stop and come back, one after another: no call fails that another
 // callee could have taken.
 func TestBubbleRollingRestart(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
 			b.load.demand()
@@ -238,6 +246,7 @@ func TestBubbleRollingRestart(t *testing.T) {
 
 // A replica that hears nothing for a while is given up and comes back.
 func TestBubblePause(t *testing.T) {
+	t.Parallel()
 	for _, d := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 10 * time.Second} {
 		inBubble(t, 3, func(b *bubble) {
 			b.load.begin()

@@ -17,6 +17,7 @@ var (
 // However replicas start, are replaced and scaled, and whatever DNS answers meanwhile, there is one dealer;
 // and in the end all of them serve.
 func TestFounding(t *testing.T) {
+	t.Parallel()
 	for seed := *foundingFirst; seed < *foundingFirst+uint64(*foundingSeeds); seed++ {
 		if k := playFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {
 			t.Errorf("go test ./router/cluster -run 'TestFounding$' -v -args -founding.first=%d -founding.seeds=1: %v", seed, k)
@@ -26,6 +27,7 @@ func TestFounding(t *testing.T) {
 
 // Replicas that serve with whom they find are noticed.
 func TestFoundingNoticesFlaw(t *testing.T) {
+	t.Parallel()
 	for seed := uint64(1); seed <= 20; seed++ {
 		if k := playFounding(t, seed, registry.FlawFoundAlone); len(k.failed) > 0 {
 			t.Logf("noticed with %v", k)

@@ -68,6 +68,7 @@ func (*uncounted) Answer(*Answer) {}
 
 // Calls of one caller reach one callee in the order in which they were sent, whatever ways they go.
 func TestBubbleCallsInOrder(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
 			if wrong, kept := b.callInOrder(n); len(wrong) > 0 {

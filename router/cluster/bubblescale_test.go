@@ -10,6 +10,7 @@ var bubbleMembers = flag.Int("bubble.members", 60, "how many whole nodes the tes
 
 // Many members find one another, settle, and are rid of ten that die at once.
 func TestBubbleManyMembers(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 5, func(b *bubble) {
 		for len(b.nodes) < *bubbleMembers {
 			b.add()

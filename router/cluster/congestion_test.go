@@ -44,6 +44,7 @@ func (c countedCaller) Answer(a *Answer) {
 // Calls that a callee on another replica had no room for do not go there again and again, whole:
 // one at a time finds out, and when there is room all are answered.
 func TestCallsWaitForRoomElsewhere(t *testing.T) {
+	t.Parallel()
 	const calls = 200
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
@@ -81,6 +82,7 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 // Callers that waited because all callees were full do not go on slowly when one of their own replica has room, whoever
 // chooses it.
 func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
+	t.Parallel()
 	for _, invoke := range []registry.Policy{registry.RoundRobin, registry.Random, registry.First} {
 		t.Run(invoke.String(), func(t *testing.T) {
 			s := newSimNet(1)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestErrorTextsEqualThoseOfTheGeneralEncoders(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"", "com.example.add", `a"b`, `a\b`, "a\nb", "\x7f", "größe", "\xff", strings.Repeat("x", 70_000)} {
 		if got := quote(text); got != strconv.Quote(text) {
 			t.Errorf("%.20q is quoted as %.20s", text, got)

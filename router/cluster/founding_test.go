@@ -33,6 +33,7 @@ func (k *bubbleKube) launch(numbers ...int) {
 
 // DNS that has cached that there is nobody, or who was there before, delays no start.
 func TestStartWithCachedDNS(t *testing.T) {
+	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		for range 2 {
 			k.launch(0, 1, 2)
@@ -49,6 +50,7 @@ func TestStartWithCachedDNS(t *testing.T) {
 // A replica that is replaced is ready as soon as it has the lists, though DNS still has the address that it had,
 // or does not answer.
 func TestReplacedIsReadyAtOnce(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []dnsMode{dnsFresh, dnsCached, dnsDown, dnsEmpty} {
 		inKube(t, func(k *bubbleKube) {
 			k.launch(0, 1, 2)
@@ -67,6 +69,7 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 
 // The same without a Service and an expected number, as an older operator leaves it.
 func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
+	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.config = []kubeChange[founding.Peers]{{time.Now(), founding.Peers{}}}
 		k.dns = dnsFresh
@@ -85,6 +88,7 @@ func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
 // A majority that is replaced at once does not found a dealer beside the replica that still serves, though DNS
 // names only new ones.
 func TestMinorityThatServesIsFound(t *testing.T) {
+	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.launch(0, 1, 2)
 		k.settled(10 * time.Second)
@@ -101,6 +105,7 @@ func TestMinorityThatServesIsFound(t *testing.T) {
 
 // One alone of three waits and says what for, until it is told to begin; the others join it.
 func TestFounderBegins(t *testing.T) {
+	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.dns = dnsDown
 		k.launch(2)
@@ -124,6 +129,7 @@ func TestFounderBegins(t *testing.T) {
 
 // Replicas of a release that serves with whom it finds are replaced by those of this one.
 func TestUpgradeFromUnguided(t *testing.T) {
+	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.flaw, k.dns = registry.FlawFoundAlone, dnsFresh
 		k.launch(0, 1, 2)

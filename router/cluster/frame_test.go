@@ -10,6 +10,7 @@ import (
 
 // A frame whose topic and payload are as long as a message may be is read as it was.
 func TestLongFrame(t *testing.T) {
+	t.Parallel()
 	const levels = 1_000_000
 	pattern := strings.Repeat(".", levels)
 	f := frame{kind: frameEvent, text: pattern, Payload: wamp.Payload{Format: wamp.JSON, Args: bytes.Repeat([]byte("["), levels)}}

@@ -16,6 +16,7 @@ import (
 // A change of a list that was lost on its way is found by the next probe, although the links stand
 // and nothing else changes.
 func TestProbeFindsLostChange(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
 		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})

@@ -56,6 +56,7 @@ func (l *lister) Deliver(d *Delivery) error {
 // Calls of a procedure with a hold wait, without holding up whoever brings them, and go on in their
 // order the moment that there is a callee.
 func TestHeldCallsGoOnInOrder(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n, realm := holding(t, held5s(registry.Exact, "x.held"))
 		var callers []*holdCaller
@@ -94,6 +95,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 
 // The hold is over when it is over, for each call, and its caller is told what it was.
 func TestHoldRunsOut(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n, realm := holding(t, held5s(registry.Exact, "x.held"))
 		for range 3 {
@@ -121,6 +123,7 @@ func TestHoldRunsOut(t *testing.T) {
 
 // A call that is given up leaves nothing behind; with Kill its caller still waits for the last word.
 func TestHeldCallIsTakenBack(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n, realm := holding(t, held5s(registry.Exact, "x.held"))
 		var callers []*holdCaller
@@ -155,6 +158,7 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 // Whatever a declared pattern matches is held, and served by whoever comes: the procedure itself, or a
 // pattern.
 func TestPatternsHoldWhatTheyMatch(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		declared registry.Match
 		pattern  string
@@ -189,6 +193,7 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 // A callee that has no room slows its callers down, and calls that come meanwhile do not overtake
 // those that were held.
 func TestHeldCallsAreNotOvertaken(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, realm := holding(t, held5s(registry.Exact, "x.held"))
 		first, second := make(answered, 1), make(answered, 1)

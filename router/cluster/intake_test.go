@@ -17,6 +17,7 @@ import (
 // More registrations than the machine works on at a time wait in the goroutines that bring them. All are granted, and
 // both replicas have the same lists, also after the session with all of them has closed.
 func TestRegistrationsWaitForRoom(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
 		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})

@@ -9,6 +9,7 @@ import (
 
 // A key has one hash in all serializations, and different keys have different ones.
 func TestKeyHash(t *testing.T) {
+	t.Parallel()
 	seen := map[uint64]any{}
 	for _, key := range []any{
 		"customer-7", "", "7", int64(7), int64(-7), uint64(1<<63 + 5), 7.5, true, false, []byte("customer-7"), "ä\u0000",

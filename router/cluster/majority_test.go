@@ -14,6 +14,7 @@ import (
 // In Majority mode a replica that is left alone refuses registrations, stops its rotations and is
 // not ready; what it serves by itself goes on, and all is well again when the others are back.
 func TestMinorityRefuses(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3)
 	for _, n := range nodes {
 		n.SetQuorum(3)
@@ -65,6 +66,7 @@ func unless(is bool, expected string) error {
 // A REGISTER whose place was granted just before the majority was lost, and one that the client sent
 // behind it, are both refused, once, and nothing stays on the list.
 func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3)
 	for _, n := range nodes {
 		n.SetQuorum(3)

@@ -13,6 +13,7 @@ import (
 // An owner that others of a healed split have met, and that has not met all of these, does not know
 // what they have registered: it gives no place until it does, and waits for that not for ever.
 func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
+	t.Parallel()
 	for name, met := range map[string]bool{"met": true, "never met": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newSimNet(1)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -72,6 +73,7 @@ func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
 // held that is gone as well, and its testaments; one that joins learns how things are, and not that
 // they changed.
 func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
+	t.Parallel()
 	hosts := []*newsHost{{}, {}, {}}
 	nodes := startHosted(t, 3, nil, func(i int) Host { return hosts[i] })
 	r := nodes[0].Realm("realm1")
@@ -119,13 +121,14 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 // A replica that joins later is told nothing of what was there before, knows it, and is given what
 // the others keep.
 func TestLateReplicaKnowsAndIsGivenWhatIsKept(t *testing.T) {
+	t.Parallel()
 	first := &newsHost{kept: []*Event{{Topic: "com.kept", Publication: 1}}}
 	n := startHosted(t, 1, nil, func(int) Host { return first })[0]
 	n.Realm("realm1").RequestKeptEvents()
 	n.Realm("realm1").Joined(&registry.SessionInfo{Session: 1, Details: "\xa0"})
 	late := &newsHost{}
 	again, err := Start(Config{
-		Cluster: "test", Replica: "late", Logger: testLogger(), Host: late,
+		Cluster: wamptest.Cluster(t), Replica: "late", Logger: testLogger(), Host: late,
 		Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{n.GossipAddress()}},
 	})
 	if err != nil {

@@ -13,12 +13,15 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 func TestMain(m *testing.M) {
+	testrun.Parallel(4)
 	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
 	// within the timeout of a connection.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
@@ -95,7 +98,7 @@ func (a answered) wait(t *testing.T) string {
 			t.Fatal(err)
 		}
 		return args[0].(string)
-	case <-time.After(15 * time.Second):
+	case <-time.After(wamptest.Timeout):
 		t.Fatal("a call got no answer")
 		return ""
 	}
@@ -123,7 +126,7 @@ func register(t *testing.T, r *Realm, uri string, invoke registry.Policy, sessio
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(15 * time.Second):
+	case <-time.After(wamptest.Timeout):
 		t.Fatal("a registration got no answer")
 		return nil
 	}
@@ -141,7 +144,7 @@ func startHosted(t *testing.T, n int, keys [][]byte, host func(int) Host) []*Nod
 	var join []string
 	for i := range n {
 		node, err := Start(Config{
-			Cluster: "test", Replica: fmt.Sprintf("r%d", i), Logger: testLogger(), Host: host(i),
+			Cluster: wamptest.Cluster(t), Replica: fmt.Sprintf("r%d", i), Logger: testLogger(), Host: host(i),
 			Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join, Keys: keys},
 		})
 		if err != nil {
@@ -178,7 +181,7 @@ func (n *Node) ended() bool {
 
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(wamptest.Timeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -197,6 +200,7 @@ func eventually(t *testing.T, check func() error) {
 // Three replicas over real sockets: a registration that was confirmed on one is callable from
 // all at once, the rotation is one for the cluster, and rules hold across replicas.
 func TestThreeReplicasActAsOne(t *testing.T) {
+	t.Parallel()
 	for name, keys := range map[string][][]byte{"clear": nil, "encrypted": {[]byte("0123456789abcdef")}} {
 		t.Run(name, func(t *testing.T) {
 			nodes := startNodes(t, 3, keys...)
@@ -232,6 +236,7 @@ func TestThreeReplicasActAsOne(t *testing.T) {
 // A replica that is cut off without a word loses its callees to the standby, and its share of
 // the slots to the others.
 func TestReplicaLost(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3)
 	for i, n := range nodes {
 		for j := range 20 {
@@ -263,12 +268,13 @@ func TestReplicaLost(t *testing.T) {
 // A replica that crashed and is back at the same address does not wait for its earlier run,
 // which gossip takes for alive for more than a second.
 func TestReplicaIsBackAtOnce(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 2)
 	gossip, links := nodes[1].GossipAddress(), nodes[1].address
 	nodes[1].shutdown()
 	start := time.Now()
 	again, err := Start(Config{
-		Cluster: "test", Replica: "r1", Logger: testLogger(), Host: silentHost{},
+		Cluster: wamptest.Cluster(t), Replica: "r1", Logger: testLogger(), Host: silentHost{},
 		Network: &Network{Gossip: gossip, Links: links, Advertise: "127.0.0.1", Join: []string{nodes[0].GossipAddress()}},
 	})
 	if err != nil {
@@ -293,6 +299,7 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 
 // The burst of an application that registers everything it has at once.
 func TestBurstOfRegistrations(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3)
 	const count = 10000
 	done := make(chan error, count)
@@ -323,6 +330,7 @@ func TestBurstOfRegistrations(t *testing.T) {
 // A session that registers again stays on the list once, and gets the answers that another
 // session would get.
 func TestSameSessionRegistersAgain(t *testing.T) {
+	t.Parallel()
 	n, err := Start(Config{Replica: "alone", Logger: testLogger(), Host: silentHost{}})
 	if err != nil {
 		t.Fatal(err)

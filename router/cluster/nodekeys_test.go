@@ -11,6 +11,7 @@ import (
 // What would cut a replica off from others, or change what is encrypted at all, is refused with a
 // reason, and the keys stay.
 func TestKeysThatCannotBeTaken(t *testing.T) {
+	t.Parallel()
 	used, other, third := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210"), []byte("a third key here")
 	clear := startNodes(t, 1)[0]
 	if err := clear.SetKeys([][]byte{other}); !errors.Is(err, errClear) {

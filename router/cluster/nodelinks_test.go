@@ -13,6 +13,7 @@ import (
 // A link that comes up while the one before it breaks is the one in use, and stays so: else a
 // replica that wakes from a pause is masked and then forgotten although its links stand.
 func TestLinkReplaced(t *testing.T) {
+	t.Parallel()
 	n, err := Start(Config{Cluster: "test", Replica: "a", Logger: testLogger(), Host: silentHost{}})
 	if err != nil {
 		t.Fatal(err)

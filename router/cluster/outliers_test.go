@@ -10,6 +10,7 @@ import (
 // Failures in a row eject a callee for a time that doubles while it does not work, and becomes shorter
 // while it does.
 func TestEjectionTimes(t *testing.T) {
+	t.Parallel()
 	d := &registry.OutlierDetection{Failures: 3, Base: 10 * time.Second, Most: time.Minute}
 	now := time.Unix(1_700_000_000, 0)
 	var h CalleeHealth

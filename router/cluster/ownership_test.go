@@ -10,6 +10,7 @@ import (
 // A replica whose own work keeps it busy for longer than others wait for a silent owner keeps its slots, as long as its
 // heartbeats go out. One that sends none, or is paused, is replaced. Two never act as owners at once.
 func TestBusyOwnerKeepsItsSlots(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name           string
 		keep           func(*simNode)

@@ -9,6 +9,7 @@ import (
 
 // Pauses grow while the goroutine wakes up late, stay bounded, and shrink to the shortest when it does not.
 func TestPaceFollowsTheProcessors(t *testing.T) {
+	t.Parallel()
 	var p pace
 	for range 4 {
 		p.adapt(3 * time.Millisecond)
@@ -32,6 +33,7 @@ func TestPaceFollowsTheProcessors(t *testing.T) {
 
 // Without other work a pause is the shortest, and it ends with the node.
 func TestPaceOfAnIdleReplica(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var p pace
 		began := time.Now()

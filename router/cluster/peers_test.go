@@ -11,6 +11,7 @@ import (
 // A member that gossip called dead, and that is back under its name, is the owner that it was:
 // calls and registrations find it.
 func TestOwnerThatWasForgottenIsFound(t *testing.T) {
+	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
 	c := s.start("c") // whose promise every claim needs
@@ -45,6 +46,7 @@ func TestOwnerThatWasForgottenIsFound(t *testing.T) {
 // Gossip may call a member dead while its links are back after a split. When they break again at once,
 // that old word makes nobody forget it: it may live and act as an owner, and claims would not ask it.
 func TestOldWordOfGossipForgetsNobody(t *testing.T) {
+	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
 	c := s.start("c")

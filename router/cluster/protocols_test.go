@@ -54,6 +54,7 @@ func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions)
 // A replica that can speak with none of those that are there does not serve beside them: it stays
 // unready and says why, as do they. When they are gone it serves.
 func TestReplicaOfAnotherRelease(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
 		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
@@ -101,6 +102,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 
 // Releases that overlap are one cluster, and each pair speaks the highest version that both know.
 func TestReplicasOfReleasesThatOverlap(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(2)
 		speaks := []member.Versions{{Least: 3, Most: 3}, {Least: 3, Most: 4}, {Least: 3, Most: 5}}

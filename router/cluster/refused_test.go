@@ -74,6 +74,7 @@ func (o *outcome) Answer(a *Answer) {
 
 // A call does not go round for ever between callees that are on the list here and gone there.
 func TestCallAmongGoneCalleesEnds(t *testing.T) {
+	t.Parallel()
 	r := newRefusing(refusedGone)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
 	p := r.calls.table.FindOrAdd(key)
@@ -90,6 +91,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 
 // Whichever replica says that there is no such procedure, the sentence names it.
 func TestUnknownProcedureIsNamed(t *testing.T) {
+	t.Parallel()
 	r := newRefusing(refusedNoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome

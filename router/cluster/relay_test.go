@@ -20,6 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -102,7 +103,7 @@ func startWalled(t *testing.T, n int, keys ...[]byte) ([]*Node, *walls) {
 	for i := range n {
 		name := fmt.Sprintf("r%d", i)
 		node, err := Start(Config{
-			Cluster: "test", Replica: name, Logger: testLogger(), Host: silentHost{}, Fabric: wallFabric{name: name, w: w},
+			Cluster: wamptest.Cluster(t), Replica: name, Logger: testLogger(), Host: silentHost{}, Fabric: wallFabric{name: name, w: w},
 			Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join, Keys: keys},
 		})
 		if err != nil {
@@ -194,6 +195,7 @@ func asOneAtLast(t *testing.T, uri string, nodes ...*Node) {
 // link goes through one of them, through another when that one is lost, and by the direct
 // way when that is mended, which loses no call.
 func TestRelay(t *testing.T) {
+	t.Parallel()
 	for name, keys := range map[string][][]byte{"clear": nil, "encrypted": {[]byte("0123456789abcdef")}} {
 		t.Run(name, func(t *testing.T) {
 			nodes, w := startWalled(t, 4, keys...)
@@ -279,6 +281,7 @@ func relayOf(t *testing.T, from, to *Node, lost string) (replica string) {
 // A way that swallows everything in one direction, and says nothing, is found and gone round in two
 // seconds, whichever direction it is; and the link moves back when it works again.
 func TestRelayRoundOneWayCut(t *testing.T) {
+	t.Parallel()
 	for name, way := range map[string][2]int{"to the one that dials": {2, 1}, "from the one that dials": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -24,6 +24,7 @@ func alone(t *testing.T) *Node {
 // A call that was lost waits for the next callee, and not for ever; then its caller is told that it
 // may have been executed.
 func TestLostCallWaitsForTheNextCallee(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		comes time.Duration // the next callee; 0: none does
 		want  string
@@ -57,6 +58,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 
 // An ERROR for a callee that was lost is told from one that the callee gave, also across a link.
 func TestLostTravels(t *testing.T) {
+	t.Parallel()
 	for _, sent := range []frame{{kind: frameAnswer}, {kind: frameAnswer, lost: true}, {kind: frameAnswer, progress: true}} {
 		var got frame
 		if err := parseFrame(appendFrame(nil, &sent), &got); err != nil || got.lost != sent.lost || got.progress != sent.progress {
@@ -67,6 +69,7 @@ func TestLostTravels(t *testing.T) {
 
 // Whatever keeps a lost call from its next callee, the caller is told that it was lost.
 func TestLostCallSaysSo(t *testing.T) {
+	t.Parallel()
 	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
 		a := make(answered, 1)
 		r := routing{caller: a, lost: lost}

@@ -12,6 +12,7 @@ import (
 
 // An owner revokes nobody while it does not know all lists: who is the oldest may be on another one.
 func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
+	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")
 	s.run(s.now.Add(2 * time.Second))
@@ -39,6 +40,7 @@ func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
 // A REGISTER that still waits for other replicas when an older callee turns up is answered with the error that
 // a later one would get: a session never hears REGISTERED for a place that it does not keep.
 func TestRivalIsRefusedBeforeItIsConfirmed(t *testing.T) {
+	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")
 	s.run(s.now.Add(2 * time.Second))

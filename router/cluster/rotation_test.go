@@ -13,6 +13,7 @@ import (
 // In Majority mode a replica that is cut off refuses the rotation of the cluster at once, and serves
 // what needs no owner: other policies, and a rotation of its own. What was lost there counts as lost.
 func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := alone(t)
 		n.SetDeclared(map[registry.ProcedureKey]registry.Declaration{
@@ -60,6 +61,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 // A call waits for callees that are on the list and cannot be reached, for the hold or as long as
 // without one, and does not hold up its caller.
 func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		hold time.Duration
 		want time.Duration

@@ -30,6 +30,7 @@ func (c noting) Deliver(d *Delivery) error {
 // An owner that was given up for a while is the only one that knows of its last turns, when they went to its own callees.
 // When it is back the rotation goes on after these, unless others have dealt turns meanwhile.
 func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		meanwhile int // calls that others deal while it is away
 		want      []string

@@ -20,6 +20,7 @@ import (
 // within a time that does not get out of hand with the number of members, on the clock of the
 // cluster and on that of the machine that runs it.
 func TestHundredMembers(t *testing.T) {
+	t.Parallel()
 	members, lost, procedures := 100, 10, 2000
 	if simDefaultSeeds < 100 { // the race detector finds nothing in one goroutine
 		members, lost = 25, 3

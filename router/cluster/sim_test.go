@@ -73,6 +73,7 @@ func TestSimulation(t *testing.T) {
 // Seeds that showed a fault of the protocol which is mended do not fail again. They show it only as long as the
 // rest of the simulation is as it was.
 func TestSimulationSeedsThatFailed(t *testing.T) {
+	t.Parallel()
 	for seed, fault := range map[uint64]string{
 		306385: "an owner gave a place before a healed split had met as a whole",
 		309499: "a member was forgotten on an old word of gossip, in the step in which its links broke",
@@ -103,6 +104,7 @@ func replay(seed uint64) string {
 
 // A seed that fails is of use only if it fails again.
 func TestSimulationRepeatsItself(t *testing.T) {
+	t.Parallel()
 	for seed := uint64(1); seed <= 5; seed++ {
 		a, b := newSimWorld(seed), newSimWorld(seed)
 		a.net.tracing, b.net.tracing = true, true

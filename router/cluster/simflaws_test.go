@@ -11,6 +11,7 @@ import (
 // What keeps the promises is switched off, one mechanism at a time: the judge must notice each.
 // A judge that excuses too much would not.
 func TestSimulationNoticesFlaws(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		flaw  registry.Flaw

@@ -9,6 +9,7 @@ import (
 
 // What a call passes over comes back with it, with the reason.
 func TestSkipsTravel(t *testing.T) {
+	t.Parallel()
 	sent := registry.Skip{Gone: []uint64{1}, Busy: []uint64{2, 3}, Limited: []uint64{4}, Tried: []uint64{1<<62 - 1}}
 	var got registry.Skip
 	unpackSkips(&got, packSkips(&sent))

@@ -12,6 +12,7 @@ import (
 // An owner that was asleep for so long that the others may have replaced it grants nothing
 // before it has claimed its slots again.
 func TestAsleepOwnerGrantsNothing(t *testing.T) {
+	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
 	s.run(s.now.Add(2 * time.Second))
@@ -42,6 +43,7 @@ func TestAsleepOwnerGrantsNothing(t *testing.T) {
 // While a callee has no room the calls of its procedure wait, but for one at a time that finds
 // out, more and more rarely; an answer lets them all through.
 func TestCrowd(t *testing.T) {
+	t.Parallel()
 	var c congestion
 	c.marks.Init()
 	now := time.Unix(1, 0)

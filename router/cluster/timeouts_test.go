@@ -12,6 +12,7 @@ import (
 // The timeout of a call is that of the procedure that it goes to: patterns have theirs, and nobody is
 // bound by the declaration of a pattern that does not get the call.
 func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := alone(t)
 		realm := n.Realm("realm1")

@@ -1,8 +1,6 @@
 package wamptest
 
 import (
-	"testing"
-
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -36,14 +34,4 @@ func (c *Client) Listen(topic string, options map[string]any) <-chan *Message {
 func (c *Client) CallWith(uri string, args []any, kwargs map[string]any) (*Message, error) {
 	c.t.Helper()
 	return c.Await(c.Start(&wamp.Message{Type: wamp.Call, URI: uri, Payload: wamp.MustPayload(c.conn.Format(), args, kwargs)}))
-}
-
-// Nothing fails the test when a message has come.
-func Nothing(t testing.TB, from <-chan *Message) {
-	t.Helper()
-	select {
-	case m := <-from:
-		t.Errorf("an unwanted %v came: %v %v", m.Type, Details(m), m.Args)
-	default:
-	}
 }

@@ -46,10 +46,13 @@ func (m Main) Run() int {
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for tick := time.Tick(checkEvery); ; {
+		for pause := checkEvery; ; {
 			select {
-			case <-tick:
+			case <-time.After(pause):
+				// A dump of all stacks stops the world, so it gets at most a tenth of the time.
+				began := time.Now()
 				check()
+				pause = max(checkEvery, 10*time.Since(began))
 			case <-stop:
 				return
 			}

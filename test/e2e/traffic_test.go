@@ -55,18 +55,18 @@ type traffic struct {
 }
 
 // traffic begins once the callees are registered. wrap, when there, makes more of a connection: TLS.
-func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
+func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error)) *traffic {
 	t.Helper()
 	address := s.service(t, ctx)
 	var routers []load.Router
 	for _, name := range []string{"one", "two", "three"} { // a caller each
 		routers = append(routers, load.Router{Name: name, Address: address})
 	}
-	return s.trafficAt(t, ctx, routers, wrap, options...)
+	return s.trafficAt(t, ctx, routers, wrap)
 }
 
 // trafficAt is traffic whose callers and callees are at these routers.
-func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
+func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error)) *traffic {
 	t.Helper()
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		var d net.Dialer
@@ -80,9 +80,6 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 	starting, cancel := context.WithTimeoutCause(ctx, 30*time.Second, fmt.Errorf("the callees of the traffic are not registered at %v after 30 s", routers))
 	defer cancel()
 	config := load.LanesConfig{Lanes: trafficLanes, Callees: 2, CalleeClients: 4, Rate: trafficRate}
-	for _, option := range options {
-		option(&config)
-	}
 	lanes, err := tr.world.StartLanes(starting, config)
 	if err != nil {
 		t.Fatal(context.Cause(starting))
@@ -95,9 +92,6 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 	calm(ctx, time.Second)
 	return tr
 }
-
-// repeatLost makes callers repeat calls whose connection was lost before the answer came.
-func repeatLost(c *load.LanesConfig) { c.Idempotent = true }
 
 // end stops the calls, and notes how many failed: those that ended in an ERROR, were lost with a
 // connection, or had no answer.

@@ -22,11 +22,8 @@ spec: {replicas: 3}
 ---
 `
 
-// previousChart is the chart of the previous version, packaged by helm from that commit.
-const previousChart = "test/e2e/testdata/wamp-operator-0.1.0.tgz"
-
 // upgrade installs the previous version with a cluster under load, and upgrades first the operator and
-// then the routers.
+// then the routers. Both charts use their own image tags, as they do for a user.
 func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	s := &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}
 	b.Step("The previous version, " + previous.Tag)
@@ -36,8 +33,14 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 		_, err := b.Cluster.Kube(ctx, "load", archive)
 		must(t, err)
 	}
+	if router.Ref == chartImage(t, b, "wamp-router") {
+		t.Fatalf("both charts use the image %s, so helm upgrade would keep the old routers", router.Ref)
+	}
+	previousChart, err := previous.Chart(ctx, b.Cluster.Repo)
+	must(t, err)
 	s.fresh(t, ctx)
-	s.helm(t, ctx, previousChart, "image.tag="+previous.Tag, "router.image.tag="+previous.Tag)
+	s.helm(t, ctx, previousChart)
+	s.operatorIs(t, ctx, operator.Ref)
 	must(t, s.Cluster.Apply(ctx, s.namespace, upgradeManifest+trafficManifest(s.cluster)))
 	s.whole(t, ctx, 3, 90*time.Second)
 	before := s.lives(t, ctx)
@@ -47,7 +50,6 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	calls := s.traffic(t, ctx, nil)
 	s.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
 	s.operatorIs(t, ctx, chartImage(t, b, "wamp-operator"))
-	// The status that this version alone writes: it has looked at the cluster.
 	s.eventually(t, ctx, 90*time.Second, "three routers that the new operator takes as up to date", func() (bool, string) {
 		n := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", "jsonpath={.status.updatedReplicas}")
 		if n != "3" {
@@ -61,9 +63,7 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	calls.end(t, ctx, upgradeFailed)
 
 	b.Step("The routers of this version take the place of the previous ones, under load")
-	// A router of the previous version that stops does not report which calls it has not begun. So the
-	// client cannot repeat these by itself, and the caller does.
-	calls = s.traffic(t, ctx, nil, repeatLost)
+	calls = s.traffic(t, ctx, nil)
 	mixed := s.mixtures(t, ctx, router.Ref)
 	s.helm(t, ctx, "charts/wamp-operator")
 	s.rolledTo(t, ctx, chartImage(t, b, "wamp-router"), 3*time.Minute)
@@ -87,7 +87,9 @@ func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...s
 		args = append(args, "--set", v)
 	}
 	s.Command("helm " + strings.Join(args, " "))
-	args[3] = filepath.Join(s.Cluster.Repo, chart)
+	if !filepath.IsAbs(chart) {
+		args[3] = filepath.Join(s.Cluster.Repo, chart)
+	}
 	_, err := s.Cluster.Helm(ctx, append(args, "--wait", "--timeout=90s")...)
 	must(t, err)
 }

@@ -19,9 +19,6 @@ import (
 
 // Routers of the previous version and of this one are one dealer: each stage of a rolling update keeps
 // the lists equal and the rotation exact, and no call fails on the way, nor on the way back.
-//
-// A call can cross the GOODBYE of a router that stops. This version confirms that it has not begun such a
-// call, and router/client repeats it. The previous version does not, so there it ends with client.ErrLost.
 func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute) // most of it to build two routers, where nothing is cached
 	defer cancel()
@@ -65,7 +62,6 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	defer calls.Leave()
 
 	// Forward to this version, and back as after an update that somebody regrets.
-	var crossed int64 // calls that were lost at routers of the previous version
 	for stage, program := range []string{new, new, new, old, old, old} {
 		r := l.Replicas[stage%3]
 		world.Begin(load.Trouble{Replica: r.Name})
@@ -90,20 +86,14 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
-		if program == new {
-			if n := world.Lost() - crossed; n > lanes { // each lane has one call in flight
-				t.Errorf("%d calls of %d lanes were lost when %s stopped", n, lanes, r.Name)
-			}
-			crossed = world.Lost()
-		}
 	}
 	calls.Stop()
 	report := world.Report()
-	if report.Failed() != 0 || report.Lost != crossed || report.Unanswered != 0 || report.Twice != 0 || report.Rotation.PassedOver != 0 {
+	if report.Failed() != 0 || report.Lost != 0 || report.Unanswered != 0 || report.Twice != 0 || report.Rotation.PassedOver != 0 {
 		t.Errorf("%d calls, errors %v, lost %d, unanswered %d, delivered twice %d, callees passed over %d: %v", report.Calls, report.Errors,
-			report.Lost-crossed, report.Unanswered, report.Twice, report.Rotation.PassedOver, report.Rotation.First)
+			report.Lost, report.Unanswered, report.Twice, report.Rotation.PassedOver, report.Rotation.First)
 	}
-	t.Logf("%d calls through six restarts, %d crossed the GOODBYE of a router of the previous version", report.Calls, crossed)
+	t.Logf("%d calls through six restarts", report.Calls)
 }
 
 // documents are an open realm and the procedures of the lanes, with a hold.

@@ -1,6 +1,5 @@
-// Package previous has the version before this one: its programs, built from the repository's own
-// history, for tests of upgrades. Its chart is kept in test/e2e/testdata, as `helm package` made it of
-// the same commit.
+// Package previous builds the programs and the chart of the previous release from the repository's
+// history, for upgrade tests.
 package previous
 
 import (
@@ -17,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "fdbd8fab843d4c3ec9f55ac54b9462d9a36076c2"
-	// Tag is the tag of its images.
-	Tag = "fdbd8fa"
+	Commit = "b61ebd5afaebb69e881ce01f3bfa1c6cd4ad9035"
+	// Tag is the tag of its images: the appVersion of its chart.
+	Tag = "0.1.0"
 )
 
 // Image is an image of that version, and the file that has it.
@@ -30,7 +29,7 @@ type Image struct{ Ref, Archive string }
 func Images(ctx context.Context, repo string) (operator, router Image, err error) {
 	const repository = "ghcr.io/wamp-operator"
 	dir, err := made(ctx, repo, "images", func(src, out string) error {
-		return run(ctx, src, "go", "run", "./hack/images", "-out", out, "-repo", repository, "-tag", Tag,
+		return run(ctx, src, "go", "run", "./hack/images", "-out", out, "-repo", repository, "-tag", Tag, "-version", "v"+Tag,
 			"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router")
 	})
 	if err != nil {
@@ -51,6 +50,17 @@ func Router(ctx context.Context, repo string) (string, error) {
 		return "", fmt.Errorf("building the router of the previous version: %w", err)
 	}
 	return filepath.Join(dir, "wamp-router"), nil
+}
+
+// Chart returns the directory of the release's chart.
+func Chart(ctx context.Context, repo string) (string, error) {
+	dir, err := made(ctx, repo, "chart", func(src, out string) error {
+		return os.CopyFS(out, os.DirFS(filepath.Join(src, "charts", "wamp-operator")))
+	})
+	if err != nil {
+		return "", fmt.Errorf("unpacking the chart of the previous version: %w", err)
+	}
+	return dir, nil
 }
 
 // made is a directory in the cache, filled by build from the sources when it is not there.
@@ -99,7 +109,7 @@ func cache() (string, error) {
 		}
 		dir = filepath.Join(user, "wamp-operator")
 	}
-	return filepath.Join(dir, "previous", Tag), nil
+	return filepath.Join(dir, "previous", Commit[:7]), nil
 }
 
 func lock(path string) (unlock func(), err error) {

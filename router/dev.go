@@ -19,8 +19,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// openRealm is what a development cluster serves when it is given no documents.
-//
 // openRealm is the realm of a development cluster without documents.
 //
 //go:embed dev.yaml
@@ -47,7 +45,8 @@ type DevConfig struct {
 	PromptRefusals bool
 	// AuthenticatorWait is that of Config.
 	AuthenticatorWait time.Duration
-	Logger            *slog.Logger
+	// Logger defaults to slog.Default().
+	Logger *slog.Logger
 }
 
 // Dev is a running development cluster.
@@ -62,6 +61,9 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 	host, port, err := splitListen(cfg.Listen, cfg.Replicas)
 	if err != nil {
 		return nil, err
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.Default()
 	}
 	var docs *config.Documents
 	if len(cfg.Documents) == 0 {

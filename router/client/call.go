@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"maps"
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,7 +19,7 @@ func newResult(m *wamp.Message) *Result {
 }
 
 // Call calls a procedure and waits for its result. When the context ends before that, the call is canceled. An error of
-// the callee or the router is an [*Error].
+// the callee or the router is an [*Error]. Nothing is sent if the context has already ended.
 func (c *Client) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
 	what, err := sorted(args)
 	if err != nil {
@@ -198,6 +200,9 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 
 // ship encodes a request and sends it.
 func (s *session) ship(ctx context.Context, o order, what *content, r receiver) (id wamp.ID, err error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
 	if s.conn.Full() {
 		if err := s.conn.WaitRoom(ctx); err != nil {
 			return 0, s.refused(err)
@@ -214,6 +219,9 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 			return 0, err
 		}
 	}
+	if err := s.checkSize(&b.m); err != nil {
+		return 0, err
+	}
 	return s.request(b, r)
 }
 
@@ -224,6 +232,10 @@ func (c *content) dict(f wamp.Format) (wamp.Dict, error) {
 		for name, v := range c.options {
 			options[name] = v
 		}
+	}
+	if d, ok := options["timeout"].(time.Duration); ok {
+		options = maps.Clone(options)
+		options["timeout"] = (d + time.Millisecond - 1).Milliseconds() // rounded up: 0 is no timeout
 	}
 	return wamp.NewDict(f, options)
 }

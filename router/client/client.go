@@ -19,6 +19,8 @@ const (
 	leastBackoff   = 50 * time.Millisecond
 	defaultBackoff = 10 * time.Second
 	keepAlive      = 10 * time.Second
+	// defaultMessageSize is the default of a router's limits.messageSize.
+	defaultMessageSize = 16 << 20
 	// restorers is how many registrations and subscriptions are restored at once.
 	restorers = 64
 )
@@ -32,6 +34,9 @@ type Config struct {
 	Realm     string
 	// Login proves who the client is. Nil: anonymous.
 	Login *Login
+	// Instance names this process among the callees of a service, as authextra.instance. Routers use it
+	// for spec.failover of a WampProcedure and show it in the status. In a pod, use the pod's name.
+	Instance string
 	// TLS is for wss and tcps. Nil verifies the router against the system's certificates.
 	TLS *tls.Config
 	// Serialization is wamp.JSON, wamp.MessagePack or wamp.CBOR. Default MessagePack.
@@ -40,6 +45,9 @@ type Config struct {
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
+	// MaxMessageSize is the size in bytes of the largest message that the client sends. A larger call, event
+	// or result fails alone. Set it to the router's limit, which WebSocket does not announce. Default 16 MiB.
+	MaxMessageSize int
 
 	// OnConnect is called after each connection, the first included, when registrations and subscriptions
 	// are in place again. The client waits for it, so it must not call Close; nor must OnError.
@@ -83,6 +91,9 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	if cfg.MaxBackoff <= 0 {
 		cfg.MaxBackoff = defaultBackoff
+	}
+	if cfg.MaxMessageSize <= 0 {
+		cfg.MaxMessageSize = defaultMessageSize
 	}
 	c := &Client{
 		cfg: cfg, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},

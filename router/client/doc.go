@@ -17,7 +17,7 @@
 //
 // Call, Publish and Error take arguments as Go values. Numbers, strings, booleans, nil, []byte, []any and map[string]any
 // become what they are in WAMP. A value of any other type, such as a struct, travels as encoding/json writes it, and
-// [Message.Decode] reads it back into one.
+// [Message.Decode] reads it back into one. A []byte is binary in slices and maps, and base64 text in a struct.
 //
 // Among the arguments may stand, once each: [Kwargs], the keyword arguments; [Options], the options of the message by their
 // names in the WAMP text; and for calls [Progress].
@@ -33,8 +33,7 @@
 //
 // A router that stops says so before it closes the connection. The client is at another router then before the
 // answers to its last calls have come. When the first router has answered every call that it had begun, the others are made
-// again at the other router. Should it end before that, they end with [ErrLost]. So they do at a router that is older
-// than this package, which does not confirm that it has answered all.
+// again at the other router. Should it end before that, they end with [ErrLost].
 //
 // All methods may be called by several goroutines at once.
 package client

@@ -3,6 +3,8 @@ package client
 import (
 	"errors"
 	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -53,4 +55,16 @@ func newError(m *wamp.Message) error {
 		e.Args = []any{strings.Clone(text)}
 	}
 	return e
+}
+
+// argumentError marks an error as the caller's fault.
+type argumentError struct{ error }
+
+func (e argumentError) Unwrap() error { return e.error }
+
+// errPanic is what a caller gets of a panic. The value can hold secrets, so it is only logged.
+var errPanic = errors.New("the handler panicked")
+
+func logPanic(uri string, value any) {
+	slog.Error("panic in WAMP handler", "uri", uri, "panic", value, "stack", string(debug.Stack()))
 }

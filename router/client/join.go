@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -86,9 +87,14 @@ func (c *Client) greet(conn transport.Conn) (*wamp.Message, error) {
 	var proof proof
 	if l.begin != nil {
 		proof = l.begin()
-		if proof.extra != nil {
-			details["authextra"] = proof.extra
-		}
+	}
+	authExtra := map[string]any{}
+	maps.Copy(authExtra, proof.extra)
+	if c.cfg.Instance != "" {
+		authExtra["instance"] = c.cfg.Instance
+	}
+	if len(authExtra) > 0 {
+		details["authextra"] = authExtra
 	}
 	hello := wamp.Message{Type: wamp.Hello, URI: c.cfg.Realm}
 	for {

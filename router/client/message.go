@@ -18,7 +18,8 @@ type Args []any
 type Kwargs map[string]any
 
 // Options are the options of a message, by their names in the WAMP text: {"timeout": 5000} of a call,
-// {"acknowledge": true} of an event. They stand among the arguments.
+// {"acknowledge": true} of an event. They stand among the arguments. A timeout may be a time.Duration,
+// which is sent in milliseconds.
 type Options map[string]any
 
 // Progress takes the progressive results of a call, in their order. It stands among the arguments of a call, which asks
@@ -86,6 +87,7 @@ func (m *Message) Details() map[string]any {
 
 // Decode reads the arguments, in their order, into what the pointers point to. It skips the argument for a nil, and
 // those beyond the last pointer. It is an error when an argument is missing or does not fit.
+// Null does not fit a number, string or bool: decode an optional one into a pointer.
 func (m *Message) Decode(into ...any) error {
 	list, _ := wamp.Value{Format: m.payload.Format, Raw: m.payload.Args}.Walk()
 	for i := range into {
@@ -163,6 +165,11 @@ func decode(v wamp.Value, into any) error {
 	if err != nil {
 		return err
 	}
+	if value == nil {
+		if err := checkNull(into); err != nil {
+			return err
+		}
+	}
 	switch into := into.(type) {
 	case *any:
 		*into = value
@@ -210,7 +217,7 @@ func sorted(args []any) (c content, err error) {
 		case Kwargs, Options, Progress, *Message, *Result, *Event, *Invocation:
 			special++
 		default:
-			if !plain(a) {
+			if !plain(a, 0) {
 				foreign++
 			}
 		}
@@ -239,14 +246,14 @@ func sorted(args []any) (c content, err error) {
 		case *Invocation:
 			c.passed = &a.Message
 		default:
-			if a, err = native(a); err != nil {
+			if a, err = native(a, 0); err != nil {
 				return c, err
 			}
 			c.args = append(c.args, a)
 		}
 	}
 	for name, a := range c.kwargs {
-		if c.kwargs[name], err = native(a); err != nil {
+		if c.kwargs[name], err = native(a, 0); err != nil {
 			return c, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -254,41 +261,6 @@ func sorted(args []any) (c content, err error) {
 		return c, errors.New("a message that is passed on has all arguments: there can be no others beside it")
 	}
 	return c, nil
-}
-
-// plain reports whether WAMP has the value as it is.
-func plain(v any) bool {
-	switch v := v.(type) {
-	case nil, bool, string, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64, float32, float64, []byte,
-		[]string, []int, []int64, []float64, wamp.Value:
-		return true
-	case []any:
-		for _, e := range v {
-			if !plain(e) {
-				return false
-			}
-		}
-		return true
-	case map[string]any:
-		for _, e := range v {
-			if !plain(e) {
-				return false
-			}
-		}
-		return true
-	}
-	return false
-}
-
-func native(v any) (any, error) {
-	if plain(v) {
-		return v, nil
-	}
-	text, err := json.Marshal(v)
-	if err != nil {
-		return nil, fmt.Errorf("a value of type %T: %w", v, err)
-	}
-	return wamp.Value{Format: wamp.JSON, Raw: text}, nil
 }
 
 // payload encodes the arguments, into buf where it can. It returns the buffer, which may have grown.

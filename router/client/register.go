@@ -3,13 +3,16 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Handler answers the calls of a procedure. Several run at once. It returns one value, [Args] for several results, or nil
 // for none; [Kwargs] may be among them. An [*Error] reaches the caller as it is, any other error as
 // wamp.error.runtime_error with its text. The context ends when the call is canceled, and when the connection is lost.
+// A panic fails only that call and is logged with log/slog.
 type Handler func(ctx context.Context, call *Invocation) (any, error)
 
 // Invocation is a call that a [Handler] answers.
@@ -24,6 +27,22 @@ type Invocation struct {
 	ctx   callContext
 	value any
 	err   error
+}
+
+// Decode is [Message.Decode]. If the handler returns its error, the caller gets wamp.error.invalid_argument.
+func (i *Invocation) Decode(into ...any) error {
+	if err := i.Message.Decode(into...); err != nil {
+		return argumentError{err}
+	}
+	return nil
+}
+
+// DecodeKwargs is [Message.DecodeKwargs], with errors like those of [Invocation.Decode].
+func (i *Invocation) DecodeKwargs(into any) error {
+	if err := i.Message.DecodeKwargs(into); err != nil {
+		return argumentError{err}
+	}
+	return nil
 }
 
 // Progress sends a part of the result to a caller that asks for progressive results, and does nothing for others. It
@@ -70,7 +89,15 @@ func (c *Client) Register(ctx context.Context, procedure string, handler Handler
 func (r *Registration) Unregister(ctx context.Context) error { return r.release(ctx) }
 
 func unregister(ctx context.Context, s *session, id wamp.ID) error {
-	w, err := s.ask(ctx, order{what: wamp.Unregister, id: id}, &content{}, nil)
+	// The registration is already dropped here, so the request goes out even if ctx has ended.
+	b := scratches.Get().(*scratch)
+	defer b.free()
+	b.m.Type, b.m.ID = wamp.Unregister, id
+	w := waiters.Get().(*waiter)
+	request, err := s.request(b, w)
+	if err == nil {
+		err = w.wait(ctx, s, request, wamp.Unregister)
+	}
 	if err != nil {
 		return err
 	}
@@ -112,7 +139,15 @@ func (s *session) invoked(m *wamp.Message) bool {
 	return reads
 }
 
-func (i *Invocation) do() { i.value, i.err = i.of.handler(&i.ctx, i) }
+func (i *Invocation) do() {
+	defer func() {
+		if value := recover(); value != nil {
+			logPanic(i.Procedure, value)
+			i.err = errPanic
+		}
+	}()
+	i.value, i.err = i.of.handler(&i.ctx, i)
+}
 
 func (i *Invocation) serve() {
 	i.do()
@@ -172,6 +207,9 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 			return err
 		}
 	}
+	if err := s.checkSize(&b.m); err != nil {
+		return err
+	}
 	b.via.Soon = reads || !s.guard.busy()
 	b.via.Busy()
 	err = s.conn.SendVia(&b.via, &b.m)
@@ -182,22 +220,39 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 // fail answers an invocation with an error.
 func (s *session) fail(id wamp.ID, err, canceled error) {
 	var e *Error
-	if !errors.As(err, &e) {
+	switch {
+	case errors.As(err, &e):
+	case canceled != nil && errors.Is(err, context.Canceled):
+		e = &Error{URI: wamp.ErrCanceled}
+	case errors.As(err, new(argumentError)):
+		e = &Error{URI: wamp.ErrInvalidArgument, Args: []any{err.Error()}}
+	case errors.Is(err, transport.ErrTooLarge):
+		e = &Error{URI: wamp.ErrPayloadSizeExceeded, Args: []any{err.Error()}}
+	default:
 		e = &Error{URI: runtimeError, Args: []any{err.Error()}}
-		if canceled != nil && errors.Is(err, context.Canceled) {
-			e = &Error{URI: wamp.ErrCanceled}
-		}
 	}
 	m := wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: id, URI: e.URI}
-	what, err := sorted(e.Args)
-	if err == nil {
-		if e.Kwargs != nil {
-			what.kwargs = e.Kwargs
-		}
-		m.Payload, _, err = what.payload(s.format, nil)
-	}
-	if err != nil {
+	if err := s.sendError(&m, e); err != nil { // the caller still needs an answer
 		m.Payload = wamp.MustPayload(s.format, []any{err.Error()}, nil)
+		s.send(&m)
 	}
-	s.send(&m)
+}
+
+// sendError sends m with the arguments of e.
+func (s *session) sendError(m *wamp.Message, e *Error) error {
+	args := e.Args
+	if e.Kwargs != nil {
+		args = append(slices.Clip(args), Kwargs(e.Kwargs))
+	}
+	what, err := sorted(args)
+	if err != nil {
+		return err
+	}
+	if m.Payload, _, err = what.payload(s.format, nil); err != nil {
+		return err
+	}
+	if err := s.checkSize(m); err != nil {
+		return err
+	}
+	return s.conn.Send(m)
 }

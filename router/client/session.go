@@ -108,6 +108,16 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 	return s.last, nil
 }
 
+// checkSize returns an error for a message above Config.MaxMessageSize. A router would close the
+// connection because of it, and so fail every other call too.
+func (s *session) checkSize(m *wamp.Message) error {
+	const envelope = 40 // type, ids and separators
+	if n := m.Payload.Size() + len(m.Dict.Raw) + len(m.URI) + envelope; n > s.c.cfg.MaxMessageSize {
+		return fmt.Errorf("%w: %d bytes, limit %d", transport.ErrTooLarge, n, s.c.cfg.MaxMessageSize)
+	}
+	return nil
+}
+
 // refused returns the error of a request that was not sent. A connection that is closed is no error: requests go to
 // the next.
 func (s *session) refused(err error) error {

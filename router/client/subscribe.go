@@ -33,6 +33,7 @@ type Subscription struct {
 
 // Subscribe subscribes to a topic, until Unsubscribe or the end of the client. The handler gets one event after the
 // other, in their order. Options are those of SUBSCRIBE: {"match": "prefix"}, {"get_retained": true}.
+// A panic in the handler is logged with log/slog, and the subscription goes on.
 func (c *Client) Subscribe(ctx context.Context, topic string, handler func(*Event), options ...Options) (*Subscription, error) {
 	sub := &Subscription{handler: handler}
 	sub.init(c, wamp.Subscribe, topic, options)
@@ -142,8 +143,17 @@ func (sub *Subscription) run() {
 		sub.queue.Unlock()
 		for i, e := range events {
 			events[i] = nil
-			sub.handler(e)
+			sub.deliver(e)
 		}
 		spare = events
 	}
+}
+
+func (sub *Subscription) deliver(e *Event) {
+	defer func() {
+		if value := recover(); value != nil {
+			logPanic(e.Topic, value)
+		}
+	}()
+	sub.handler(e)
 }

@@ -32,6 +32,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	root := command(&plugin{connect: connect})
+	root.SetArgs(verbs.AllowNegativeNumbers(root, os.Args[1:]))
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == completer {
 		root.SetArgs(append([]string{"__complete"}, os.Args[1:]...))
 	}

@@ -171,7 +171,7 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at place.Place) 
 	if place.Terminal(cmd) {
 		secret, err = place.Typed(cmd, at.AuthID)
 	} else {
-		secret, err = place.FirstLine(cmd.InOrStdin())
+		secret, err = place.FirstLine(cmd)
 	}
 	if err != nil {
 		return "", err

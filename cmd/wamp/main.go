@@ -20,7 +20,7 @@ func run(args []string, in io.Reader, out, errors io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	root := command()
-	root.SetArgs(args)
+	root.SetArgs(verbs.AllowNegativeNumbers(root, args))
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errors)

@@ -54,6 +54,8 @@ func start(t *testing.T) (address string) {
 	t.Helper()
 	t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
 	t.Setenv("WAMP_CONTEXT", "")
+	t.Setenv("WAMP_ADDRESS", "")
+	t.Setenv("WAMP_REALM", "")
 	documents := filepath.Join(t.TempDir(), "realms.yaml")
 	if err := os.WriteFile(documents, []byte(`
 apiVersion: wamp-operator.io/v1alpha1
@@ -125,7 +127,7 @@ func TestCallAndRegister(t *testing.T) {
 	expect(t, `{"args":["a<b",1],"kwargs":{"n":1.5}}`+"\n", "", "call", "com.example.echo", "a<b", "1", "-k", "n=1.5", "-o", "json")
 	expect(t, "{\"from\":\"stdin\"}\nx: y\n", `{"from": "stdin"}`, "call", "com.example.echo", "-", "-k", "x=y")
 	expect(t, "9007199254740993\n", "", "call", "com.example.echo", "9007199254740993")
-	expect(t, `\u001b[2J`+"\n", "", "call", "com.example.echo", `"\u001b[2J"`)
+	expect(t, "\x1b[2J\n", "", "call", "com.example.echo", `"\u001b[2J"`)
 	if code := <-ended; code != 0 {
 		t.Errorf("register ended with %d: %s", code, said.String())
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,8 +27,9 @@ func (p *chooser) flags(root *cobra.Command) {
 	p.flagged.Flags(root)
 }
 
-// chosen returns the place of the flags, and of the context where they say nothing.
-func (p *chooser) chosen() (place.Place, error) {
+// chosen returns the place to connect to. Flags come first, then the environment unless --context
+// is given, then the context.
+func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 	saved, err := load()
 	if err != nil {
 		return place.Place{}, err
@@ -37,6 +39,10 @@ func (p *chooser) chosen() (place.Place, error) {
 		name = saved.Current
 	}
 	out := p.flagged
+	if !cmd.Flags().Changed("context") {
+		addresses := strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " "))
+		out = out.Over(place.Place{Addresses: addresses, Realm: os.Getenv("WAMP_REALM")})
+	}
 	if name != "" {
 		below, ok := saved.Contexts[name]
 		if !ok {
@@ -52,12 +58,15 @@ func (p *chooser) chosen() (place.Place, error) {
 
 // connect implements verbs.Connect.
 func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
-	at, err := p.chosen()
+	at, err := p.chosen(cmd)
 	if err != nil {
 		return nil, err
 	}
 	cfg, err := at.Config(p.ask(cmd, at.AuthID))
 	if err != nil {
+		return nil, err
+	}
+	if err := place.UseProxy(&cfg); err != nil {
 		return nil, err
 	}
 	change(&cfg)

@@ -22,17 +22,20 @@ func command() *cobra.Command {
 		Long: `wamp calls procedures, answers them, publishes and prints events, shows who is in a realm, and
 measures how fast it answers. It works with any WAMP router.
 
-Without a context or flags it connects to ws://localhost:8080/ws and joins the realm realm1 as
-anybody. "wamp context set" saves another place under a name.
+By default it connects to ws://localhost:8080/ws and joins realm1 anonymously. WAMP_ADDRESS and
+WAMP_REALM change that, and "wamp context set" saves an address and a log-in under a name.
+WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
 
 Exit codes: 1 a callee or the router answered with an error, 2 the command makes no sense, 3 the
 router cannot be reached or does not admit the client, 4 no answer came in time.`,
 		Example: `  wamp register com.example.add -- jq '.args | add'
   wamp call com.example.add 2 3
   wamp context set shop --address wss://shop.example/ws --realm shop --method ticket --authid alice`,
+		Version:       versionString(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	root.SetVersionTemplate("{{.Version}}\n")
 	p := &chooser{}
 	p.flags(root)
 	verbs.Add(root, "wamp", p.connect)

@@ -85,7 +85,10 @@ func (p Place) Over(below Place) Place {
 
 // Config returns how a client connects to the place. ask returns the secret where no file is named.
 func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error) {
-	cfg = client.Config{Addresses: p.Addresses, Realm: p.Realm}
+	cfg = client.Config{Realm: p.Realm}
+	for _, address := range p.Addresses {
+		cfg.Addresses = append(cfg.Addresses, withScheme(address))
+	}
 	if p.Serialization != "" {
 		if cfg.Serialization, err = wamp.ParseFormat(p.Serialization); err != nil {
 			return cfg, err
@@ -96,6 +99,19 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 	}
 	cfg.Login, err = p.Login(ask)
 	return cfg, err
+}
+
+// withScheme returns a WebSocket URL for HOST:PORT and for an HTTP URL, and other addresses unchanged.
+func withScheme(address string) string {
+	switch {
+	case strings.HasPrefix(address, "http://"), strings.HasPrefix(address, "https://"):
+		return "ws" + strings.TrimPrefix(address, "http")
+	case strings.Contains(address, ":/"):
+		return address
+	case strings.Contains(address, "/"):
+		return "ws://" + address
+	}
+	return "ws://" + address + "/ws"
 }
 
 // Dial connects a command.

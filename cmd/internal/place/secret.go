@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 func readSecret(file string) (string, error) {
@@ -39,8 +41,14 @@ func Typed(cmd *cobra.Command, authID string) (string, error) {
 	if !Terminal(cmd) {
 		return "", errors.New("there is no terminal to ask for the secret: write --secret-file FILE")
 	}
+	fd := int(cmd.InOrStdin().(*os.File).Fd())
+	state, err := term.GetState(fd)
+	if err != nil {
+		return "", fmt.Errorf("reading the secret: %w", err)
+	}
+	defer func() { _ = term.Restore(fd, state) }() // an interrupted read leaves echo off
 	fmt.Fprintf(cmd.ErrOrStderr(), "Secret of %s: ", authID)
-	secret, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd()))
+	secret, err := verbs.Interruptible(cmd.Context(), func() ([]byte, error) { return term.ReadPassword(fd) })
 	fmt.Fprintln(cmd.ErrOrStderr())
 	if err != nil {
 		return "", fmt.Errorf("reading the secret: %w", err)
@@ -52,8 +60,8 @@ func Typed(cmd *cobra.Command, authID string) (string, error) {
 }
 
 // FirstLine reads a secret that is piped to a command.
-func FirstLine(in io.Reader) (string, error) {
-	line, err := bufio.NewReader(in).ReadString('\n')
+func FirstLine(cmd *cobra.Command) (string, error) {
+	line, err := verbs.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the secret: %w", err)
 	}

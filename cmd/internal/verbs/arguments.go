@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,4 +23,33 @@ func ShowUsage(cmd *cobra.Command) {
 		}
 		return nil
 	}
+}
+
+// AllowNegativeNumbers returns the command line with a space before each argument that is a negative
+// number. pflag would take -3 for a flag; with the space it is an argument, and still the same JSON.
+func AllowNegativeNumbers(root *cobra.Command, args []string) []string {
+	cmd, _, err := root.Find(args)
+	if err != nil {
+		return args
+	}
+	args = slices.Clone(args)
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		switch arg := args[i]; {
+		case !strings.HasPrefix(arg, "-"):
+		case jsonError(arg) == nil:
+			args[i] = " " + arg
+		case takesValue(cmd, arg):
+			i++
+		}
+	}
+	return args
+}
+
+// takesValue reports whether arg is a flag whose value is the next argument.
+func takesValue(cmd *cobra.Command, arg string) bool {
+	flag := cmd.Flag(strings.TrimPrefix(arg, "--"))
+	if len(arg) == 2 {
+		flag = cmd.Flags().ShorthandLookup(arg[1:])
+	}
+	return flag != nil && flag.NoOptDefVal == ""
 }

@@ -1,8 +1,6 @@
 package verbs
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -25,7 +23,7 @@ on a line of its own. An error of the callee or the router ends it with code 1.
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: t.completeProcedures,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			what, err := with.list(args[1:], cmd.InOrStdin())
+			m, err := with.parse(cmd, args[1:])
 			if err != nil {
 				return err
 			}
@@ -34,30 +32,36 @@ on a line of its own. An error of the callee or the router ends it with code 1.
 				return err
 			}
 			defer c.Close()
-			var failed error
-			if progress {
-				what = append(what, client.Progress(func(r *client.Result) {
-					if err := t.show(cmd, &r.Message); err != nil && failed == nil {
-						failed = err
-					}
-				}))
-			}
-			ctx, cancel := t.within(cmd)
-			defer cancel()
-			result, err := c.Call(ctx, args[0], what...)
-			switch {
-			case err != nil:
-				return err
-			case failed != nil:
-				return failed
-			}
-			return t.show(cmd, &result.Message)
+			return with.each(cmd, m, func() error { return t.call(cmd, c, args[0], m.list(), progress) })
 		},
 	}
 	with.flags(cmd)
 	cmd.Flags().BoolVar(&progress, "progress", false, "ask for progressive results, and print each")
 	t.timeoutFlag(cmd)
 	return cmd
+}
+
+// call makes one call and prints its results.
+func (t *tool) call(cmd *cobra.Command, c *client.Client, procedure string, args []any, progress bool) error {
+	ctx, cancel := t.within(cmd)
+	defer cancel()
+	var failed error
+	if progress {
+		args = append(args, client.Progress(func(r *client.Result) {
+			if err := t.show(cmd, &r.Message); err != nil {
+				failed = err
+				cancel()
+			}
+		}))
+	}
+	result, err := c.Call(ctx, procedure, args...)
+	switch {
+	case failed != nil:
+		return failed
+	case err != nil:
+		return err
+	}
+	return t.show(cmd, &result.Message)
 }
 
 // show prints the arguments of a message.
@@ -70,7 +74,9 @@ func (t *tool) show(cmd *cobra.Command, m *client.Message) error {
 		return err
 	}
 	for _, line := range c.lines() {
-		fmt.Fprintln(cmd.OutOrStdout(), line)
+		if err := printLine(cmd.OutOrStdout(), line); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -1,8 +1,8 @@
 package verbs
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -14,31 +14,36 @@ import (
 )
 
 func publishCommand(t *tool, name string) *cobra.Command {
-	var with arguments
+	with := arguments{splitJSON: true}
 	cmd := &cobra.Command{
-		Use:   "publish TOPIC [ARGUMENT…]",
-		Short: "Publish an event",
-		Long: `Publishes an event, and ends when the router has accepted it.
+		Use:     "publish TOPIC [ARGUMENT…]",
+		Aliases: []string{"pub"},
+		Short:   "Publish an event",
+		Long: `Publishes an event, and ends when the router has accepted it. Standard input with one JSON
+value on each line is one event for each line.
 
 ` + argumentsHelp,
 		Example: `  ` + name + ` publish com.example.news "the shop is open"
-  ` + name + ` publish com.example.news '{"id": 7}' --option retain=true`,
+  ` + name + ` publish com.example.news '{"id": 7}' --option retain=true
+  tail -f app.log | ` + name + ` publish com.example.log --lines`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			what, err := with.list(args[1:], cmd.InOrStdin())
+			m, err := with.parse(cmd, args[1:])
 			if err != nil {
 				return err
 			}
-			what[len(what)-1].(client.Options)["acknowledge"] = true
+			m.options["acknowledge"] = true
 			c, err := t.quiet(cmd)
 			if err != nil {
 				return err
 			}
 			defer c.Close()
-			ctx, cancel := t.within(cmd)
-			defer cancel()
-			return c.Publish(ctx, args[0], what...)
+			return with.each(cmd, m, func() error {
+				ctx, cancel := t.within(cmd)
+				defer cancel()
+				return c.Publish(ctx, args[0], m.list()...)
+			})
 		},
 	}
 	with.flags(cmd)
@@ -57,8 +62,9 @@ func subscribeCommand(t *tool, name string) *cobra.Command {
 	var with arguments
 	match, most := "", 0
 	cmd := &cobra.Command{
-		Use:   "subscribe TOPIC",
-		Short: "Print the events of a topic",
+		Use:     "subscribe TOPIC",
+		Aliases: []string{"sub"},
+		Short:   "Print the events of a topic",
 		Long: `Prints each event of a topic, until it is interrupted. When the connection is lost it
 connects again and subscribes again; events that were published meanwhile are missed.`,
 		Example: `  ` + name + ` subscribe com.example.news
@@ -67,12 +73,8 @@ connects again and subscribes again; events that were published meanwhile are mi
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			options, err := with.list(nil, nil)
+			asked, err := with.bindingOptions(cmd, args[0], match)
 			if err != nil {
-				return err
-			}
-			asked := options[0].(client.Options)
-			if err := matching(asked, match); err != nil {
 				return err
 			}
 			c, err := t.lasting(cmd)
@@ -100,7 +102,14 @@ connects again and subscribes again; events that were published meanwhile are mi
 			if err != nil {
 				return err
 			}
+			fmt.Fprintf(cmd.ErrOrStderr(), "subscribed to %s at %s\n", clean(args[0]), c.Session().Address)
+			var late <-chan time.Time
+			if most > 0 && cmd.Flags().Changed("timeout") {
+				late = time.After(t.timeout)
+			}
 			select {
+			case <-late:
+				return context.DeadlineExceeded
 			case err := <-done:
 				return err
 			case <-sub.Done():
@@ -114,23 +123,13 @@ connects again and subscribes again; events that were published meanwhile are mi
 	with.optionFlag(cmd)
 	cmd.Flags().IntVar(&most, "count", 0, "end after so many events")
 	t.timeoutFlag(cmd)
+	cmd.Flag("timeout").Usage = "how long to wait for the subscription and, if given with --count, for the events"
 	return cmd
 }
 
 func matchFlag(cmd *cobra.Command, match *string) {
 	cmd.Flags().StringVar(match, "match", "exact", "how the URI matches: exact, prefix or wildcard")
 	CompleteFlag(cmd, "match", "exact", "prefix", "wildcard")
-}
-
-func matching(options client.Options, match string) error {
-	switch match {
-	case "exact":
-		return nil
-	case "prefix", "wildcard":
-		options["match"] = match
-		return nil
-	}
-	return errors.New("--match " + match + ": write exact, prefix or wildcard")
 }
 
 func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
@@ -141,8 +140,7 @@ func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
 	if t.output == "json" {
 		return printJSON(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c})
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s  %s  %s\n", time.Now().Format(time.TimeOnly), clean(e.Topic), clean(strings.Join(c.inLine(), "  ")))
-	return err
+	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+clean(e.Topic)+"  "+strings.Join(c.inLine(), "  "))
 }
 
 // inLine returns each argument in JSON, so that all are in one line and can be told apart.

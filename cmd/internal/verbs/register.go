@@ -6,11 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"os/signal"
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -51,7 +55,8 @@ func registerCommand(t *tool, name string) *cobra.Command {
 		Use:   "register PROCEDURE [-- PROGRAM ARGUMENT…]",
 		Short: "Answer the calls of a procedure: with a fixed value, or by running a program",
 		Long: `Registers a procedure and answers its calls, until it is interrupted. Then it answers those
-that have come, and ends. When the connection is lost it connects and registers again.
+that have come, and ends; a second interrupt cancels them. When the connection is lost it
+connects and registers again.
 
 A program gets {"procedure": …, "args": […], "kwargs": {…}} on its standard input, and what it
 prints is the result: a JSON value where it can be read as one, else text. Nothing of a call is on
@@ -80,14 +85,15 @@ wrote to standard error.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.cmd, a.program, a.parallel = cmd, args[1:], make(chan struct{}, max(parallel, 1))
 			for _, v := range values {
-				a.values = append(a.values, plain(v))
+				a.values = append(a.values, checked(cmd, v))
 			}
-			options, err := with.list(nil, nil)
+			if len(a.program) > 0 {
+				if _, err := exec.LookPath(a.program[0]); err != nil {
+					return err
+				}
+			}
+			asked, err := with.bindingOptions(cmd, args[0], match)
 			if err != nil {
-				return err
-			}
-			asked := options[0].(client.Options)
-			if err := matching(asked, match); err != nil {
 				return err
 			}
 			if invoke != "" {
@@ -106,7 +112,9 @@ wrote to standard error.`,
 	f.IntVar(&parallel, "parallel", runtime.NumCPU(), "run so many programs at once; further calls wait")
 	f.IntVar(&a.most, "count", 0, "end after so many calls")
 	f.BoolVarP(&a.quiet, "quiet", "q", false, "print no line for each call")
+	f.StringVar(&t.instance, "instance", "", "name of this callee, for switchover and spec.failover of a WampProcedure")
 	t.timeoutFlag(cmd)
+	cmd.Flag("timeout").Usage = "how long to wait for the registration"
 	return cmd
 }
 
@@ -115,6 +123,7 @@ func (a *answering) run(procedure string, options client.Options) error {
 	if err != nil {
 		return err
 	}
+	defer a.awaitPrograms()
 	defer c.Close()
 	ctx, cancel := a.t.within(a.cmd)
 	defer cancel()
@@ -131,7 +140,19 @@ func (a *answering) run(procedure string, options client.Options) error {
 	}
 	ending, stop := context.WithTimeout(context.Background(), farewell)
 	defer stop()
+	ending, release := signal.NotifyContext(ending, os.Interrupt, syscall.SIGTERM)
+	defer release()
+	if running := len(a.parallel); running > 0 {
+		fmt.Fprintf(a.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", plural(running, "running call"))
+	}
 	return c.Shutdown(ending)
+}
+
+// awaitPrograms waits until the programs of canceled calls have been killed, so that none outlives the command.
+func (a *answering) awaitPrograms() {
+	for range cap(a.parallel) {
+		a.parallel <- struct{}{}
+	}
 }
 
 // call is one as it is printed in JSON, and as programs get it.
@@ -194,6 +215,7 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	out, said := limited{most: mostOutput}, limited{most: errorText, last: true}
 	program := exec.CommandContext(ctx, a.program[0], a.program[1:]...)
 	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(input), &out, &said
+	isolate(program)
 	program.WaitDelay = time.Second
 	if err := program.Run(); err != nil {
 		if ctx.Err() != nil {
@@ -207,6 +229,9 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	}
 	if out.over {
 		return nil, fmt.Errorf("the program printed more than %d MiB", mostOutput>>20)
+	}
+	if !utf8.Valid(out.b) {
+		return out.b, nil
 	}
 	text := strings.TrimRight(string(out.b), "\r\n")
 	if text == "" {

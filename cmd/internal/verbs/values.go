@@ -3,98 +3,18 @@ package verbs
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
-	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-// argumentsHelp is the same for all commands that take arguments.
-const argumentsHelp = `An argument is a JSON value where it can be read as one, else text: 2 is a number, '"2"' and
-two are text. A single - is a JSON value from standard input. -k NAME=VALUE is a keyword
-argument, and --option NAME=VALUE an option of the WAMP message.`
-
-// arguments are the flags for what goes with a message.
-type arguments struct{ kwargs, options []string }
-
-func (a *arguments) flags(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&a.kwargs, "kwarg", "k", nil, "keyword argument, NAME=VALUE; may be repeated")
-	a.optionFlag(cmd)
-}
-
-func (a *arguments) optionFlag(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&a.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
-}
-
-// list returns the arguments of a method of the client.
-func (a *arguments) list(texts []string, in io.Reader) ([]any, error) {
-	all := make([]any, 0, len(texts)+2)
-	for _, text := range texts {
-		v, err := value(text, in)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, v)
-	}
-	kwargs, err := pairs("kwarg", a.kwargs, in)
-	if err != nil {
-		return nil, err
-	}
-	if len(kwargs) > 0 {
-		all = append(all, client.Kwargs(kwargs))
-	}
-	options, err := pairs("option", a.options, in)
-	if err != nil {
-		return nil, err
-	}
-	return append(all, client.Options(options)), nil
-}
-
-func pairs(flag string, texts []string, in io.Reader) (map[string]any, error) {
-	all := map[string]any{}
-	for _, text := range texts {
-		name, v, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return nil, fmt.Errorf("--%s %q: write NAME=VALUE", flag, text)
-		}
-		var err error
-		if all[name], err = value(v, in); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-// value reads one argument.
-func value(text string, in io.Reader) (any, error) {
-	if text == "-" {
-		read, err := io.ReadAll(in)
-		if err != nil {
-			return nil, fmt.Errorf("reading standard input: %w", err)
-		}
-		if !json.Valid(read) {
-			return nil, errors.New("standard input is not one JSON value")
-		}
-		return wamp.Value{Format: wamp.JSON, Raw: bytes.TrimSpace(read)}, nil
-	}
-	return plain(text), nil
-}
-
-// plain returns a JSON value, or text.
-func plain(text string) any {
-	if raw := strings.TrimSpace(text); json.Valid([]byte(raw)) {
-		return wamp.Value{Format: wamp.JSON, Raw: []byte(raw)}
-	}
-	return text
-}
 
 // content is what a message has, in JSON.
 type content struct {
@@ -117,7 +37,7 @@ func (c *content) lines() []string {
 		lines = append(lines, readable(a))
 	}
 	for _, name := range sortedKeys(c.Kwargs) {
-		lines = append(lines, clean(name)+": "+readable(c.Kwargs[name]))
+		lines = append(lines, name+": "+readable(c.Kwargs[name]))
 	}
 	return lines
 }
@@ -137,13 +57,23 @@ const short = 100
 func readable(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil && !strings.HasPrefix(text, "\x00") && len(raw) > 0 && raw[0] == '"' {
-		return clean(text)
+		return text
 	}
 	var b bytes.Buffer
 	if len(raw) > short && json.Indent(&b, raw, "", "  ") == nil {
 		return b.String()
 	}
 	return string(raw)
+}
+
+// printLine writes a line of payload. Files and pipes get it unchanged. A terminal gets escapes for
+// control characters, except for the spaces and joiners that ordinary writing needs.
+func printLine(w io.Writer, line string) error {
+	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		line = printable.Text(strings.ReplaceAll(line, "\r\n", "\n"), "\n\t\u00a0\u202f\u3000\u200c\u200d")
+	}
+	_, err := fmt.Fprintln(w, line)
+	return err
 }
 
 // printJSON writes one line.

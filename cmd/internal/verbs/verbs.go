@@ -4,6 +4,7 @@ package verbs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Connect connects a command to the realm that its flags choose. change may set the functions of the configuration.
@@ -20,10 +22,11 @@ type Connect func(cmd *cobra.Command, change func(*client.Config)) (*client.Clie
 
 // tool is what all commands share.
 type tool struct {
-	connect Connect
-	output  string
-	timeout time.Duration
-	behind  int // arguments that are the program's own
+	connect  Connect
+	output   string
+	timeout  time.Duration
+	instance string
+	behind   int // arguments that are the program's own
 }
 
 // Add adds the commands to root. name is how people call that.
@@ -90,8 +93,40 @@ func (t *tool) commands(name string) []*cobra.Command {
 			}
 			return check(cmd, args)
 		}
+		if cmd.Name() != "bench" { // its last line has the errors
+			t.printFailures(cmd)
+		}
 	}
 	return all
+}
+
+// failure is an error as it is printed in JSON.
+type failure struct {
+	// Error is the URI, if a router or a callee answered.
+	Error   string          `json:"error,omitempty"`
+	Message string          `json:"message"`
+	Args    json.RawMessage `json:"args,omitempty"`
+	Kwargs  json.RawMessage `json:"kwargs,omitempty"`
+}
+
+// printFailures makes cmd print its error to standard output too, if that is JSON.
+func (t *tool) printFailures(cmd *cobra.Command) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := run(cmd, args)
+		if err == nil || t.output != "json" || cmd.Context().Err() != nil {
+			return err
+		}
+		out := failure{Message: Explained(err)}
+		if e, ok := errors.AsType[*client.Error](err); ok {
+			out.Error = e.URI
+			if p, err := wamp.NewPayload(wamp.JSON, e.Args, e.Kwargs); err == nil {
+				out.Args, out.Kwargs = p.Args, p.Kwargs
+			}
+		}
+		_ = printJSON(cmd.OutOrStdout(), out) // err is the more useful one
+		return err
+	}
 }
 
 // CompleteFlag offers words as values of a flag.
@@ -120,6 +155,7 @@ func (t *tool) quiet(cmd *cobra.Command) (*client.Client, error) {
 func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 	lost := false
 	return t.connect(cmd, func(cfg *client.Config) {
+		cfg.Instance = t.instance
 		cfg.OnError = func(err error) {
 			lost = true
 			fmt.Fprintln(cmd.ErrOrStderr(), clean(err.Error()))
@@ -176,7 +212,7 @@ func ExitCode(err error) int {
 
 // Explained returns the text of an error for people.
 func Explained(err error) string {
-	if errors.Is(err, context.DeadlineExceeded) {
+	if ExitCode(err) == Late {
 		return "no answer came in time: --timeout sets how long to wait"
 	}
 	return clean(err.Error())

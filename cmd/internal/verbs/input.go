@@ -1,0 +1,240 @@
+package verbs
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// argumentsHelp is the same for all commands that take arguments.
+const argumentsHelp = `An argument is a JSON value if it is valid JSON, else text: 2 is a number, '"2"' and two are
+text. A single - stands for standard input, or with --lines for each of its lines in turn.
+-k NAME=VALUE is a keyword argument, and --option NAME=VALUE an option of the WAMP message.`
+
+const (
+	// maxInput bounds one value from standard input, in bytes.
+	maxInput      = 64 << 20
+	byteOrderMark = "\ufeff"
+)
+
+// arguments are the flags for what goes with a message.
+type arguments struct {
+	kwargs, options []string
+	lines           bool
+	// splitJSON makes input in JSON Lines several messages even without --lines.
+	splitJSON bool
+}
+
+func (a *arguments) flags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVarP(&a.kwargs, "kwarg", "k", nil, "keyword argument, NAME=VALUE; may be repeated")
+	cmd.Flags().BoolVar(&a.lines, "lines", false, "send one message for each line of standard input, as it arrives")
+	a.optionFlag(cmd)
+}
+
+func (a *arguments) optionFlag(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&a.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
+}
+
+// message is what the command line puts into a call or an event.
+type message struct {
+	args    []any
+	kwargs  client.Kwargs
+	options client.Options
+	// fill sets the value that - stands for. It is nil without a -.
+	fill func(any)
+}
+
+// list returns the arguments for a method of the client.
+func (m *message) list() []any {
+	all := append(slices.Clone(m.args), m.options)
+	if len(m.kwargs) > 0 {
+		all = append(all, m.kwargs)
+	}
+	return all
+}
+
+func (a *arguments) parse(cmd *cobra.Command, texts []string) (*message, error) {
+	m := &message{args: make([]any, len(texts)), kwargs: client.Kwargs{}, options: client.Options{}}
+	dashes := 0
+	add := func(text string, set func(any)) {
+		if text == "-" {
+			m.fill = set
+			dashes++
+		} else {
+			set(checked(cmd, text))
+		}
+	}
+	for i, text := range texts {
+		add(text, func(v any) { m.args[i] = v })
+	}
+	for _, flag := range []struct {
+		name  string
+		texts []string
+		into  map[string]any
+	}{{"kwarg", a.kwargs, m.kwargs}, {"option", a.options, m.options}} {
+		for _, pair := range flag.texts {
+			name, text, ok := strings.Cut(pair, "=")
+			if !ok || name == "" {
+				return nil, fmt.Errorf("--%s %q: write NAME=VALUE", flag.name, pair)
+			}
+			add(text, func(v any) { flag.into[name] = v })
+		}
+	}
+	if dashes > 1 {
+		return nil, errors.New("only one argument can be - (standard input)")
+	}
+	if a.lines && dashes == 0 {
+		m.fill = func(v any) { m.args = append(m.args[:len(texts)], v) }
+	}
+	return m, nil
+}
+
+// bindingOptions returns the options of a REGISTER or SUBSCRIBE.
+func (a *arguments) bindingOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
+	m, err := a.parse(cmd, nil)
+	switch {
+	case err != nil:
+		return nil, err
+	case m.fill != nil:
+		return nil, fmt.Errorf("--option: %s does not read standard input", cmd.Name())
+	case match == "prefix" || match == "wildcard":
+		m.options["match"] = match
+	case match != "exact":
+		return nil, errors.New("--match " + match + ": write exact, prefix or wildcard")
+	}
+	if at := strings.IndexAny(uri, "*>"); at >= 0 {
+		meant := fmt.Sprintf("%q --match prefix", uri[:at])
+		if at < len(uri)-1 {
+			meant = fmt.Sprintf("%q --match wildcard", strings.NewReplacer("*", "", ">", "").Replace(uri))
+		}
+		warn(cmd, "%c is not a wildcard in WAMP; did you mean %s?", uri[at], meant)
+	}
+	return m.options, nil
+}
+
+// each calls send for each value that standard input puts into m, or once if m takes none.
+func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) error {
+	if m.fill == nil {
+		return send()
+	}
+	if a.lines {
+		return eachLine(cmd, cmd.InOrStdin(), m, send)
+	}
+	read, err := Interruptible(cmd.Context(), func() ([]byte, error) {
+		return io.ReadAll(io.LimitReader(cmd.InOrStdin(), maxInput+1))
+	})
+	text := strings.TrimPrefix(string(read), byteOrderMark)
+	switch {
+	case err != nil:
+		return fmt.Errorf("reading standard input: %w", err)
+	case len(read) > maxInput:
+		return fmt.Errorf("standard input is larger than %d MiB", maxInput>>20)
+	case len(read) == 0:
+		return errors.New("standard input is empty")
+	case !utf8.Valid(read):
+		m.fill(read)
+	case a.splitJSON && jsonLines(text):
+		return eachLine(cmd, bytes.NewReader(read), m, send)
+	default:
+		if line, ok := strings.CutSuffix(text, "\n"); ok {
+			text = strings.TrimSuffix(line, "\r")
+		}
+		m.fill(checked(cmd, text))
+	}
+	return send()
+}
+
+func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) error {
+	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, maxInput)
+	for n := 1; ; n++ {
+		more, err := Interruptible(cmd.Context(), func() (bool, error) { return lines.Scan(), lines.Err() })
+		if err != nil {
+			return fmt.Errorf("reading line %d of standard input: %w", n, err)
+		}
+		if !more {
+			return nil
+		}
+		line := lines.Text()
+		if n == 1 {
+			line = strings.TrimPrefix(line, byteOrderMark)
+		}
+		if strings.TrimSpace(line) == "" {
+			continue
+		}
+		m.fill(plain(line))
+		if err := send(); err != nil {
+			return fmt.Errorf("line %d: %w", n, err)
+		}
+	}
+}
+
+// jsonLines reports whether text is several JSON values, one on each line.
+func jsonLines(text string) bool {
+	values := 0
+	for line := range strings.Lines(text) {
+		if json.Valid([]byte(line)) {
+			values++
+		} else if strings.TrimSpace(line) != "" {
+			return false
+		}
+	}
+	return values > 1
+}
+
+// Interruptible returns the result of read, or the error of ctx if that ends first. A read of standard
+// input cannot be canceled, so it is abandoned; the program is about to exit.
+func Interruptible[T any](ctx context.Context, read func() (T, error)) (T, error) {
+	var value, zero T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		value, err = read()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return value, err
+	case <-ctx.Done():
+		return zero, ctx.Err()
+	}
+}
+
+// plain returns a JSON value, else text, else bytes.
+func plain(text string) any {
+	if !utf8.ValidString(text) {
+		return []byte(text)
+	}
+	if raw := strings.TrimSpace(text); jsonError(raw) == nil {
+		return wamp.Value{Format: wamp.JSON, Raw: []byte(raw)}
+	}
+	return text
+}
+
+// jsonError is stricter than json.Valid: it refuses numbers that overflow, such as the id 123e4567.
+func jsonError(text string) error { return json.Unmarshal([]byte(text), new(any)) }
+
+// checked is plain, with a warning for text that was probably meant to be JSON.
+func checked(cmd *cobra.Command, text string) any {
+	v := plain(text)
+	if _, isText := v.(string); isText && strings.IndexAny(strings.TrimSpace(text), "{[") == 0 {
+		warn(cmd, "%.40q is sent as text, because it is not valid JSON: %v", text, jsonError(text))
+	}
+	return v
+}
+
+func warn(cmd *cobra.Command, format string, args ...any) {
+	fmt.Fprintln(cmd.ErrOrStderr(), "warning:", clean(fmt.Sprintf(format, args...)))
+}

@@ -1,0 +1,15 @@
+//go:build unix
+
+package verbs
+
+import (
+	"os/exec"
+	"syscall"
+)
+
+// isolate gives a program its own process group. Ctrl-C in the terminal then does not reach it, and
+// canceling it also ends its children.
+func isolate(program *exec.Cmd) {
+	program.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	program.Cancel = func() error { return syscall.Kill(-program.Process.Pid, syscall.SIGKILL) }
+}

@@ -145,6 +145,8 @@ func declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
 		}
 		d.Selection, d.Key = selection(p.Spec.Selection)
+		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
+		d.Failover = failover(p.Spec.Failover)
 		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
 			d.Selection = cluster.LocalFirst // every replica reaches the same service
 		}

@@ -71,6 +71,7 @@ func (p *WampProcedure) Default() {
 		p.Spec.Standbys = ptr.To[int32](1)
 	}
 	p.Spec.OutlierDetection.setDefaults()
+	p.Spec.Failover.setDefaults()
 	if s := p.Spec.HTTP; s != nil {
 		s.setDefaults()
 		s.Format = cmp.Or(s.Format, FormatJSON)

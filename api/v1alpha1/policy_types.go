@@ -53,6 +53,17 @@ const (
 	SelectLeastBusy SelectionRule = "LeastBusy"
 )
 
+// BusyKeyPolicy is what happens to a call whose key belongs to a callee without room.
+// +kubebuilder:validation:Enum=Spill;Wait
+type BusyKeyPolicy string
+
+const (
+	// BusyKeySpill sends the call to the next callee for its key.
+	BusyKeySpill BusyKeyPolicy = "Spill"
+	// BusyKeyWait makes the call wait for the callee of its key.
+	BusyKeyWait BusyKeyPolicy = "Wait"
+)
+
 // PartitionPolicy says what replicas do that cannot reach one another.
 // +kubebuilder:validation:Enum=Available;Majority
 type PartitionPolicy string

@@ -80,6 +80,14 @@ type RouterProcedureState struct {
 	// ChangedAgo is the age of the change of the callees, in microseconds, when this line of a stream is
 	// written. The first line does not have it.
 	ChangedAgo int64 `json:"changedAgo,omitempty"`
+	// Active is the stamp of the active callee of single, first or last, or during a change that of the
+	// next one. It is 0 if the router does not report it.
+	Active uint64 `json:"active,omitempty"`
+	// Term identifies the activation of that callee; 0 without failover, and until it is activated.
+	Term uint64 `json:"term,omitempty"`
+	// ActiveChanges are the last changes of the active callee of a declared procedure, at most 8, the
+	// oldest first.
+	ActiveChanges []RouterActiveChange `json:"activeChanges,omitempty"`
 }
 
 // RouterCalleeState is one callee, in the order of the list.
@@ -91,4 +99,12 @@ type RouterCalleeState struct {
 	Session uint64 `json:"session"`
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970; 0 for others.
 	EjectedUntil int64 `json:"ejectedUntil,omitempty"`
+	// Instance, AuthID and Address describe the callee's session.
+	Instance string `json:"instance,omitempty"`
+	AuthID   string `json:"authid,omitempty"`
+	Address  string `json:"address,omitempty"`
+	// Unreachable reports that the callee's host does not acknowledge TCP.
+	Unreachable bool `json:"unreachable,omitempty"`
+	// Away reports that the callee was sent away, and its place is kept.
+	Away bool `json:"away,omitempty"`
 }

@@ -109,6 +109,7 @@ func (p *WampProcedure) Validate() error {
 	errs = append(errs, validateEnum(spec.Child("rotation"), p.Spec.Rotation, RotationCluster, RotationReplica)...)
 	errs = append(errs, p.Spec.validateSelection(spec.Child("selection"))...)
 	errs = append(errs, p.Spec.OutlierDetection.validate(spec.Child("outlierDetection"))...)
+	errs = append(errs, p.Spec.validateFailover(spec.Child("failover"))...)
 	errs = append(errs, p.Spec.validateHTTP(spec.Child("http"))...)
 	if h := p.Spec.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
 		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))

@@ -12,6 +12,12 @@ func (s *WampProcedureSpec) validateSelection(path *field.Path) (errs field.Erro
 		errs = append(errs, field.Invalid(path, s.Selection.By, "selection needs invoke: random or roundrobin, which leave the choice of the callee open"))
 	}
 	errs = append(errs, validateEnum(path.Child("by"), s.Selection.By, SelectByKey, SelectLocalFirst, SelectLeastBusy)...)
+	if busy := s.Selection.WhenBusy; busy != "" {
+		errs = append(errs, validateEnum(path.Child("whenBusy"), busy, BusyKeySpill, BusyKeyWait)...)
+		if s.Selection.By != SelectByKey {
+			errs = append(errs, field.Invalid(path.Child("whenBusy"), busy, "whenBusy needs by: Key"))
+		}
+	}
 	key := s.Selection.Key
 	switch {
 	case key == nil:

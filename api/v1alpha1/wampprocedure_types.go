@@ -8,6 +8,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection needs invoke: random or roundrobin, which leave the choice of the callee open",fieldPath=".selection"
 // +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http needs invoke: random or roundrobin, since every router is a callee",fieldPath=".http"
+// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer needs invoke: first or last, which have standbys",fieldPath=".failover.prefer"
+// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive needs invoke: single, first or last, which have one active callee",fieldPath=".failover.exclusive"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
@@ -62,6 +64,9 @@ type WampProcedureSpec struct {
 	// is ejected.
 	// +optional
 	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
+	// failover configures how a standby takes over. failover: {} has the defaults.
+	// +optional
+	Failover *Failover `json:"failover,omitempty"`
 	// idempotent says that the procedure may be called twice for one call: when a callee, or its
 	// replica, is lost with the call, the call is sent to the next callee instead of being
 	// answered with wamp.error.canceled. Progressive calls are not sent again, nor is a call of
@@ -115,6 +120,7 @@ type WampProcedureSpec struct {
 
 // CalleeSelection is a rule by which the callee of a call is chosen.
 // +kubebuilder:validation:XValidation:rule="!has(self.key) || self.by == 'Key'",message="key needs by: Key",fieldPath=".key"
+// +kubebuilder:validation:XValidation:rule="!has(self.whenBusy) || self.by == 'Key'",message="whenBusy needs by: Key",fieldPath=".whenBusy"
 type CalleeSelection struct {
 	// by names the rule. Key: calls with the same key go to the same callee, whichever router the caller
 	// is connected to. LocalFirst: a callee that is connected to the caller's router gets the call, and
@@ -129,6 +135,10 @@ type CalleeSelection struct {
 	// chooses.
 	// +optional
 	Key *CallKey `json:"key,omitempty"`
+	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
+	// default, sends it to the next callee for that key. With Wait it waits for its own callee.
+	// +optional
+	WhenBusy BusyKeyPolicy `json:"whenBusy,omitempty"`
 }
 
 // CallKey names an argument of a call.
@@ -160,6 +170,21 @@ type CalleeStatus struct {
 	// ejectedUntil is when the callee gets calls again that outlierDetection has ejected.
 	// +optional
 	EjectedUntil *metav1.Time `json:"ejectedUntil,omitempty"`
+	// instance is the name of the callee, if it has one; see failover.
+	// +optional
+	Instance string `json:"instance,omitempty"`
+	// authid is that of the callee's session.
+	// +optional
+	AuthID string `json:"authid,omitempty"`
+	// address is where the callee connected from.
+	// +optional
+	Address string `json:"address,omitempty"`
+	// unreachable is true while the callee's host does not acknowledge TCP.
+	// +optional
+	Unreachable bool `json:"unreachable,omitempty"`
+	// away is true while the callee's place is kept for failover.returnWithin.
+	// +optional
+	Away bool `json:"away,omitempty"`
 }
 
 // WampProcedureStatus says what the routers know of the procedure. It is written when something
@@ -178,11 +203,25 @@ type WampProcedureStatus struct {
 	// ejectedCallees is the number of callees that outlierDetection has ejected.
 	// +optional
 	EjectedCallees int32 `json:"ejectedCallees,omitempty"`
+	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
+	// +optional
+	UnreachableCallees int32 `json:"unreachableCallees,omitempty"`
 	// activeCallee is the callee that gets the calls, as replica/session, where the policy
 	// chooses one (single, first, last); "all" where it shares them (roundrobin, random);
 	// "none" when there is no callee.
 	// +optional
 	ActiveCallee string `json:"activeCallee,omitempty"`
+	// activeInstance names the active callee: its instance, else authid@address. It is absent where
+	// activeCallee is "all" or "none".
+	// +optional
+	ActiveInstance string `json:"activeInstance,omitempty"`
+	// term identifies the activation of the active callee of a procedure with failover. With
+	// failover.exclusive it only grows.
+	// +optional
+	Term int64 `json:"term,omitempty"`
+	// lastActiveChange is the latest change of the active callee.
+	// +optional
+	LastActiveChange *ActiveChange `json:"lastActiveChange,omitempty"`
 	// calleeList has the first 20 callees in the order of the list.
 	// +optional
 	// +listType=atomic
@@ -210,6 +249,7 @@ type WampProcedureStatus struct {
 // +kubebuilder:printcolumn:name="Callees",type=integer,JSONPath=".status.callees"
 // +kubebuilder:printcolumn:name="Active",type=string,JSONPath=".status.activeCallee"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=".status.conditions[?(@.type==\"Ready\")].status"
+// +kubebuilder:printcolumn:name="Instance",type=string,JSONPath=".status.activeInstance"
 // +kubebuilder:printcolumn:name="Redundant",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Redundant\")].status"
 // +kubebuilder:printcolumn:name="Match",type=string,priority=1,JSONPath=".spec.match"
 // +kubebuilder:printcolumn:name="Cluster",type=string,priority=1,JSONPath=".spec.clusterRef.name"

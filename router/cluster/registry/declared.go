@@ -26,6 +26,20 @@ type Declaration struct {
 	Concurrency int
 	// Outliers ejects callees that fail. nil means that none is ejected.
 	Outliers *OutlierDetection
+	// KeyWaits makes a call wait for the callee of its key when that one is at its concurrency.
+	KeyWaits bool
+	// Failover is nil if the procedure declares none.
+	Failover *Failover
+}
+
+// Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
+type Failover struct {
+	UnreachableAfter, UnresponsiveAfter time.Duration
+	MaxAttempts                         int
+	ReturnWithin                        time.Duration
+	Prefer                              []string
+	FailbackAfter, FinishWithin         time.Duration
+	Exclusive                           bool
 }
 
 // CallLimits are the declared limits of calls, by URI. A call may have no callee yet, so they

@@ -1,0 +1,142 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// Failover configures how a standby takes over from the active callee. With invoke single, first or last,
+// the active callee stays active until there is a cause for a change, and in a planned change it finishes
+// its calls before the next one begins.
+//
+// The instance of a callee is the pod of its ServiceAccount token, else authextra.instance of its HELLO,
+// else the parameter instance of its URL.
+type Failover struct {
+	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
+	// TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
+	// +optional
+	// +kubebuilder:default="3s"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('2s') && duration(self) <= duration('1h')",message="write a duration from 2s to 1h, for example 3s"
+	UnreachableAfter *metav1.Duration `json:"unreachableAfter,omitempty"`
+	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects
+	// frozen processes, and works behind proxies and sidecars. It has to be longer than any handler blocks
+	// the callee. A duration from 1s to 1h; absent, only limits.keepAlive applies.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="write a duration from 1s to 1h, for example 10s"
+	UnresponsiveAfter *metav1.Duration `json:"unresponsiveAfter,omitempty"`
+	// maxAttempts is how often a call of an idempotent procedure is delivered at most, including the
+	// first time. From 1 to 16; absent, 16.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16",message="write a number of attempts from 1 to 16"
+	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
+	// returnWithin is how long an instance keeps its place, its single registration and its keys after a
+	// router has ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash
+	// the standby takes over at once. A draining router keeps the place no longer than its drainTimeout.
+	// A duration from 0s to 5m; absent or 0s, no place is kept.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('5m')",message="write a duration from 0s to 5m, for example 5s"
+	ReturnWithin *metav1.Duration `json:"returnWithin,omitempty"`
+	// prefer lists instances in the order in which they should be active; other callees come after them.
+	// An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=512
+	Prefer []string `json:"prefer,omitempty"`
+	// failbackAfter is how long a preferred instance has to be registered and healthy before it replaces
+	// the active callee. A switchover is not undone until the preferred instance has restarted. A duration
+	// from 0s to 720h.
+	// +optional
+	// +kubebuilder:default="30s"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="write a duration from 0s to 720h, for example 30s"
+	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
+	// finishWithin is how long the active callee has to finish its calls in a planned change, while new
+	// calls wait. After that a switchover or a failback is given up; in other changes the next callee
+	// begins. A duration from 100ms to 5m.
+	// +optional
+	// +kubebuilder:default="20s"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="write a duration from 100ms to 5m, for example 20s"
+	FinishWithin *metav1.Duration `json:"finishWithin,omitempty"`
+	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
+	// activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router
+	// takes one to two seconds. It needs invoke single, first or last, and partitionPolicy Majority in the
+	// WampCluster.
+	// +optional
+	Exclusive bool `json:"exclusive,omitempty"`
+}
+
+// ActiveCause is why the active callee of a procedure changed. Later releases may add values.
+type ActiveCause string
+
+const (
+	// CauseRegistered means that the callee is the first one, or the newest one of invoke last.
+	CauseRegistered ActiveCause = "Registered"
+	// CauseCalleeLeft means that the previous callee unregistered, or its session ended.
+	CauseCalleeLeft ActiveCause = "CalleeLeft"
+	// CauseRouterLost means that the router of the previous callee died or was cut off.
+	CauseRouterLost ActiveCause = "RouterLost"
+	// CauseUnreachable means that the previous callee became silent.
+	CauseUnreachable ActiveCause = "Unreachable"
+	// CauseEjected means that outlierDetection ejected the previous callee.
+	CauseEjected ActiveCause = "Ejected"
+	// CauseRecovered means that a callee that was passed over gets the calls again.
+	CauseRecovered ActiveCause = "Recovered"
+	// CauseDrain means that the router of the previous callee is stopping.
+	CauseDrain ActiveCause = "Drain"
+	// CauseNotReturned means that the previous callee did not return within returnWithin.
+	CauseNotReturned ActiveCause = "NotReturned"
+	// CauseSwitchover means that a switchover was requested.
+	CauseSwitchover ActiveCause = "Switchover"
+	// CauseFailback means that a preferred instance has been there for failbackAfter.
+	CauseFailback ActiveCause = "Failback"
+)
+
+// ActiveChange is a change of the active callee.
+type ActiveChange struct {
+	// time is when a router noticed the change.
+	Time metav1.Time `json:"time"`
+	// from names the previous callee as activeInstance does; absent if there was none.
+	// +optional
+	From string `json:"from,omitempty"`
+	// to names the new callee; absent if there is none.
+	// +optional
+	To string `json:"to,omitempty"`
+	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
+	// Switchover or Failback.
+	Cause ActiveCause `json:"cause"`
+}
+
+// RouterActiveChange is a change of the active callee, as one replica saw it. The return of an instance
+// within returnWithin is not a change.
+type RouterActiveChange struct {
+	// At is the time by the clock of this replica, in microseconds since 1970. It grows with each change.
+	At int64 `json:"at"`
+	// From and To name the callees as RouterCalleeState.Name does. They are empty for no callee.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
+	// FromStamp and ToStamp are the stamps of the callees, and Term is that of the new one. They are the
+	// same on all replicas.
+	FromStamp uint64      `json:"fromStamp,omitempty"`
+	ToStamp   uint64      `json:"toStamp,omitempty"`
+	Term      uint64      `json:"term,omitempty"`
+	Cause     ActiveCause `json:"cause"`
+}
+
+// Name returns the instance of the callee, else authid@address.
+func (c RouterCalleeState) Name() string {
+	switch {
+	case c.Instance != "":
+		return c.Instance
+	case c.Address == "":
+		return c.AuthID
+	}
+	return c.AuthID + "@" + c.Address
+}

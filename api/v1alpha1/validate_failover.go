@@ -1,0 +1,63 @@
+package v1alpha1
+
+import (
+	"cmp"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+)
+
+const (
+	maxAttempts        = 16
+	maxPreferred       = 32
+	maxPreferredLength = 512
+)
+
+// setDefaults fills in what the API server fills in from the schema.
+func (f *Failover) setDefaults() {
+	if f == nil {
+		return
+	}
+	f.UnreachableAfter = cmp.Or(f.UnreachableAfter, &metav1.Duration{Duration: 3 * time.Second})
+	f.FailbackAfter = cmp.Or(f.FailbackAfter, &metav1.Duration{Duration: 30 * time.Second})
+	f.FinishWithin = cmp.Or(f.FinishWithin, &metav1.Duration{Duration: 20 * time.Second})
+}
+
+func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.ErrorList) {
+	f := s.Failover
+	if f == nil {
+		return nil
+	}
+	within := func(name string, d *metav1.Duration, least, most time.Duration, bounds string) {
+		if d != nil && (d.Duration < least || d.Duration > most) {
+			errs = append(errs, field.Invalid(path.Child(name), d.Duration.String(), "write a duration from "+bounds))
+		}
+	}
+	within("unreachableAfter", f.UnreachableAfter, 2*time.Second, time.Hour, "2s to 1h, for example 3s")
+	within("unresponsiveAfter", f.UnresponsiveAfter, time.Second, time.Hour, "1s to 1h, for example 10s")
+	within("returnWithin", f.ReturnWithin, 0, 5*time.Minute, "0s to 5m, for example 5s")
+	within("failbackAfter", f.FailbackAfter, 0, 720*time.Hour, "0s to 720h, for example 30s")
+	within("finishWithin", f.FinishWithin, 100*time.Millisecond, 5*time.Minute, "100ms to 5m, for example 20s")
+	if n := f.MaxAttempts; n != nil && (*n < 1 || *n > maxAttempts) {
+		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "write a number of attempts from 1 to 16"))
+	}
+	ordered := s.Invoke == InvokeFirst || s.Invoke == InvokeLast
+	if f.Exclusive && !ordered && s.Invoke != InvokeSingle {
+		errs = append(errs, field.Invalid(path.Child("exclusive"), true, "exclusive needs invoke: single, first or last, which have one active callee"))
+	}
+	prefer := path.Child("prefer")
+	if len(f.Prefer) > 0 && !ordered {
+		errs = append(errs, field.Invalid(prefer, f.Prefer, "prefer needs invoke: first or last, which have standbys"))
+	}
+	if len(f.Prefer) > maxPreferred {
+		errs = append(errs, field.TooMany(prefer, len(f.Prefer), maxPreferred))
+	}
+	for i, name := range f.Prefer {
+		if name == "" {
+			errs = append(errs, field.Invalid(prefer.Index(i), name, "write the name of an instance"))
+		}
+		errs = append(errs, validateLength(prefer.Index(i), name, maxPreferredLength)...)
+	}
+	return errs
+}

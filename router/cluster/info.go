@@ -133,7 +133,14 @@ func (n *Node) turn(p *registry.Procedure) (turn registry.Turn, deals bool) {
 
 // Procedure describes the procedure that was registered with exactly this URI and match.
 func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureInfo, bool) {
-	return r.node.Procedure(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
+	info, _ := r.node.Procedure(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
+	return registered(info)
+}
+
+// registered returns a description without the callees that have left, and whether there are others.
+func registered(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
+	info.Callees = slices.DeleteFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Left })
+	return info, len(info.Callees) > 0
 }
 
 // Declared returns the policy that is declared for exactly this URI and match.
@@ -148,8 +155,7 @@ func (r *Realm) Declared(match registry.Match, uri string) (registry.Policy, boo
 // Registration describes the procedure with this registration id.
 func (r *Realm) Registration(id wamp.ID) (registry.ProcedureInfo, bool) {
 	if p, ok := r.node.table.Procedures.Get(id); ok && p.Key.Realm == r.name {
-		info := p.Info()
-		return info, len(info.Callees) > 0
+		return registered(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
 }
@@ -160,8 +166,7 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 		return info, true
 	}
 	if p := r.node.table.MatchPattern(r.name, uri); p != nil {
-		info := p.Info()
-		return info, len(info.Callees) > 0
+		return registered(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
 }
@@ -169,7 +174,7 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 // Procedures yields all procedures of the realm that have callees, in no order.
 func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 	for info := range r.node.Procedures {
-		if info.Realm == r.name && !yield(info) {
+		if info, ok := registered(info); ok && info.Realm == r.name && !yield(info) {
 			return
 		}
 	}

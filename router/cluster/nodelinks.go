@@ -73,6 +73,7 @@ func (n *Node) useLink(l *link.Link) *registry.Member {
 			used.Link.Store(&calls)
 			used.LastConfirmed.Store(0)
 			used.SupportsMarks.Store(l.Version() >= protocolMarks)
+			used.Protocol.Store(uint32(l.Version()))
 			n.calls.linkRenewed(used)
 			m.LinkUp(l.To, l.Replica)
 		})

@@ -32,6 +32,9 @@ type pendingAsk struct {
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := registry.RegistrationID(k.Realm, k.Match, k.URI)
+	if m.hasLeft(k) { // a session has one record for a procedure
+		m.RemoveOwn(k)
+	}
 	if e, ok := m.OwnRecord(k); ok {
 		if refused := m.registeredAlready(&e, invoke); refused != nil {
 			m.Confirm(func() { done(0, refused) }) // after the answer to the earlier request
@@ -93,10 +96,10 @@ func (m *Machine) queueAsk(a *pendingAsk, after time.Time) {
 // Unregister removes a registration of a session here. It reports false if there is none.
 func (m *Machine) Unregister(k registry.RecordKey, done func()) bool {
 	defer m.EndStep()
-	if _, ok := m.OwnRecord(k); !ok {
+	if _, ok := m.OwnRecord(k); !ok || m.hasLeft(k) {
 		return false
 	}
-	m.RemoveOwn(k)
+	m.endOwn(k, false)
 	m.Confirm(done)
 	return true
 }
@@ -104,18 +107,18 @@ func (m *Machine) Unregister(k registry.RecordKey, done func()) bool {
 // CloseSession removes a session with its registrations, subscriptions and testaments. It reports
 // whether there is more to remove in a further step.
 func (m *Machine) CloseSession(session wamp.ID) (more bool) {
-	return m.removeSessionRecords(session, true)
+	return m.removeSessionRecords(session, true, false)
 }
 
 // UnregisterAll is like CloseSession, but removes the registrations only.
 func (m *Machine) UnregisterAll(session wamp.ID) (more bool) {
-	return m.removeSessionRecords(session, false)
+	return m.removeSessionRecords(session, false, false)
 }
 
-func (m *Machine) removeSessionRecords(session wamp.ID, all bool) (more bool) {
+func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bool) {
 	keys, more := m.ownKeys(session, all)
 	for _, k := range keys {
-		m.RemoveOwn(k)
+		m.endOwn(k, away)
 	}
 	if more {
 		m.EndStep()

@@ -19,28 +19,10 @@ func (m *Machine) SetEjected(k registry.RecordKey, stamp uint64, until uint32) b
 	}
 	if e.EjectedUntil != until {
 		e.EjectedUntil = until
-		m.updateEjection(m.Self, &e)
+		m.updateRecord(m.Self, &e)
 		m.Own.insert(e)
 	}
 	return true
-}
-
-// updateEjection applies the EjectedUntil of a record to its callee. The callee keeps its place, and
-// the change is no meta event.
-func (m *Machine) updateEjection(who *registry.Member, e *registry.Record) {
-	p, ok := m.Table.Find(e.Key.Procedure())
-	if !ok || who != m.Self && m.Table.Flaw == registry.FlawSecretEjection {
-		return
-	}
-	same := func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session }
-	for _, next := range p.Callees().Entries {
-		if same(&next) {
-			next.EjectedUntil = e.EjectedUntil
-			m.Table.UpdateCallees(p, &next, same)
-			m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
-			return
-		}
-	}
 }
 
 // supportsEjections reports whether the member's release has ejections. The previous one would handle

@@ -16,7 +16,7 @@ import (
 //
 //	change:  from, to, number of records, records, number of keys, keys
 //	list:    version, number of records, records
-//	record:  key, stamp, invoke, flags, detail; for an ejected callee the detail is EjectedUntil
+//	record:  key, stamp, invoke, flags, detail; that of a callee is empty, or EjectedUntil and the standing
 //	key:     kind and match in one octet, session, realm, URI
 //	realm:   0 if it is that of the previous key, else its length plus one, and the string
 
@@ -60,8 +60,8 @@ func (w *recordWriter) records(b []byte, entries []registry.Record) []byte {
 		b = binary.AppendUvarint(b, e.Stamp)
 		b = append(b, byte(e.Invoke), byte(e.Flags))
 		detail := string(e.Detail)
-		if e.EjectedUntil != 0 {
-			detail = string(binary.AppendUvarint(nil, uint64(e.EjectedUntil)))
+		if e.EjectedUntil != 0 || detail != "" && e.Key.Kind == registry.RegistrationRecord {
+			detail = string(binary.AppendUvarint(nil, uint64(e.EjectedUntil))) + detail
 		}
 		b = append(binary.AppendUvarint(b, uint64(len(detail))), detail...)
 	}
@@ -165,8 +165,11 @@ func (r *recordReader) records() []registry.Record {
 		e.Invoke, e.Flags = registry.Policy(r.octet()), registry.RegistrationFlags(r.octet())
 		detail := r.text(r.number())
 		if e.Key.Kind == registry.RegistrationRecord {
-			until, _ := binary.Uvarint([]byte(detail))
+			until, n := binary.Uvarint([]byte(detail))
 			e.EjectedUntil = uint32(until)
+			if n > 0 {
+				e.Detail = cbor.ByteString(detail[n:])
+			}
 		} else {
 			e.Detail = cbor.ByteString(detail)
 		}

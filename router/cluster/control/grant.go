@@ -117,7 +117,7 @@ func (m *Machine) decideGrant(from *Peer, id wamp.ID, a *ask) *grant {
 		stamp = m.maxStamp + 1 + uint64(m.random(256))
 	}
 	existing, taken := invoke, false
-	if len(v.Entries) > 0 {
+	if m.occupied(v, a.Key.Session) {
 		existing, taken = v.Invoke, true
 	}
 	for i, g := range given {

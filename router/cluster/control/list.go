@@ -119,6 +119,9 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 			return keys, true
 		}
 		if p, ok := m.Table.Procedures.Get(id); ok {
+			if p.Callees().Guarded && entryOf(p, m.Self, session).Left() {
+				continue
+			}
 			keys = append(keys, registry.RecordKey{Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: session})
 		}
 	}
@@ -273,8 +276,8 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 		if old == e {
 			return
 		}
-		if old.EjectedUntil = e.EjectedUntil; old == e {
-			m.updateEjection(p.Member, &e)
+		if e.Key.Kind == registry.RegistrationRecord && old.Stamp == e.Stamp && old.Invoke == e.Invoke && old.Flags == e.Flags {
+			m.updateRecord(p.Member, &e)
 			return
 		}
 		m.removeCopiedRecord(p, &old, false)

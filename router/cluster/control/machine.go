@@ -97,6 +97,7 @@ type Machine struct {
 	unreachedSince time.Time       // since when others have links to a member that this one has none to
 	minoritySince  time.Time       // since when there has been no majority; zero if there is one
 	rivals         rivals          // by procedure
+	failover       failoverState
 	// savedRotations are the rotations of procedures without callees.
 	savedRotations     map[wamp.ID]savedRotation
 	nextRotationExpiry time.Time
@@ -154,6 +155,7 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 		pendingGrants:  map[wamp.ID][]pendingGrant{},
 		KeptRealms:     map[string]bool{},
 
+		failover:       newFailoverState(),
 		savedRotations: map[wamp.ID]savedRotation{},
 		MaxStepSize:    256, MaxScan: 8192,
 	}
@@ -206,6 +208,7 @@ func (m *Machine) EndStep() {
 	m.advanceClaim()
 	m.startClaim()
 	m.RevokeRivals()
+	m.reconcileFailover()
 	m.FlushOwn()
 	m.sendAcks()
 	m.answerConfirmations()
@@ -217,6 +220,7 @@ func (m *Machine) Tick() {
 	m.checkLease()
 	m.expireRotations()
 	m.expireAsks()
+	m.tickFailover()
 	if !m.unreachedSince.IsZero() {
 		m.missesMembers() // to notice when they have been met
 	}
@@ -292,6 +296,14 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.onProbed(p, msg)
 	case *revoke:
 		m.onRevoke(msg)
+	case *voteRequest:
+		m.onVoteRequest(p, msg)
+	case *vote:
+		m.onVote(p, msg)
+	case *switchoverAsk:
+		m.onSwitchoverAsk(p, msg)
+	case *switchoverAnswer:
+		m.onSwitchoverAnswer(msg)
 	case *deposed:
 		m.onDeposed(msg)
 	case *KeptEventsRequest:
@@ -306,9 +318,11 @@ func (m *Machine) SetDeclared(declared map[registry.ProcedureKey]registry.Declar
 		next[k] = &d
 	}
 	previous := m.Table.SetDeclared(next)
+	m.touchAll()
 	for _, keys := range []map[registry.ProcedureKey]*registry.Declaration{previous, next} {
 		for k := range keys {
 			if p, ok := m.Table.Find(k); ok {
+				m.touch(p, &registry.Record{})
 				m.Table.UpdateCallees(p, nil, nil)
 				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
 			}

@@ -40,6 +40,10 @@ const (
 	kindProbed
 	kindRevoke
 	kindDeposed
+	kindVoteRequest
+	kindVote
+	kindSwitchoverAsk
+	kindSwitchoverAnswer
 )
 
 // Greet is the first message on new links. Have is the version of the receiver's list that the
@@ -328,6 +332,14 @@ func Parse(b []byte) (Message, error) {
 		m = &revoke{}
 	case kindDeposed:
 		m = &deposed{}
+	case kindVoteRequest:
+		m = &voteRequest{}
+	case kindVote:
+		m = &vote{}
+	case kindSwitchoverAsk:
+		m = &switchoverAsk{}
+	case kindSwitchoverAnswer:
+		m = &switchoverAnswer{}
 	default:
 		return nil, fmt.Errorf("control message of kind %d is not known", b[0])
 	}

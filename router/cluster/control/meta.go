@@ -25,6 +25,8 @@ const (
 	// TestamentDue reports a testament of a session that was lost with its replica. Each replica
 	// publishes it to its own subscribers.
 	TestamentDue
+	// RegistrationActive reports that another callee is active, or none.
+	RegistrationActive
 )
 
 // MetaEvent is a change in what this replica knows about the cluster. Each replica informs its own
@@ -43,6 +45,8 @@ type MetaEvent struct {
 	Info *registry.SessionInfo
 	// Testament is set for TestamentDue.
 	Testament []byte
+	// Active is set for RegistrationActive.
+	Active *Activation
 }
 
 // emit reports a change to the router. While a member is joining it learns the existing state,

@@ -118,6 +118,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	p.DownSince = time.Time{}
 	p.Connected.Store(true)
 	p.linkCount++
+	p.LinkCount.Store(p.linkCount)
 	p.upSince = m.Now
 	m.viewChanged = true
 	greet := &Greet{Have: p.Version, State: m.State}
@@ -135,6 +136,9 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 		}
 	}
 	m.Send(p, greet)
+	if ended := m.failover.endedTerm; ended != 0 && p.supportsFailover() {
+		m.Send(p, &vote{Ended: ended})
+	}
 	for _, q := range m.Peers {
 		if q != p {
 			m.Send(q, &linkChange{Member: p.ID})

@@ -48,15 +48,23 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		if first {
 			m.restoreRotation(p) // before a call can be dealt
 		}
-		m.Table.UpdateCallees(p, &registry.Entry{
+		entry := registry.Entry{
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
-		}, nil)
+		}
+		if w := m.touch(p, e); w != nil && c != nil {
+			m.describeOwn(w, p, entry, e)
+		}
+		entry.SetStanding(e.Detail, nil)
+		m.noteTerms(0, entry.Standing().Term)
+		m.Table.UpdateCallees(p, &entry, nil)
 		m.noteRivals(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
 			m.emitProcedure(RegistrationCreated, p, e)
 		}
-		m.emitProcedure(RegistrationRegistered, p, e)
+		if !entry.Left() {
+			m.emitProcedure(RegistrationRegistered, p, e)
+		}
 	case registry.SubscriptionRecord:
 		t := m.Table.Topics.FindOrAdd(e.Key)
 		if t.Add(registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who}, who != m.Self) {
@@ -79,6 +87,28 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	return true
 }
 
+// updateRecord applies the ejection and the standing in a record to its callee, which keeps its place.
+func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
+	p, ok := m.Table.Find(e.Key.Procedure())
+	if !ok || who != m.Self && m.Table.Flaw == registry.FlawSecretEjection {
+		return
+	}
+	var votes []registry.Vote
+	if w := m.touch(p, e); w != nil && who == m.Self && w.seats[e.Stamp] != nil {
+		votes = w.seats[e.Stamp].binding
+	}
+	old := entryOf(p, who, e.Key.Session)
+	next := *old
+	next.EjectedUntil = e.EjectedUntil
+	next.SetStanding(e.Detail, votes)
+	m.noteTerms(old.Standing().Term, next.Standing().Term)
+	m.Table.UpdateCallees(p, &next, func(o *registry.Entry) bool { return o == old })
+	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
+	if next.Left() && !old.Left() {
+		m.emitProcedure(RegistrationUnregistered, p, e)
+	}
+}
+
 // removeRecord removes a record from the table. lost means that the member is gone.
 func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bool) {
 	switch e.Key.Kind {
@@ -88,9 +118,16 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 			return
 		}
 		m.hashSum -= e.Hash()
+		entry := entryOf(p, who, e.Key.Session)
+		if w := m.touch(p, e); w != nil {
+			w.forget(entry)
+		}
+		m.noteTerms(entry.Standing().Term, 0)
 		m.Table.UpdateCallees(p, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
-		m.emitProcedure(RegistrationUnregistered, p, e)
+		if !entry.Left() {
+			m.emitProcedure(RegistrationUnregistered, p, e)
+		}
 		if len(p.Callees().Entries) == 0 {
 			m.saveRotation(p)
 			m.emitProcedure(RegistrationDeleted, p, e)

@@ -13,15 +13,15 @@ import (
 const RivalRetry = time.Second
 
 // rivals are the procedures that were registered with policy single on both sides of a split. The
-// owner of the slot keeps the oldest callee and revokes the others.
+// owner of the slot keeps one callee (see CalleeList.Survivor) and revokes the others.
 type rivals map[wamp.ID]*rivalry
 
 type rivalry struct {
-	// oldest is the stamp of the callee that stays. Its replica must answer a probe first. Then all
+	// survivor is the stamp of the callee that stays. Its replica must answer a probe first. Then all
 	// earlier changes of its list have arrived, so that a callee that has already left displaces no
 	// other.
-	oldest uint64
-	probe  uint64
+	survivor uint64
+	probe    uint64
 	// sure reports that the probe was answered.
 	sure  bool
 	after time.Time // time of the next attempt
@@ -64,16 +64,16 @@ func (m *Machine) RevokeRivals() {
 
 func (m *Machine) revokeRival(p *registry.Procedure, r *rivalry) {
 	v := p.Callees()
-	oldest := v.Entries[0]
-	if r.oldest != oldest.Stamp {
-		*r = rivalry{oldest: oldest.Stamp, sure: oldest.Member == m.Self}
+	survivor := v.Survivor()
+	if r.survivor != survivor.Stamp {
+		*r = rivalry{survivor: survivor.Stamp, sure: survivor.Member == m.Self}
 	}
 	if m.Now.Before(r.after) {
 		return
 	}
 	r.after = m.Now.Add(RivalRetry)
 	if !r.sure {
-		if q := m.Peer(oldest.Member.ID); q != nil && q.greeted {
+		if q := m.Peer(survivor.Member.ID); q != nil && q.greeted {
 			m.lastProbe++
 			r.probe = m.lastProbe
 			m.Send(q, &probe{Probe: r.probe})
@@ -82,7 +82,7 @@ func (m *Machine) revokeRival(p *registry.Procedure, r *rivalry) {
 	}
 	for _, e := range v.Rivals() {
 		k := registry.RecordKey{Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: e.Session}
-		m.logger.Info("revoking a callee: an older callee registered the procedure while the cluster was split",
+		m.logger.Info("revoking a callee: another callee registered the procedure while the cluster was split",
 			"procedure", p.Key.URI, "realm", p.Key.Realm, "replica", e.Member.Replica, "session", e.Session)
 		if e.Member == m.Self {
 			m.onRevoke(&revoke{Key: k, Stamp: e.Stamp})
@@ -106,7 +106,7 @@ func (m *Machine) onProbed(p *Peer, a *probed) {
 	}
 }
 
-// isRival reports whether an older callee excludes a registration of a session here.
+// isRival reports whether another callee excludes a registration of a session here.
 func (m *Machine) isRival(k registry.RecordKey) bool {
 	p, ok := m.Table.Find(k.Procedure())
 	return ok && slices.ContainsFunc(p.Callees().Rivals(), func(e registry.Entry) bool {

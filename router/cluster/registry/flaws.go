@@ -20,4 +20,6 @@ const (
 	FlawNoMarks               // calls that take different paths may overtake each other
 	FlawNoReadmission         // an ejected callee never gets calls again
 	FlawSecretEjection        // the other members do not apply ejections
+	FlawEndlessTerm           // the callee of an exclusive procedure keeps its term without a majority
+	FlawBlindVote             // members vote for a callee while another one may hold the procedure
 )

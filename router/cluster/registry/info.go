@@ -44,6 +44,12 @@ type CalleeInfo struct {
 	Session wamp.ID
 	// EjectedUntil is when the callee gets calls again, if they avoid it because it failed.
 	EjectedUntil time.Time
+	// Unreachable reports that its host is silent.
+	Unreachable bool
+	// Left reports that the registration has ended, and the callee is finishing its calls or is Away: its
+	// place is kept for its Instance.
+	Left, Away bool
+	Instance   string
 }
 
 // ProcedureInfo describes a procedure for administration.
@@ -53,4 +59,7 @@ type ProcedureInfo struct {
 	Invoke       Policy
 	Created      time.Time    // of the oldest registration
 	Callees      []CalleeInfo // by stamp
+	// Active is the stamp of the callee that calls of single, first and last go to or wait for. Term is that
+	// of its activation.
+	Active, Term uint64
 }

@@ -26,6 +26,10 @@ type Member struct {
 	// SupportsMarks reports that the member's protocol version has the marks that keep calls in
 	// order.
 	SupportsMarks atomic.Bool
+	// Protocol is the version of the link protocol on the current or last links.
+	Protocol atomic.Uint32
+	// LinkCount is how often links to the member came up.
+	LinkCount atomic.Uint64
 	// Link is the current or last link to the member; nil before the first one.
 	Link atomic.Pointer[Link]
 	// LastConfirmed is the time at which this replica sent the last heartbeat that the member has

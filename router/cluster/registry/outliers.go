@@ -33,7 +33,7 @@ func (v *CalleeList) Avoids(e *Entry) bool { return v.avoidsEjected && e.Ejected
 // room. If there is none, the ejected ones get the call.
 func (v *CalleeList) HasOther(s *Skip) bool {
 	for i := range v.Entries {
-		if e := &v.Entries[i]; e.EjectedUntil == 0 && e.Member.Up.Load() && !s.refusedBy(e) {
+		if e := &v.Entries[i]; e.EjectedUntil == 0 && e.Eligible() && !s.refusedBy(e) && (!s.skipUnreachable || !e.Unreachable()) {
 			return true
 		}
 	}

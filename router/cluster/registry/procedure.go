@@ -81,9 +81,16 @@ type CalleeList struct {
 	Flags     RegistrationFlags // the union of the callees' flags
 	// DetectsOutliers reports that callees are ejected when they fail.
 	DetectsOutliers bool
-	avoidsEjected   bool    // see Avoids
-	Concurrency     int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
-	Entries         []Entry // by stamp, then by session
+	// KeyWaits is that of the Declaration.
+	KeyWaits bool
+	// Held reports that one callee holds the procedure, and Exclusive that it needs a majority for that.
+	// Guarded reports that callees may be paused; see Table.Admits.
+	Held, Exclusive, Guarded bool
+	hasUnreachable           bool
+	latestStays              bool    // of rivals; see Survivor
+	avoidsEjected            bool    // see Avoids
+	Concurrency              int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
+	Entries                  []Entry // by stamp, then by session
 }
 
 // Entry is one callee.
@@ -97,6 +104,7 @@ type Entry struct {
 	EjectedUntil uint32
 	Member       *Member
 	Handle       CalleeHandle // nil if the callee is connected to another replica
+	state        *entryState  // nil without a standing
 }
 
 // CalleeHandle is the session of a callee that is connected to this replica.
@@ -160,6 +168,7 @@ func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declarat
 	}
 	v.declare(declared)
 	v.countEjected(declared)
+	v.readStandings()
 	return v
 }
 
@@ -204,19 +213,22 @@ type Skip struct {
 	Key     uint64   // of the call, for ByKey; 0 if it has none
 	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses. Full
 	// is set when a callee was skipped because it is full.
-	Load         func(*Entry) Load
-	Full         bool
-	skipDraining bool // skip callees on replicas that are leaving
-	skipRemote   bool // skip callees on other replicas
-	skipEjected  bool // skip ejected callees
+	Load            func(*Entry) Load
+	Full            bool
+	skipDraining    bool // skip callees on replicas that are leaving
+	skipRemote      bool // skip callees on other replicas
+	skipEjected     bool // skip ejected callees
+	skipUnreachable bool // skip callees whose host is silent
+	allowLeft       bool // allow callees that are away
 }
 
 // allows reports whether the callee may get the call.
 func (s *Skip) allows(e *Entry) bool {
 	return e.Member.Up.Load() &&
 		!s.refusedBy(e) && !slices.Contains(s.Busy, e.Stamp) && !slices.Contains(s.Limited, e.Stamp) &&
-		(!s.skipDraining || !e.Member.Draining.Load()) && (!s.skipRemote || e.Handle != nil) &&
-		(!s.skipEjected || e.EjectedUntil == 0)
+		(!s.skipDraining || !e.Member.Draining.Load() || s.allowLeft && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
+		(!s.skipEjected || e.EjectedUntil == 0) &&
+		(e.state == nil || (s.allowLeft || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()))
 }
 
 // refusedBy reports whether the callee was not found, or answered wamp.error.unavailable.
@@ -229,6 +241,10 @@ func (s *Skip) Exhausted(v *CalleeList) bool {
 	if len(s.Tried) == 0 {
 		return false
 	}
+	if v.Held { // standbys get no calls
+		e := v.Holder()
+		return e != nil && !v.Paused(e) && slices.Contains(s.Tried, e.Stamp)
+	}
 	for i := range v.Entries {
 		if !slices.Contains(s.Tried, v.Entries[i].Stamp) {
 			return false
@@ -240,7 +256,30 @@ func (s *Skip) Exhausted(v *CalleeList) bool {
 // Choose returns the callee for one call by the policy of the list, or nil if there is none. For
 // roundrobin, cursor is the stamp of the callee that got the previous turn. Callees on replicas
 // that are leaving are chosen only if there are no others, and ejected ones only after these.
+// Unreachable callees come last. The callee may be Paused.
 func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
+	if v.Held {
+		s.skipDraining, s.allowLeft = false, true
+		e := v.Target()
+		if e != nil && !s.allows(e) {
+			e = nil
+		}
+		s.allowLeft = false
+		return e
+	}
+	if !v.Guarded && !v.hasUnreachable {
+		return v.chooseHealthy(cursor, s)
+	}
+	present := func(e *Entry) bool { return e.Eligible() && !s.refusedBy(e) }
+	s.skipUnreachable = v.Find(func(e *Entry) bool { return present(e) && !e.Unreachable() }) != nil
+	s.allowLeft = v.Find(present) == nil
+	e := v.chooseHealthy(cursor, s)
+	s.skipUnreachable, s.allowLeft = false, false
+	return e
+}
+
+// chooseHealthy is Choose among the callees that are reachable, or among all.
+func (v *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
 	if !v.avoidsEjected {
 		return v.choose(cursor, s)
 	}
@@ -283,6 +322,10 @@ func (v *CalleeList) pick(cursor uint64, s *Skip) *Entry {
 	}
 	start, step := 0, 1
 	switch v.Invoke {
+	case Single:
+		if v.latestStays {
+			start, step = n-1, n-1
+		}
 	case Last:
 		start, step = n-1, n-1
 	case Random:
@@ -315,11 +358,21 @@ func (v *CalleeList) after(cursor uint64) int {
 func (p *Procedure) Info() ProcedureInfo {
 	v := p.Callees()
 	info := ProcedureInfo{ProcedureKey: p.Key, Registration: p.ID, Invoke: v.Invoke}
+	if e := v.Target(); e != nil {
+		if info.Active = e.Stamp; e.Standing().Phase.Holds() {
+			info.Term = e.Standing().Term
+		}
+	}
 	for _, e := range v.Entries {
+		if e.Left() && !e.Standing().Away && e.Stamp != info.Active {
+			continue
+		}
 		if info.Created.IsZero() {
 			info.Created = StampTime(e.Stamp)
 		}
 		callee := CalleeInfo{Stamp: e.Stamp, Replica: e.Member.Replica, Session: e.Session}
+		callee.Unreachable, callee.Left = e.Unreachable(), e.Left()
+		callee.Away, callee.Instance = e.Standing().Away, e.Standing().Instance
 		if v.Avoids(&e) {
 			callee.EjectedUntil = ejectedTime(e.EjectedUntil)
 		}
@@ -328,7 +381,19 @@ func (p *Procedure) Info() ProcedureInfo {
 	return info
 }
 
-// Rivals returns all callees but the oldest one if the policy is Single, which allows one callee.
+// Survivor returns the callee that stays if several have registered with policy Single, or nil. That is the
+// oldest one. In Majority mode it is the latest one, which a majority admitted after it had lost the others.
+func (v *CalleeList) Survivor() *Entry {
+	var stays *Entry
+	for i := range v.Entries {
+		if e := &v.Entries[i]; !e.Left() && (stays == nil || v.latestStays && e.Invoke == Single) {
+			stays = e
+		}
+	}
+	return stays
+}
+
+// Rivals returns all callees but the Survivor if the policy is Single, which allows one callee.
 // Callees that registered under another policy are not rivals: a change of policy removes no
 // callee.
 func (v *CalleeList) Rivals() []Entry {
@@ -336,8 +401,9 @@ func (v *CalleeList) Rivals() []Entry {
 		return nil
 	}
 	var rivals []Entry
-	for _, e := range v.Entries[1:] {
-		if e.Invoke == Single {
+	stays := v.Survivor()
+	for i, e := range v.Entries {
+		if e.Invoke == Single && !e.Left() && &v.Entries[i] != stays {
 			rivals = append(rivals, e)
 		}
 	}

@@ -80,9 +80,13 @@ func StampTime(stamp uint64) time.Time { return time.UnixMicro(int64(stamp)) }
 
 // Record returns the record of a callee, as it is in its member's list.
 func (p *Procedure) Record(e *Entry) Record {
+	var detail cbor.ByteString
+	if e.state != nil {
+		detail = e.state.encoded
+	}
 	return Record{
 		Key:   RecordKey{Kind: RegistrationRecord, Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: e.Session},
-		Stamp: e.Stamp, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil,
+		Stamp: e.Stamp, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Detail: detail,
 	}
 }
 

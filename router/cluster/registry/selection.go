@@ -1,6 +1,9 @@
 package registry
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Selection determines which callee gets a call if the policy leaves the choice open (random and
 // roundrobin).
@@ -47,6 +50,7 @@ func (v *CalleeList) declare(d *Declaration) {
 	}
 	if d != nil && v.Open() {
 		v.Selection, v.Key, v.Concurrency = d.Selection, d.Key, int32(d.Concurrency)
+		v.KeyWaits = d.KeyWaits
 	}
 	switch {
 	case v.Selection == LeastBusy:
@@ -62,16 +66,18 @@ func (v *CalleeList) declare(d *Declaration) {
 
 // pickByKey returns the callee with the highest weight for the key in rendezvous hashing; see
 // Score. When a callee registers or leaves, only its share of the keys moves. The calls of a callee
-// that is skipped go to the next one in the order of the key.
+// that is skipped go to the next one in the order of the key. An instance keeps its keys while it is away.
 func (v *CalleeList) pickByKey(s *Skip) *Entry {
 	var best *Entry
-	most := uint64(0)
+	most, allowLeft := uint64(0), s.allowLeft
+	s.allowLeft = true
 	for i := range v.Entries {
 		e := &v.Entries[i]
-		if weight := mix(s.Key ^ mix(e.Stamp)); (best == nil || weight > most) && s.allows(e) {
+		if weight := mix(s.Key ^ mix(cmp.Or(e.Standing().Identity, e.Stamp))); (best == nil || weight > most) && s.allows(e) {
 			best, most = e, weight
 		}
 	}
+	s.allowLeft = allowLeft
 	return best
 }
 

@@ -1,0 +1,153 @@
+package control
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// maxActiveChanges is how many changes of its active callee are kept for a procedure.
+const maxActiveChanges = 8
+
+// Activation describes the active callee of a procedure. Stamp is 0 if there is none.
+type Activation struct {
+	registry.CalleeName
+	Stamp, Term uint64
+	Cause       string
+}
+
+// ActiveChange is a change of the active callee, at a time in microseconds since 1970.
+type ActiveChange struct {
+	At       int64
+	From, To Activation
+}
+
+// observed is what this replica has seen of the active callee of a procedure.
+type observed struct {
+	current Activation
+	// last is the callee that was active last; unlike current it stays during a handover. lastLeft is why
+	// its record was removed.
+	last      Activation
+	lastPlace uint64
+	lastLeft  standing.Cause
+	newest    uint64 // the latest place so far
+	changes   []ActiveChange
+	counts    map[string]uint64 // by cause
+}
+
+func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
+	if e := v.Active(); e != nil {
+		o.current = Activation{CalleeName: t.NameOf(e), Stamp: e.Stamp, Cause: string(standing.Registered)}
+		o.last, o.lastPlace, o.newest = o.current, e.Place(), e.Place()
+	}
+}
+
+// causeOfLeaving returns the cause of a change away from a callee whose registration has ended.
+func causeOfLeaving(e *registry.Entry) standing.Cause {
+	switch {
+	case e.Standing().Away:
+		return standing.NotReturned
+	case e.Unreachable():
+		return standing.Unreachable
+	case e.Member.Draining.Load():
+		return standing.Drain
+	case !e.Member.Up.Load():
+		return standing.RouterLost
+	}
+	return standing.CalleeLeft
+}
+
+// forget notes that a callee is removed from the list.
+func (w *watch) forget(e *registry.Entry) {
+	if e.Handle != nil {
+		delete(w.seats, e.Stamp)
+	}
+	if e.Stamp == w.last.Stamp {
+		w.lastLeft = causeOfLeaving(e)
+	}
+}
+
+// causeOf infers why next, which may be nil, replaces the last active callee.
+func (o *observed) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
+	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
+	if last == nil {
+		return cmp.Or(o.lastLeft, standing.Registered)
+	}
+	_, handicap := last.Handicap()
+	switch cause := cmp.Or(last.Standing().Handover, handicap); {
+	case cause != "":
+		return cause
+	case next == nil:
+		return standing.RouterLost // it has lost its term
+	case next.Place() > o.newest:
+		return standing.Registered
+	}
+	return standing.Recovered
+}
+
+// observe reports a change of the active callee.
+func (m *Machine) observe(w *watch, v *registry.CalleeList) {
+	var now Activation
+	e := v.Active()
+	if e != nil {
+		now = Activation{Stamp: e.Stamp, Term: e.Standing().Term, Cause: string(e.Standing().Cause)}
+	}
+	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 {
+		now.Cause = cmp.Or(now.Cause, string(w.causeOf(v, e)))
+		switch {
+		case e != nil:
+			now.CalleeName = m.Table.NameOf(e)
+			m.recordChange(w, now, e.Place())
+		case len(v.Entries) == 0:
+			m.recordChange(w, now, 0)
+		}
+		if announced := now; now.Stamp != 0 || w.current.Stamp != 0 {
+			m.emit(MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.id, Active: &announced})
+		}
+		w.current = now
+		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
+	}
+	for i := range v.Entries {
+		w.newest = max(w.newest, v.Entries[i].Place())
+	}
+}
+
+// recordChange counts a change, unless the same instance is active again.
+func (m *Machine) recordChange(w *watch, now Activation, place uint64) {
+	if place != w.lastPlace && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
+		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
+		if change.To.Cause == string(standing.Returned) { // this replica missed the activation before
+			change.To.Cause = string(standing.Recovered)
+		}
+		if n := len(w.changes); n > 0 {
+			change.At = max(change.At, w.changes[n-1].At+1)
+		} else {
+			w.counts = map[string]uint64{}
+		}
+		w.changes = append(w.changes[max(0, len(w.changes)+1-maxActiveChanges):], change)
+		w.counts[change.To.Cause]++
+	}
+	w.last, w.lastPlace, w.lastLeft = now, place, ""
+}
+
+// Activation returns the active callee of a procedure.
+func (m *Machine) Activation(p *registry.Procedure) Activation {
+	if w := m.failover.watches[p.ID]; w != nil {
+		return w.current
+	}
+	var o observed
+	o.start(m.Table, p.Callees())
+	return o.current
+}
+
+// ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all
+// changes by cause.
+func (m *Machine) ActiveChanges(key registry.ProcedureKey) ([]ActiveChange, map[string]uint64) {
+	if w := m.failover.watches[registry.RegistrationID(key.Realm, key.Match, key.URI)]; w != nil {
+		return slices.Clone(w.changes), maps.Clone(w.counts)
+	}
+	return nil, nil
+}

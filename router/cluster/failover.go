@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// SetUnreachable marks the registrations of a session whose host is silent, or removes the mark. Calls go to
+// other callees while there are any.
+func (n *Node) SetUnreachable(session wamp.ID, unreachable bool) {
+	n.step(func(m *control.Machine) { m.SetUnreachable(session, unreachable) })
+}
+
+// SendAway is UnregisterAll for a session that this replica is about to end, and that is expected to connect
+// again. Where returnWithin is declared, its instance keeps its place.
+func (n *Node) SendAway(session wamp.ID) {
+	for more := true; more; {
+		n.stepInOrder(session, func(m *control.Machine) { more = m.SendAway(session) })
+	}
+}
+
+// KeepsPlace reports whether calls will wait for a session after SendAway.
+func (n *Node) KeepsPlace(session wamp.ID) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.m.KeepsPlace(session)
+}
+
+// AwaitReturns returns when this replica keeps no more places, or when ctx ends. The places end with it.
+func (n *Node) AwaitReturns(ctx context.Context) {
+	for {
+		n.mu.Lock()
+		awaits := n.m.AwaitsReturns()
+		n.mu.Unlock()
+		if !awaits {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.ctx.Done():
+			return
+		case <-time.After(tickInterval):
+		}
+	}
+}
+
+// ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all
+// changes by cause.
+func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange, map[string]uint64) {
+	if !n.Declared(key) {
+		return nil, nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.m.ActiveChanges(key)
+}
+
+// CalleeName returns the name of a callee.
+func (n *Node) CalleeName(c *registry.CalleeInfo) registry.CalleeName {
+	name := n.table.NameOf(&registry.Entry{Session: c.Session})
+	if c.Left {
+		name.Instance = c.Instance
+	}
+	return name
+}
+
+// Activation describes a procedure and its active callee, also while all callees are away.
+func (r *Realm) Activation(registration wamp.ID) (info registry.ProcedureInfo, active control.Activation, found bool) {
+	r.node.step(func(m *control.Machine) {
+		m.EndStep() // the term may have ended while the process was paused
+		if p, ok := m.Table.Procedures.Get(registration); ok && p.Key.Realm == r.name {
+			info, active, found = p.Info(), m.Activation(p), true
+		}
+	})
+	return info, active, found
+}
+
+// Switchover makes a standby the active callee of a procedure of the realm. done is called once, without
+// locks, and must not block.
+func (r *Realm) Switchover(s control.Switchover, done func(control.Switched)) {
+	r.node.step(func(m *control.Machine) { m.Switchover(s, done) })
+}

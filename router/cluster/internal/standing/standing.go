@@ -1,0 +1,107 @@
+// Package standing defines the part of a registration that changes while it lasts: whether the callee is
+// active, reachable or away. The callee's replica is its only writer. It includes what that replica has
+// derived from the WampProcedure, so replicas with different documents still choose the same callee.
+package standing
+
+import "github.com/fxamacker/cbor/v2"
+
+// Phase is the progress of a callee in holding a procedure that has one active callee.
+type Phase uint8
+
+// The phases, in the order in which a callee passes them. Their values are part of the protocol.
+const (
+	Standby   Phase = iota
+	Claiming        // its replica collects the votes of the others
+	Active          // it gets the calls
+	Finishing       // it gets no new calls, and still holds the procedure
+	Released        // it waits until its successor is active
+)
+
+// Holds reports whether a callee in this phase holds the procedure.
+func (p Phase) Holds() bool { return p == Active || p == Finishing }
+
+// Cause is why the active callee changes. Except for Returned, the values are those of v1alpha1.ActiveCause.
+type Cause string
+
+// The causes.
+const (
+	Registered  Cause = "Registered"
+	CalleeLeft  Cause = "CalleeLeft"
+	RouterLost  Cause = "RouterLost"
+	Unreachable Cause = "Unreachable"
+	Ejected     Cause = "Ejected"
+	Recovered   Cause = "Recovered"
+	Drain       Cause = "Drain"
+	NotReturned Cause = "NotReturned"
+	Switchover  Cause = "Switchover"
+	Failback    Cause = "Failback"
+	Returned    Cause = "Returned"
+)
+
+// Standing is the state of one registration. It is zero for most.
+type Standing struct {
+	// Unreachable reports that the callee's host is silent.
+	Unreachable bool `cbor:"1,keyasint,omitempty"`
+
+	// Declared and Exclusive report that the procedure has failover, and failover.exclusive.
+	Declared  bool `cbor:"2,keyasint,omitempty"`
+	Exclusive bool `cbor:"3,keyasint,omitempty"`
+	// Instance is the callee's name. Identity is a hash of name and principal; it is 0 without a name,
+	// and while an older callee has the same one.
+	Instance string `cbor:"4,keyasint,omitempty"`
+	Identity uint64 `cbor:"5,keyasint,omitempty"`
+	// Rank is higher for callees that are preferred more. Settled reports that failbackAfter is over.
+	Rank    int  `cbor:"6,keyasint,omitempty"`
+	Settled bool `cbor:"7,keyasint,omitempty"`
+	// Returns reports that the callee keeps its place when it is sent away.
+	Returns bool `cbor:"8,keyasint,omitempty"`
+
+	// Left reports that the registration has ended. The record stays until the callee has finished its
+	// calls, and with Away until it has returned.
+	Left bool `cbor:"9,keyasint,omitempty"`
+	Away bool `cbor:"10,keyasint,omitempty"`
+	// Place is the stamp of the first registration of an instance that has returned. Returning is set
+	// until all replicas have the new record.
+	Place     uint64 `cbor:"11,keyasint,omitempty"`
+	Returning bool   `cbor:"12,keyasint,omitempty"`
+
+	Tenure
+}
+
+// Tenure describes one activation. It is zero for a standby.
+type Tenure struct {
+	Phase Phase  `cbor:"13,keyasint,omitempty"`
+	Term  uint64 `cbor:"14,keyasint,omitempty"`
+	// Cause is why the activation began.
+	Cause Cause `cbor:"15,keyasint,omitempty"`
+	// Successor is the stamp of the next callee, and Handover the cause of its activation, in phase Released.
+	Successor uint64 `cbor:"16,keyasint,omitempty"`
+	Handover  Cause  `cbor:"17,keyasint,omitempty"`
+	// Horizon is the latest place that the activation took into account. Callees behind it are newcomers.
+	Horizon uint64 `cbor:"18,keyasint,omitempty"`
+	// Pinned reports that a switchover chose the callee. Only a newcomer replaces it by preference.
+	Pinned bool `cbor:"19,keyasint,omitempty"`
+	// Switching reports that a switchover away from the callee is in progress.
+	Switching bool `cbor:"20,keyasint,omitempty"`
+	// CutOff reports that the callee's replica was recently alone or in the minority.
+	CutOff bool `cbor:"21,keyasint,omitempty"`
+}
+
+// Encode returns the standing as the detail of a record, which is empty for the zero value.
+func (s *Standing) Encode() cbor.ByteString {
+	if *s == (Standing{}) {
+		return ""
+	}
+	b, err := cbor.Marshal(s)
+	if err != nil {
+		panic(err) // numbers and strings can always be encoded
+	}
+	return cbor.ByteString(b)
+}
+
+// Decode returns the standing in the detail of a record. It ignores fields of later releases.
+func Decode(detail cbor.ByteString) (Standing, error) {
+	var s Standing
+	err := cbor.Unmarshal([]byte(detail), &s)
+	return s, err
+}

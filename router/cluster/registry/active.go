@@ -1,0 +1,226 @@
+package registry
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+)
+
+// entryState is the standing of a callee. It is behind a pointer because most callees have none.
+type entryState struct {
+	standing.Standing
+	encoded cbor.ByteString
+	votes   []Vote // for a callee here
+}
+
+var noStanding standing.Standing
+
+// Standing returns the standing of the callee. It must not be modified.
+func (e *Entry) Standing() *standing.Standing {
+	if e.state == nil {
+		return &noStanding
+	}
+	return &e.state.Standing
+}
+
+// SetStanding sets the standing from the detail of a record, before the entry is added to a list.
+func (e *Entry) SetStanding(detail cbor.ByteString, votes []Vote) {
+	e.state = nil
+	if detail == "" {
+		return
+	}
+	if s, err := standing.Decode(detail); err == nil {
+		e.state = &entryState{Standing: s, encoded: detail, votes: votes}
+	}
+}
+
+// Unreachable reports whether the callee's host is silent.
+func (e *Entry) Unreachable() bool { return e.state != nil && e.state.Unreachable }
+
+// Left reports whether the registration has ended, although its record is still listed.
+func (e *Entry) Left() bool { return e.state != nil && e.state.Left }
+
+// Place returns the stamp that orders the callee. An instance that has returned keeps its first one.
+func (e *Entry) Place() uint64 { return cmp.Or(e.Standing().Place, e.Stamp) }
+
+// Eligible reports whether the callee can become the active one.
+func (e *Entry) Eligible() bool { return !e.Left() && e.Member.Up.Load() }
+
+// Handicap returns why other callees should be active rather than this one, and how grave that is.
+// It returns 0 for a healthy callee.
+func (e *Entry) Handicap() (int, standing.Cause) {
+	switch {
+	case !e.Member.Up.Load():
+		return 4, standing.RouterLost
+	case e.Unreachable():
+		return 3, standing.Unreachable
+	case e.EjectedUntil != 0:
+		return 2, standing.Ejected
+	case e.Member.Draining.Load() && !e.Standing().Returns:
+		return 1, standing.Drain
+	}
+	return 0, ""
+}
+
+// readStandings derives the fields of the list that depend on the standings of its callees.
+func (v *CalleeList) readStandings() {
+	for i := range v.Entries {
+		s := v.Entries[i].state
+		if s == nil {
+			continue
+		}
+		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching)
+		v.Exclusive = v.Exclusive || !v.Open() && s.Exclusive
+		v.Guarded = v.Guarded || v.Held || s.Left
+		v.hasUnreachable = v.hasUnreachable || s.Unreachable
+	}
+}
+
+// Find returns the first callee that which selects, or nil.
+func (v *CalleeList) Find(which func(*Entry) bool) *Entry {
+	for i := range v.Entries {
+		if which(&v.Entries[i]) {
+			return &v.Entries[i]
+		}
+	}
+	return nil
+}
+
+// Holder returns the callee that holds the procedure, or nil. Of several, as after a split, it returns
+// the one that stays.
+func (v *CalleeList) Holder() *Entry {
+	var best *Entry
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if !e.Standing().Phase.Holds() || !v.Exclusive && !e.Member.Up.Load() {
+			continue
+		}
+		if best == nil || v.compareHolders(e, best) < 0 {
+			best = e
+		}
+	}
+	return best
+}
+
+func (v *CalleeList) compareHolders(a, b *Entry) int {
+	s, t := a.Standing(), b.Standing()
+	if v.Exclusive && s.Term != t.Term {
+		return cmp.Compare(t.Term, s.Term)
+	}
+	return cmp.Or(trueFirst(!s.CutOff, !t.CutOff), cmp.Compare(s.Phase, t.Phase), trueFirst(s.Pinned, t.Pinned), v.compareCandidates(a, b))
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// compareCandidates orders callees by health, then by preference, then by the policy.
+func (v *CalleeList) compareCandidates(a, b *Entry) int {
+	x, _ := a.Handicap()
+	y, _ := b.Handicap()
+	order := cmp.Or(cmp.Compare(a.Place(), b.Place()), compareEntries(*a, *b))
+	if v.Invoke == Last || v.latestStays {
+		order = -order
+	}
+	return cmp.Or(cmp.Compare(x, y), cmp.Compare(b.Standing().Rank, a.Standing().Rank), order)
+}
+
+// Best returns the eligible callee that should be active among those that which selects, or nil.
+func (v *CalleeList) Best(which func(*Entry) bool) *Entry {
+	var best *Entry
+	for i := range v.Entries {
+		if e := &v.Entries[i]; e.Eligible() && which(e) && (best == nil || v.compareCandidates(e, best) < 0) {
+			best = e
+		}
+	}
+	return best
+}
+
+// Predecessor returns the callee that has released the procedure to e, or nil.
+func (v *CalleeList) Predecessor(e *Entry) *Entry {
+	return v.Find(func(o *Entry) bool { return o.Standing().Successor == e.Stamp })
+}
+
+// Next returns the callee that should claim a procedure without a holder, or nil: the successor of the last
+// holder, else a holder that has only lost its term, else the best one.
+func (v *CalleeList) Next() *Entry {
+	if e := v.Best(func(e *Entry) bool { return v.Predecessor(e) != nil }); e != nil {
+		return e
+	}
+	if e := v.Best(func(e *Entry) bool {
+		return e.Standing().Cause == standing.Recovered && e.Standing().Phase == standing.Claiming
+	}); e != nil {
+		return e
+	}
+	return v.Best(func(*Entry) bool { return true })
+}
+
+// Active returns the active callee of single, first or last, or nil.
+func (v *CalleeList) Active() *Entry {
+	switch {
+	case v.Open():
+		return nil
+	case v.Held:
+		return v.Holder()
+	}
+	return v.Choose(0, &Skip{})
+}
+
+// Target returns the callee that calls of single, first or last go to or wait for, or nil.
+func (v *CalleeList) Target() *Entry {
+	if e := v.Active(); e != nil || !v.Held {
+		return e
+	}
+	if e := v.Next(); e != nil {
+		return e
+	}
+	return v.Find(func(e *Entry) bool { return e.Member.Up.Load() })
+}
+
+// Paused reports whether calls for a callee must wait, because it is away, finishing or not yet active.
+func (v *CalleeList) Paused(e *Entry) bool {
+	return v.Guarded && (e.Left() || v.Held && e.Standing().Phase != standing.Active)
+}
+
+// Vote is the consent of a member to an activation. It lasts as long as the links that it was given on.
+type Vote struct {
+	Member *Member
+	Links  uint64 // Member.LinkCount at the time
+}
+
+// Backed reports whether this replica and the voters that have confirmed a recent heartbeat are a majority.
+// A voter keeps the callee's record for longer than that, and votes for no other callee while it does.
+func (t *Table) Backed(votes []Vote, now time.Time) bool {
+	backers, since := int64(1), MonotonicNanos(now)-int64(LeaseDuration)
+	for _, v := range votes {
+		if v.Member.LastConfirmed.Load() > since && v.Member.LinkCount.Load() == v.Links || t.Flaw == FlawEndlessTerm {
+			backers++
+		}
+	}
+	return 2*backers > t.Quorum.Load()
+}
+
+// Admits reports whether the callee here with this stamp may get a call now. term is not 0 if the procedure
+// is exclusive. It takes no lock.
+func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term uint64, ok bool) {
+	v := p.Callees()
+	if !v.Guarded {
+		return 0, true
+	}
+	switch e := v.FindLocal(stamp); {
+	case e == nil || v.Paused(e):
+		return 0, false
+	case v.Exclusive:
+		return e.state.Term, t.Backed(e.state.votes, now())
+	}
+	return 0, true
+}

@@ -45,6 +45,7 @@ func (r *Router) Join(s *session.Session, hello session.Hello) (session.Handler,
 	if access.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {
 		identity.Extra = attempt.Extra
 	}
+	identity.Instance = cmp.Or(identity.Instance, claimedInstance(attempt))
 	name := cmp.Or(identity.Realm, hello.Realm)
 	found := r.realms.get(name)
 	if found == nil {

@@ -91,6 +91,8 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	r.node.SetDeclared(declared)
 	plan := r.planOutgoing(docs)
 	warnings = append(warnings, plan.Problems[:min(len(plan.Problems), maxWarnings-len(warnings))]...)
+	unsafe := r.exclusiveWarnings(docs.Procedures)
+	warnings = append(warnings, unsafe[:min(len(unsafe), maxWarnings-len(warnings))]...)
 	r.realms.serve(access, history, concurrencies(docs.Procedures), measured(docs.Procedures))
 	r.services.Apply(plan)
 	r.watchAuthorizers(access)

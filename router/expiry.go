@@ -2,12 +2,13 @@ package router
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 )
 
 const (
 	// expiryLead is how long before its token expires a callee gets its last invocation, at most a tenth of
-	// the time that the token is valid.
+	// the time that the token is valid. A random part of as much again is added.
 	expiryLead = 30 * time.Second
 	// lastPart divides that time: sessions without registrations end in the last tenth of it.
 	lastPart = 10
@@ -23,6 +24,7 @@ func (h *handler) endAt(expires time.Time) {
 	}
 	left := time.Until(expires)
 	lead := min(expiryLead, left/10)
+	lead += rand.N(max(lead, 1)) // the tokens of a callee and its standbys often expire together
 	h.expiry = time.AfterFunc(left-lead, func() {
 		if h.dealer.Registered() {
 			h.expire(expires)

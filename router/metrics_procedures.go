@@ -36,7 +36,7 @@ var (
 	descWaited   = describe("procedure_call_wait_seconds", "The part of it before the callee had the call: for a callee, for its concurrency, and on the way. Without calls that ended at a callee that did not answer.", ofProcedure...)
 )
 
-var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited}
+var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges}
 
 // Upper bounds of the classic buckets, as exponents of 2 s. Each bucket is a series for each
 // procedure, so they are few: 1 ms, 4 ms, 16 ms … 64 s, and for waiting 16 ms, 0.25 s, 4 s, 64 s.
@@ -57,6 +57,7 @@ func (r *Router) collectProcedures(out chan<- prometheus.Metric) {
 		found := found.(*realm)
 		for f := range found.dealer.Figures {
 			labels := []string{found.name, f.URI, f.Match.String()}
+			r.collectActiveChanges(out, cluster.ProcedureKey{Realm: found.name, Match: f.Match, URI: f.URI})
 			if target := f.Target(); target > 0 {
 				out <- prometheus.MustNewConstMetric(descTarget, prometheus.GaugeValue, target.Seconds(), labels...)
 			}

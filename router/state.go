@@ -142,7 +142,7 @@ const readinessEvery = 100 * time.Millisecond
 
 // Procedures implements admin.Source.
 func (r *Router) Procedures(yield func(v1alpha1.RouterProcedureState) bool) {
-	r.node.Procedures(func(info cluster.ProcedureInfo) bool { return yield(procedureState(info)) })
+	r.node.Procedures(func(info cluster.ProcedureInfo) bool { return yield(r.procedureState(info)) })
 }
 
 func clusterKey(named admin.ProcedureKey) cluster.ProcedureKey {
@@ -160,19 +160,26 @@ func (r *Router) Procedure(named admin.ProcedureKey) v1alpha1.RouterProcedureSta
 	if !ok {
 		info.ProcedureKey = key
 	}
-	return procedureState(info)
+	return r.procedureState(info)
 }
 
-func procedureState(info cluster.ProcedureInfo) v1alpha1.RouterProcedureState {
+func (r *Router) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterProcedureState {
 	state := v1alpha1.RouterProcedureState{
-		Realm:        info.Realm,
-		URI:          info.URI,
-		Match:        v1alpha1.MatchPolicy(info.Match.String()),
-		Invoke:       v1alpha1.InvocationPolicy(info.Invoke.String()),
-		Registration: uint64(info.Registration),
+		Realm:         info.Realm,
+		URI:           info.URI,
+		Match:         v1alpha1.MatchPolicy(info.Match.String()),
+		Invoke:        v1alpha1.InvocationPolicy(info.Invoke.String()),
+		Registration:  uint64(info.Registration),
+		Active:        info.Active,
+		Term:          info.Term,
+		ActiveChanges: r.activeChanges(info.ProcedureKey),
 	}
 	for _, c := range info.Callees {
-		callee := v1alpha1.RouterCalleeState{Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session)}
+		name := r.node.CalleeName(&c)
+		callee := v1alpha1.RouterCalleeState{
+			Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),
+			Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
+		}
 		if !c.EjectedUntil.IsZero() {
 			callee.EjectedUntil = c.EjectedUntil.Unix()
 		}

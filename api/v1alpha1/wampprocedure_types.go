@@ -211,8 +211,8 @@ type WampProcedureStatus struct {
 	// "none" when there is no callee.
 	// +optional
 	ActiveCallee string `json:"activeCallee,omitempty"`
-	// activeInstance names the active callee: its instance, else authid@address. It is absent where
-	// activeCallee is "all" or "none".
+	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
+	// where activeCallee is.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
 	// term identifies the activation of the active callee of a procedure with failover. With

@@ -127,6 +127,8 @@ type Identity struct {
 	Provider string // WELCOME.Details.authprovider
 	Role     *Role
 	Extra    map[string]any // WELCOME.Details.authextra
+	// Instance tells the sessions of one principal apart across reconnects. It may be empty.
+	Instance string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time
 	// holds reports whether the client's key or certificate still belongs to the principal.

@@ -124,6 +124,9 @@ func (r *Realm) admitToken(ctx context.Context, by *issuer, token string) (Ident
 			return Identity{}, refusedToken("no principal of the realm has the ServiceAccount %s: add it to spec.principals of the WampRealm", proof.subject)
 		}
 		id.AuthID, id.Role = p.authID, p.role
+		bound, _ := proof.claims["kubernetes.io"].(map[string]any)
+		pod, _ := bound["pod"].(map[string]any)
+		id.Instance, _ = pod["name"].(string)
 		id.again = func(now *Realm) bool {
 			p := now.tokens.bySubject[proof.subject]
 			return p != nil && p.authID == id.AuthID && p.role.Name == id.Role.Name

@@ -60,6 +60,12 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	return n.m.ActiveChanges(key)
 }
 
+// HasFailover reports whether a procedure is declared with failover.
+func (n *Node) HasFailover(key registry.ProcedureKey) bool {
+	d := n.table.Declaration(key)
+	return d != nil && d.Failover != nil
+}
+
 // CalleeName returns the name of a callee.
 func (n *Node) CalleeName(c *registry.CalleeInfo) registry.CalleeName {
 	name := n.table.NameOf(&registry.Entry{Session: c.Session})

@@ -217,7 +217,7 @@ func (w *simWorld) judgeRefusal(c *simCallee, err error) {
 	}
 }
 
-// revoked checks that whoever is revoked is the younger callee of a single procedure.
+// revoked checks that whoever is revoked is the younger callee of a single procedure, or with Majority the older.
 func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 	for _, c := range w.of[k.URI] {
 		if c.session != k.Session || !c.ended.IsZero() {
@@ -229,22 +229,23 @@ func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 		}
 		w.stats.Revoked++
 		w.net.note("session %d of %s at %s is revoked", c.session, c.uri, n.id)
+		stays := func(stamp uint64) bool { return stamp != e.Stamp && stamp < e.Stamp == (w.net.quorum == 0) }
 		// What was decided while the replica was paused it hears when it wakes.
 		decided := w.net.now.Add(-settling)
 		if n.woke.After(decided) {
 			decided = n.stopped
 		}
 		if !slices.ContainsFunc(w.of[k.URI], func(o *simCallee) bool {
-			return o != c && o.stamp != 0 && o.stamp < e.Stamp && (o.ended.IsZero() || o.ended.After(decided))
+			return o != c && o.stamp != 0 && stays(o.stamp) && (o.ended.IsZero() || o.ended.After(decided))
 		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // or it is on its way to be confirmed
-			return slices.ContainsFunc(o.view(k.URI).Entries, func(older registry.Entry) bool { return older.Handle != nil && older.Stamp < e.Stamp })
+			return slices.ContainsFunc(o.view(k.URI).Entries, func(rival registry.Entry) bool { return rival.Handle != nil && stays(rival.Stamp) })
 		}) {
 			for _, o := range w.net.live() { // the views that led to it
 				for _, e := range o.view(k.URI).Entries {
 					w.net.note("revocation of %d: %s knows session %d stamp %d at %s", c.session, o.id, e.Session, e.Stamp, e.Member.ID)
 				}
 			}
-			w.net.fail("P6: session %d of %s was revoked, there is no older one", c.session, c.uri)
+			w.net.fail("P6: session %d of %s was revoked, no other one has precedence", c.session, c.uri)
 		}
 		c.ended = w.net.now
 		n.step(func(m *control.Machine) { m.Unregister(k, func() {}) })

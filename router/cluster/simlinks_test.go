@@ -341,6 +341,7 @@ func (n *simNode) use(l *simLink) {
 		l.member.Link.Store(&calls)
 		l.member.LastConfirmed.Store(0)
 		l.member.SupportsMarks.Store(true)
+		l.member.Protocol.Store(linkProtocol)
 		n.calls.linkRenewed(l.member)
 		m.LinkUp(l.to.id, l.to.replica)
 	})

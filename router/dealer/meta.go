@@ -20,6 +20,11 @@ type MetaProcedures interface {
 	RemoveCallee(registration, callee wamp.ID, reason string)
 }
 
+// slowMetaProcedures are MetaProcedures of which some answer later. Start reports false for the others.
+type slowMetaProcedures interface {
+	Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool
+}
+
 func isMeta(uri string) bool { return strings.HasPrefix(uri, "wamp.") }
 
 // callMeta answers a call of a wamp. procedure.
@@ -31,7 +36,12 @@ func (cl *Client) callMeta(m *wamp.Message) {
 	cl.session.Via().BeforeWait() // a procedure may take a while
 	cl.callsOpen.Add(1)
 	c := &call{client: cl, request: m.Request}
-	result, err := cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload)
+	if slow, ok := cl.dealer.meta.(slowMetaProcedures); !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
+		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
+	}
+}
+
+func (c *call) answerMeta(result wamp.Payload, err error) {
 	if err != nil {
 		var refusal *cluster.Error
 		if !errors.As(err, &refusal) {

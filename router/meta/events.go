@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,6 +16,7 @@ var topics = map[cluster.MetaKind]string{
 	cluster.RegistrationRegistered:   "wamp.registration.on_register",
 	cluster.RegistrationUnregistered: "wamp.registration.on_unregister",
 	cluster.RegistrationDeleted:      "wamp.registration.on_delete",
+	control.RegistrationActive:       "wamp.registration.on_active",
 	cluster.SubscriptionCreated:      "wamp.subscription.on_create",
 	cluster.SubscriptionSubscribed:   "wamp.subscription.on_subscribe",
 	cluster.SubscriptionUnsubscribed: "wamp.subscription.on_unsubscribe",
@@ -58,6 +60,8 @@ func eventArguments(e *cluster.MetaEvent) []any {
 		return []any{uint64(e.Info.Session), e.Info.AuthID, e.Info.AuthRole}
 	case cluster.RegistrationCreated:
 		return []any{uint64(e.Session), registrationDetails(e.ID, e.Created, e.URI, e.Match, e.Invoke)}
+	case control.RegistrationActive:
+		return []any{uint64(e.Session), uint64(e.ID), activeDetails(e.ID, e.URI, e.Match, e.Active)}
 	case cluster.SubscriptionCreated:
 		return []any{uint64(e.Session), subscriptionDetails(e.ID, e.Created, e.URI, e.Match)}
 	}

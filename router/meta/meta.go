@@ -96,6 +96,7 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.registration.list_callees":  (*Meta).listCallees,
 	"wamp.registration.count_callees": (*Meta).countCallees,
 	"wamp.registration.remove_callee": (*Meta).removeCallee,
+	"wamp.registration.get_active":    (*Meta).getActive,
 
 	"wamp.subscription.list":              (*Meta).subscriptionList,
 	"wamp.subscription.lookup":            (*Meta).subscriptionLookup,

@@ -16,6 +16,9 @@ func Info(s *session.Session) *cluster.SessionInfo {
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
 		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": s.Transport(),
 	}
+	if s.Identity.Instance != "" {
+		details["instance"] = s.Identity.Instance
+	}
 	if extra := crossbarExtra(s); extra != nil {
 		details["authextra"] = extra
 	}

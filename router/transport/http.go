@@ -263,9 +263,15 @@ func chooseSubprotocol(offered []string) (f wamp.Format, k batching, complaint s
 	return 0, 0, fmt.Sprintf("The WebSocket subprotocols %q are not supported. %s", strings.Join(offered, ", "), want)
 }
 
+// InstanceHeader is where Info.Request has the parameter instance of the URL.
+const InstanceHeader = "Wamp-Instance"
+
 // wholeHeader returns all headers of a request, including Host, which net/http removes.
 func wholeHeader(r *http.Request) http.Header {
 	r.Header.Set("Host", r.Host)
+	if strings.Contains(r.URL.RawQuery, "instance=") {
+		r.Header.Set(InstanceHeader, r.URL.Query().Get("instance"))
+	}
 	return r.Header
 }
 

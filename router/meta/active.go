@@ -1,0 +1,126 @@
+package meta
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	switchover = "wamp.registration.switchover"
+	// maxSwitchoverTimeout bounds how long a switchover makes calls wait.
+	maxSwitchoverTimeout = 5 * time.Minute
+	maxCalleeName        = 1024
+)
+
+// failoverRealm is a Realm with active callees.
+type failoverRealm interface {
+	Activation(registration wamp.ID) (cluster.ProcedureInfo, control.Activation, bool)
+	Switchover(s control.Switchover, done func(control.Switched))
+}
+
+var _ failoverRealm = (*cluster.Realm)(nil)
+
+func calleeDetails(n registry.CalleeName) map[string]any {
+	return map[string]any{"session": uint64(n.Session), "instance": n.Instance, "name": n.String()}
+}
+
+func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activation) map[string]any {
+	d := calleeDetails(a.CalleeName)
+	d["registration"], d["uri"], d["match"], d["term"], d["cause"] = uint64(id), uri, match.String(), a.Term, a.Cause
+	return d
+}
+
+// registrationOrURI returns the registration that the first argument names by its id or its URI, and that name.
+func (a *arguments) registrationOrURI() (wamp.ID, string, error) {
+	if _, isURI, _ := a.str(0, "registration", false); !isURI {
+		id, err := a.id(0, "registration", true)
+		return id, strconv.FormatUint(uint64(id), 10), err
+	}
+	name, _, err := a.str(named, "match", false)
+	if err != nil {
+		return 0, "", err
+	}
+	match, err := wamp.ParseMatch(name)
+	if err != nil {
+		return 0, "", a.invalid("match", "must be exact, prefix or wildcard")
+	}
+	uri, err := a.uri("registration", match)
+	return cluster.RegistrationID(a.caller.Realm, match, uri), uri, err
+}
+
+// activation returns the procedure in the first argument and its active callee.
+func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
+	id, name, err := a.registrationOrURI()
+	if err != nil {
+		return p, active, err
+	}
+	realm, found := m.realm.(failoverRealm)
+	if found {
+		p, active, found = realm.Activation(id)
+	}
+	switch {
+	case !found:
+		err = &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "the realm has no registration " + name}
+	case p.Invoke == cluster.RoundRobin || p.Invoke == cluster.Random:
+		err = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: fmt.Sprintf("%q has invoke %q, so all its callees are active", p.URI, p.Invoke)}
+	}
+	return p, active, err
+}
+
+func (m *Meta) getActive(a *arguments) (result, error) {
+	p, active, err := m.activation(a)
+	return single(activeDetails(p.Registration, p.URI, p.Match, &active)), err
+}
+
+// Start begins a call of a procedure that waits for other calls to end, and reports false for all others. The
+// caller's connection must be read meanwhile, since these calls may be its own. done is called once.
+func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool {
+	realm, ok := m.realm.(failoverRealm)
+	if !ok || procedure != switchover {
+		return false
+	}
+	m.realm.Refresh(caller.Context())
+	request, err := m.parseSwitchover(newArguments(caller, procedure, p))
+	if err != nil {
+		done(wamp.Payload{}, err)
+		return true
+	}
+	realm.Switchover(request, func(s control.Switched) {
+		if s.Error != nil {
+			done(wamp.Payload{}, s.Error)
+			return
+		}
+		done(wamp.NewPayload(caller.Format(), []any{map[string]any{
+			"from": calleeDetails(s.From), "to": calleeDetails(s.To), "term": s.Term, "procedures": append([]string{}, s.Procedures...),
+		}}, nil))
+	})
+	return true
+}
+
+func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
+	p, _, err := m.activation(a)
+	if err != nil {
+		return s, err
+	}
+	s.Registration = p.Registration
+	if id, err := a.id(1, "to", false); err == nil && id != 0 {
+		s.To = strconv.FormatUint(uint64(id), 10)
+	} else if s.To, _, err = a.str(1, "to", false); err != nil || len(s.To) > maxCalleeName {
+		return s, a.invalid("to", "must be the instance, the name or the session id of a callee")
+	}
+	s.To = strings.Clone(strings.ToValidUTF8(s.To, "?"))
+	milliseconds, err := a.count(named, "timeout")
+	if s.Timeout = time.Duration(milliseconds) * time.Millisecond; err != nil || s.Timeout > maxSwitchoverTimeout {
+		return s, a.invalid("timeout", "must be a number of milliseconds from 1 to %d", maxSwitchoverTimeout.Milliseconds())
+	}
+	s.Force, err = a.boolean(named, "force")
+	return s, err
+}

@@ -26,14 +26,16 @@ func (v *CalleeList) countEjected(d *Declaration) {
 	v.avoidsEjected = ejected > 0 && ejected < len(v.Entries)
 }
 
-// Avoids reports whether calls avoid the callee because it is ejected.
-func (v *CalleeList) Avoids(e *Entry) bool { return v.avoidsEjected && e.EjectedUntil != 0 }
+// Avoids reports whether calls avoid the callee because it is ejected or unreachable.
+func (v *CalleeList) Avoids(e *Entry) bool {
+	return v.avoidsEjected && e.EjectedUntil != 0 || e.Unreachable()
+}
 
-// HasOther reports whether a callee that is not ejected can take the call now or as soon as it has
-// room. If there is none, the ejected ones get the call.
+// HasOther reports whether a callee that is not avoided can take the call now or as soon as it has
+// room. If there is none, the avoided ones get the call.
 func (v *CalleeList) HasOther(s *Skip) bool {
 	for i := range v.Entries {
-		if e := &v.Entries[i]; e.EjectedUntil == 0 && e.Eligible() && !s.refusedBy(e) && (!s.skipUnreachable || !e.Unreachable()) {
+		if e := &v.Entries[i]; !v.Avoids(e) && e.Eligible() && !s.refusedBy(e) {
 			return true
 		}
 	}

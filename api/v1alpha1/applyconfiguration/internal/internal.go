@@ -25,6 +25,23 @@ var parser *typed.Parser
 var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Action
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ActiveCause
+  scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ActiveChange
+  map:
+    fields:
+    - name: cause
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ActiveCause
+    - name: from
+      type:
+        scalar: string
+    - name: time
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: to
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.AllowedNamespaces
   map:
     fields:
@@ -80,6 +97,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: realm
       type:
         scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.BusyKeyPolicy
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CRACredential
   map:
     fields:
@@ -120,12 +139,27 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: key
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CallKey
+    - name: whenBusy
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.BusyKeyPolicy
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CalleeStatus
   map:
     fields:
+    - name: address
+      type:
+        scalar: string
+    - name: authid
+      type:
+        scalar: string
+    - name: away
+      type:
+        scalar: boolean
     - name: ejectedUntil
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: instance
+      type:
+        scalar: string
     - name: replica
       type:
         scalar: string
@@ -135,6 +169,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: stamp
       type:
         scalar: numeric
+    - name: unreachable
+      type:
+        scalar: boolean
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CertificateCredential
   map:
     fields:
@@ -246,6 +283,39 @@ var schemaYAML = typed.YAMLObject(`types:
         scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventLoopMode
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Failover
+  map:
+    fields:
+    - name: exclusive
+      type:
+        scalar: boolean
+    - name: failbackAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 30s
+    - name: finishWithin
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 20s
+    - name: maxAttempts
+      type:
+        scalar: numeric
+    - name: prefer
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: returnWithin
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: unreachableAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 3s
+    - name: unresponsiveAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.GossipKeyStatus
   map:
     fields:
@@ -933,6 +1003,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy
       default: Require
+    - name: failover
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Failover
     - name: hold
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -982,6 +1055,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: activeCallee
       type:
         scalar: string
+    - name: activeInstance
+      type:
+        scalar: string
     - name: calleeList
       type:
         list:
@@ -1002,10 +1078,19 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: ejectedCallees
       type:
         scalar: numeric
+    - name: lastActiveChange
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ActiveChange
     - name: observedGeneration
       type:
         scalar: numeric
     - name: registration
+      type:
+        scalar: numeric
+    - name: term
+      type:
+        scalar: numeric
+    - name: unreachableCallees
       type:
         scalar: numeric
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampRealm

@@ -37,6 +37,9 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
+    - jsonPath: .status.activeInstance
+      name: Instance
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Redundant")].status
       name: Redundant
       priority: 1
@@ -129,6 +132,96 @@ spec:
                 - Require
                 - Override
                 type: string
+              failover:
+                description: 'failover configures how a standby takes over. failover:
+                  {} has the defaults.'
+                properties:
+                  exclusive:
+                    description: |-
+                      exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
+                      activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router
+                      takes one to two seconds. It needs invoke single, first or last, and partitionPolicy Majority in the
+                      WampCluster.
+                    type: boolean
+                  failbackAfter:
+                    default: 30s
+                    description: |-
+                      failbackAfter is how long a preferred instance has to be registered and healthy before it replaces
+                      the active callee. A switchover is not undone until the preferred instance has restarted. A duration
+                      from 0s to 720h.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 0s to 720h, for example 30s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        <= duration('720h')
+                  finishWithin:
+                    default: 20s
+                    description: |-
+                      finishWithin is how long the active callee has to finish its calls in a planned change, while new
+                      calls wait. After that a switchover or a failback is given up; in other changes the next callee
+                      begins. A duration from 100ms to 5m.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 100ms to 5m, for example 20s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        >= duration('100ms') && duration(self) <= duration('5m')
+                  maxAttempts:
+                    description: |-
+                      maxAttempts is how often a call of an idempotent procedure is delivered at most, including the
+                      first time. From 1 to 16; absent, 16.
+                    format: int32
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: write a number of attempts from 1 to 16
+                      rule: self >= 1 && self <= 16
+                  prefer:
+                    description: |-
+                      prefer lists instances in the order in which they should be active; other callees come after them.
+                      An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  returnWithin:
+                    description: |-
+                      returnWithin is how long an instance keeps its place, its single registration and its keys after a
+                      router has ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash
+                      the standby takes over at once. A draining router keeps the place no longer than its drainTimeout.
+                      A duration from 0s to 5m; absent or 0s, no place is kept.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 0s to 5m, for example 5s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        <= duration('5m')
+                  unreachableAfter:
+                    default: 3s
+                    description: |-
+                      unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
+                      TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 2s to 1h, for example 3s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        >= duration('2s') && duration(self) <= duration('1h')
+                  unresponsiveAfter:
+                    description: |-
+                      unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects
+                      frozen processes, and works behind proxies and sidecars. It has to be longer than any handler blocks
+                      the callee. A duration from 1s to 1h; absent, only limits.keepAlive applies.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a duration from 1s to 1h, for example 10s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        >= duration('1s') && duration(self) <= duration('1h')
+                type: object
               hold:
                 description: |-
                   hold is how long a call waits while the procedure has no callee, so that the restart of the
@@ -442,6 +535,14 @@ spec:
                     x-kubernetes-validations:
                     - message: write either argument or keyword
                       rule: has(self.argument) != has(self.keyword)
+                  whenBusy:
+                    description: |-
+                      whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
+                      default, sends it to the next callee for that key. With Wait it waits for its own callee.
+                    enum:
+                    - Spill
+                    - Wait
+                    type: string
                 required:
                 - by
                 type: object
@@ -449,6 +550,9 @@ spec:
                 - fieldPath: .key
                   message: 'key needs by: Key'
                   rule: '!has(self.key) || self.by == ''Key'''
+                - fieldPath: .whenBusy
+                  message: 'whenBusy needs by: Key'
+                  rule: '!has(self.whenBusy) || self.by == ''Key'''
               standbys:
                 default: 1
                 description: |-
@@ -513,6 +617,16 @@ spec:
                 is a callee'
               rule: '!has(self.http) || self.invoke == ''random'' || self.invoke ==
                 ''roundrobin'''
+            - fieldPath: .failover.prefer
+              message: 'prefer needs invoke: first or last, which have standbys'
+              rule: '!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer)
+                == 0 || self.invoke == ''first'' || self.invoke == ''last'''
+            - fieldPath: .failover.exclusive
+              message: 'exclusive needs invoke: single, first or last, which have
+                one active callee'
+              rule: '!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive
+                || self.invoke == ''single'' || self.invoke == ''first'' || self.invoke
+                == ''last'''
           status:
             default:
               observedGeneration: -1
@@ -526,6 +640,11 @@ spec:
                   chooses one (single, first, last); "all" where it shares them (roundrobin, random);
                   "none" when there is no callee.
                 type: string
+              activeInstance:
+                description: |-
+                  activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
+                  where activeCallee is.
+                type: string
               calleeList:
                 description: calleeList has the first 20 callees in the order of the
                   list.
@@ -533,10 +652,24 @@ spec:
                   description: CalleeStatus is one callee, in the order in which the
                     invocation policy sees it.
                   properties:
+                    address:
+                      description: address is where the callee connected from.
+                      type: string
+                    authid:
+                      description: authid is that of the callee's session.
+                      type: string
+                    away:
+                      description: away is true while the callee's place is kept for
+                        failover.returnWithin.
+                      type: boolean
                     ejectedUntil:
                       description: ejectedUntil is when the callee gets calls again
                         that outlierDetection has ejected.
                       format: date-time
+                      type: string
+                    instance:
+                      description: instance is the name of the callee, if it has one;
+                        see failover.
                       type: string
                     replica:
                       description: replica is the router pod that the callee is connected
@@ -551,6 +684,10 @@ spec:
                         since 1970 at which it registered.'
                       format: int64
                       type: integer
+                    unreachable:
+                      description: unreachable is true while the callee's host does
+                        not acknowledge TCP.
+                      type: boolean
                   required:
                   - replica
                   - session
@@ -631,6 +768,29 @@ spec:
                   has ejected.
                 format: int32
                 type: integer
+              lastActiveChange:
+                description: lastActiveChange is the latest change of the active callee.
+                properties:
+                  cause:
+                    description: |-
+                      cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
+                      Switchover or Failback.
+                    type: string
+                  from:
+                    description: from names the previous callee as activeInstance
+                      does; absent if there was none.
+                    type: string
+                  time:
+                    description: time is when a router noticed the change.
+                    format: date-time
+                    type: string
+                  to:
+                    description: to names the new callee; absent if there is none.
+                    type: string
+                required:
+                - cause
+                - time
+                type: object
               observedGeneration:
                 description: observedGeneration is the generation that this status
                   speaks of.
@@ -641,6 +801,17 @@ spec:
                   registration is the id of the registration, the same on every router; absent when
                   nobody has registered the procedure.
                 format: int64
+                type: integer
+              term:
+                description: |-
+                  term identifies the activation of the active callee of a procedure with failover. With
+                  failover.exclusive it only grows.
+                format: int64
+                type: integer
+              unreachableCallees:
+                description: unreachableCallees is the number of callees whose host
+                  does not acknowledge TCP.
+                format: int32
                 type: integer
             type: object
         required:

@@ -22,6 +22,9 @@ type CalleeSelectionApplyConfiguration struct {
 	// is a string, a number, a boolean or binary data; a call without one goes to the callee that invoke
 	// chooses.
 	Key *CallKeyApplyConfiguration `json:"key,omitempty"`
+	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
+	// default, sends it to the next callee for that key. With Wait it waits for its own callee.
+	WhenBusy *apiv1alpha1.BusyKeyPolicy `json:"whenBusy,omitempty"`
 }
 
 // CalleeSelectionApplyConfiguration constructs a declarative configuration of the CalleeSelection type for use with
@@ -43,5 +46,13 @@ func (b *CalleeSelectionApplyConfiguration) WithBy(value apiv1alpha1.SelectionRu
 // If called multiple times, the Key field is set to the value of the last call.
 func (b *CalleeSelectionApplyConfiguration) WithKey(value *CallKeyApplyConfiguration) *CalleeSelectionApplyConfiguration {
 	b.Key = value
+	return b
+}
+
+// WithWhenBusy sets the WhenBusy field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the WhenBusy field is set to the value of the last call.
+func (b *CalleeSelectionApplyConfiguration) WithWhenBusy(value apiv1alpha1.BusyKeyPolicy) *CalleeSelectionApplyConfiguration {
+	b.WhenBusy = &value
 	return b
 }

@@ -19,6 +19,16 @@ type CalleeStatusApplyConfiguration struct {
 	Stamp *int64 `json:"stamp,omitempty"`
 	// ejectedUntil is when the callee gets calls again that outlierDetection has ejected.
 	EjectedUntil *v1.Time `json:"ejectedUntil,omitempty"`
+	// instance is the name of the callee, if it has one; see failover.
+	Instance *string `json:"instance,omitempty"`
+	// authid is that of the callee's session.
+	AuthID *string `json:"authid,omitempty"`
+	// address is where the callee connected from.
+	Address *string `json:"address,omitempty"`
+	// unreachable is true while the callee's host does not acknowledge TCP.
+	Unreachable *bool `json:"unreachable,omitempty"`
+	// away is true while the callee's place is kept for failover.returnWithin.
+	Away *bool `json:"away,omitempty"`
 }
 
 // CalleeStatusApplyConfiguration constructs a declarative configuration of the CalleeStatus type for use with
@@ -56,5 +66,45 @@ func (b *CalleeStatusApplyConfiguration) WithStamp(value int64) *CalleeStatusApp
 // If called multiple times, the EjectedUntil field is set to the value of the last call.
 func (b *CalleeStatusApplyConfiguration) WithEjectedUntil(value v1.Time) *CalleeStatusApplyConfiguration {
 	b.EjectedUntil = &value
+	return b
+}
+
+// WithInstance sets the Instance field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Instance field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithInstance(value string) *CalleeStatusApplyConfiguration {
+	b.Instance = &value
+	return b
+}
+
+// WithAuthID sets the AuthID field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AuthID field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithAuthID(value string) *CalleeStatusApplyConfiguration {
+	b.AuthID = &value
+	return b
+}
+
+// WithAddress sets the Address field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Address field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithAddress(value string) *CalleeStatusApplyConfiguration {
+	b.Address = &value
+	return b
+}
+
+// WithUnreachable sets the Unreachable field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Unreachable field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithUnreachable(value bool) *CalleeStatusApplyConfiguration {
+	b.Unreachable = &value
+	return b
+}
+
+// WithAway sets the Away field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Away field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithAway(value bool) *CalleeStatusApplyConfiguration {
+	b.Away = &value
 	return b
 }

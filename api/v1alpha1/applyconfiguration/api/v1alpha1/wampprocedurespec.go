@@ -43,6 +43,8 @@ type WampProcedureSpecApplyConfiguration struct {
 	// then, with every policy and selection. outlierDetection: {} has the defaults. Without it, no callee
 	// is ejected.
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
+	// failover configures how a standby takes over. failover: {} has the defaults.
+	Failover *FailoverApplyConfiguration `json:"failover,omitempty"`
 	// idempotent says that the procedure may be called twice for one call: when a callee, or its
 	// replica, is lost with the call, the call is sent to the next callee instead of being
 	// answered with wamp.error.canceled. Progressive calls are not sent again, nor is a call of
@@ -150,6 +152,14 @@ func (b *WampProcedureSpecApplyConfiguration) WithSelection(value *CalleeSelecti
 // If called multiple times, the OutlierDetection field is set to the value of the last call.
 func (b *WampProcedureSpecApplyConfiguration) WithOutlierDetection(value *OutlierDetectionApplyConfiguration) *WampProcedureSpecApplyConfiguration {
 	b.OutlierDetection = value
+	return b
+}
+
+// WithFailover sets the Failover field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Failover field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithFailover(value *FailoverApplyConfiguration) *WampProcedureSpecApplyConfiguration {
+	b.Failover = value
 	return b
 }
 

@@ -21,10 +21,20 @@ type WampProcedureStatusApplyConfiguration struct {
 	Callees *int32 `json:"callees,omitempty"`
 	// ejectedCallees is the number of callees that outlierDetection has ejected.
 	EjectedCallees *int32 `json:"ejectedCallees,omitempty"`
+	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
+	UnreachableCallees *int32 `json:"unreachableCallees,omitempty"`
 	// activeCallee is the callee that gets the calls, as replica/session, where the policy
 	// chooses one (single, first, last); "all" where it shares them (roundrobin, random);
 	// "none" when there is no callee.
 	ActiveCallee *string `json:"activeCallee,omitempty"`
+	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
+	// where activeCallee is.
+	ActiveInstance *string `json:"activeInstance,omitempty"`
+	// term identifies the activation of the active callee of a procedure with failover. With
+	// failover.exclusive it only grows.
+	Term *int64 `json:"term,omitempty"`
+	// lastActiveChange is the latest change of the active callee.
+	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`
 	// calleeList has the first 20 callees in the order of the list.
 	CalleeList []CalleeStatusApplyConfiguration `json:"calleeList,omitempty"`
 	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
@@ -70,11 +80,43 @@ func (b *WampProcedureStatusApplyConfiguration) WithEjectedCallees(value int32) 
 	return b
 }
 
+// WithUnreachableCallees sets the UnreachableCallees field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the UnreachableCallees field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithUnreachableCallees(value int32) *WampProcedureStatusApplyConfiguration {
+	b.UnreachableCallees = &value
+	return b
+}
+
 // WithActiveCallee sets the ActiveCallee field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the ActiveCallee field is set to the value of the last call.
 func (b *WampProcedureStatusApplyConfiguration) WithActiveCallee(value string) *WampProcedureStatusApplyConfiguration {
 	b.ActiveCallee = &value
+	return b
+}
+
+// WithActiveInstance sets the ActiveInstance field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ActiveInstance field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithActiveInstance(value string) *WampProcedureStatusApplyConfiguration {
+	b.ActiveInstance = &value
+	return b
+}
+
+// WithTerm sets the Term field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Term field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithTerm(value int64) *WampProcedureStatusApplyConfiguration {
+	b.Term = &value
+	return b
+}
+
+// WithLastActiveChange sets the LastActiveChange field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LastActiveChange field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithLastActiveChange(value *ActiveChangeApplyConfiguration) *WampProcedureStatusApplyConfiguration {
+	b.LastActiveChange = value
 	return b
 }
 

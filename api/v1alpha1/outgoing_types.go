@@ -3,12 +3,16 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // HTTPTarget describes the requests of a webhook or a procedure.
+// +kubebuilder:validation:XValidation:rule="has(self.url) != has(self.urlSecretRef)",message="write either url or urlSecretRef"
 type HTTPTarget struct {
 	// url of the requests. spec.egress of the WampCluster has to allow its host.
-	// +required
+	// +optional
 	// +kubebuilder:validation:MaxLength=2048
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/:][^\\\\s?#@/]*([/?][^\\\\s#]*)?$') && isURL(self)",message="write an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
-	URL string `json:"url"`
+	URL string `json:"url,omitempty"`
+	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
+	// +optional
+	URLSecretRef *SecretKeyReference `json:"urlSecretRef,omitempty"`
 	// method of the requests.
 	// +optional
 	// +kubebuilder:default=POST
@@ -20,7 +24,8 @@ type HTTPTarget struct {
 	// +kubebuilder:validation:MaxItems=16
 	Headers []HTTPHeader `json:"headers,omitempty"`
 	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-	// by a key in base64. Without it requests are not signed.
+	// by a key in base64. Several of them, separated by white space, give one signature each. Without it
+	// requests are not signed.
 	// +optional
 	SigningSecretRef *SecretKeyReference `json:"signingSecretRef,omitempty"`
 	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.

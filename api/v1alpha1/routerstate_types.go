@@ -47,6 +47,9 @@ type RouterReplicaState struct {
 	// Lookup is what is wrong with the host names by which the replica looks for others; absent when
 	// each address behind them led to a replica.
 	Lookup *RouterLookupState `json:"lookup,omitempty"`
+	// UnknownTokenKeys has, by issuer, when a token last came whose key the replica does not have, in
+	// seconds since 1970. The operator reads the keys of the issuer again when the time changes.
+	UnknownTokenKeys map[string]int64 `json:"unknownTokenKeys,omitempty"`
 }
 
 // RouterLookupState is what is wrong with the host names of the other replicas.

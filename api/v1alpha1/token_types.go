@@ -3,7 +3,7 @@ package v1alpha1
 // TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
 // ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
 // in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-// every minute. So log-ins work while issuer and operator are down.
+// every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
 // +kubebuilder:validation:XValidation:rule="has(self.role) || has(self.roleClaim)",message="add role, roleClaim, or both: a client needs a role"
 type TokenIssuer struct {
 	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
@@ -12,19 +12,34 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=512
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="write the issuer as an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
 	Issuer string `json:"issuer"`
+	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
+	// Azure AD B2C.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+/[^\\\\s#]*$')",message="write an https URL, for example https://login.example.com/.well-known/openid-configuration"
+	DiscoveryURL string `json:"discoveryURL,omitempty"`
 	// audience that the tokens must have in the claim aud. Give these routers an audience of their own,
 	// so that a token that was made for them opens nothing else.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	Audience string `json:"audience"`
-	// authidClaim is the claim whose value becomes the authid of the client; sub when absent.
+	// audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
+	// of Amazon Cognito.
+	// +optional
+	// +kubebuilder:validation:MaxLength=255
+	// +kubebuilder:validation:MinLength=1
+	AudienceClaim string `json:"audienceClaim,omitempty"`
+	// authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
+	// that users cannot change. With email or phone_number, a token that marks the value as not verified is
+	// refused.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	AuthIDClaim string `json:"authidClaim,omitempty"`
-	// roleClaim is the claim that names the client's role: a text or a list of texts, of which the first
-	// that is a role of this realm counts. A claim inside another one is written with a dot, for example
+	// roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
+	// separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
+	// one that comes first in roles. A claim inside another one is written with a dot, for example
 	// realm_access.roles.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255

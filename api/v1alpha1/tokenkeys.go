@@ -19,11 +19,11 @@ func (t *TokenIssuer) KeysPlace() SecretKeyReference {
 	switch {
 	case t.KeysRef != nil:
 		return *t.KeysRef
-	case t.CertificateAuthority == "":
+	case t.CertificateAuthority == "" && t.DiscoveryURL == "":
 		return SecretKeyReference{Name: IssuerKeysName, Key: t.Issuer}
 	}
-	// Realms that trust other authorities must not share keys.
-	trusted := sha256.Sum256([]byte(t.CertificateAuthority))
+	// Realms that trust other authorities or discovery documents must not share keys.
+	trusted := sha256.Sum256([]byte(t.CertificateAuthority + t.DiscoveryURL))
 	return SecretKeyReference{Name: IssuerKeysName, Key: t.Issuer + " " + hex.EncodeToString(trusted[:8])}
 }
 

@@ -68,6 +68,7 @@ func (r *WampRealm) Validate() error {
 	errs = append(errs, validatePrincipals(spec, &r.Spec)...)
 	errs = append(errs, validateAuthenticators(spec, &r.Spec)...)
 	errs = append(errs, validateTokens(spec, &r.Spec)...)
+	errs = append(errs, validateGrants(spec, &r.Spec)...)
 	errs = append(errs, validateWebhooks(spec.Child("webhooks"), r.Spec.Webhooks)...)
 	return errs.ToAggregate()
 }

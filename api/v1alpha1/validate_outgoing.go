@@ -15,6 +15,7 @@ const (
 	sayEgressHost     = "write a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
 	sayEgressPorts    = "write ports from 1 to 65535"
 	sayTargetURL      = "write an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
+	sayURLSource      = "write either url or urlSecretRef"
 	sayHeaderName     = "write a header name of letters, digits, '-', '_' and '.', for example Authorization"
 	sayHeaderReserved = "the router controls this header: remove it"
 	sayHeaderSource   = "write either value or secretRef"
@@ -130,7 +131,12 @@ func (s *WampProcedureSpec) validateHTTP(at *field.Path) (errs field.ErrorList) 
 func validateTarget(at *field.Path, t *HTTPTarget) field.ErrorList {
 	errs := slices.Concat(validateLength(at.Child("url"), t.URL, maxURLLength),
 		validateEnum(at.Child("method"), t.Method, "POST", "PUT", "PATCH"), validateTimeout(at.Child("timeout"), t.Timeout))
-	if !ValidTargetURL(t.URL) {
+	switch {
+	case (t.URL != "") == (t.URLSecretRef != nil):
+		errs = append(errs, field.Invalid(at, t.URL, sayURLSource))
+	case t.URLSecretRef != nil:
+		errs = append(errs, validateSecretKey(at.Child("urlSecretRef"), *t.URLSecretRef)...)
+	case !ValidTargetURL(t.URL):
 		errs = append(errs, field.Invalid(at.Child("url"), t.URL, sayTargetURL))
 	}
 	if t.SigningSecretRef != nil {

@@ -13,6 +13,7 @@ const (
 	sayNoTokenRole  = "add role, roleClaim, or both: a client needs a role"
 	sayIssuerTwice  = "two entries of tokens have the same issuer and audience: keep one of the two"
 	sayIssuer       = "write the issuer as an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
+	sayDiscoveryURL = "write an https URL, for example https://login.example.com/.well-known/openid-configuration"
 	sayAudience     = "write the audience that the tokens have in aud"
 	sayCookie       = "write the name of a cookie, for example session"
 	sayAccountNamed = "write the name of a ServiceAccount"
@@ -22,14 +23,16 @@ const (
 const (
 	maxTokenIssuers = 8
 	maxIssuerLength = 512
+	maxDiscoveryURL = 1024
 	maxClaimLength  = 255
 	maxAccountName  = 253
 	maxAuthorities  = 65536
 )
 
 var (
-	issuerURL  = regexp.MustCompile(`^https://[^\t\n\f\r ?#@/]+(/[^\t\n\f\r ?#]*)?$`)
-	cookieName = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+	issuerURL    = regexp.MustCompile(`^https://[^\t\n\f\r ?#@/]+(/[^\t\n\f\r ?#]*)?$`)
+	discoveryURL = regexp.MustCompile(`^https://[^\s?#@/]+/[^\s#]*$`)
+	cookieName   = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 )
 
 func validateTokens(spec *field.Path, realm *WampRealmSpec) (errs field.ErrorList) {
@@ -58,6 +61,11 @@ func validateTokenIssuer(at *field.Path, t *TokenIssuer) (errs field.ErrorList) 
 	if !issuerURL.MatchString(t.Issuer) {
 		errs = append(errs, field.Invalid(at.Child("issuer"), t.Issuer, sayIssuer))
 	}
+	errs = append(errs, validateLength(at.Child("discoveryURL"), t.DiscoveryURL, maxDiscoveryURL)...)
+	if t.DiscoveryURL != "" && !discoveryURL.MatchString(t.DiscoveryURL) {
+		errs = append(errs, field.Invalid(at.Child("discoveryURL"), t.DiscoveryURL, sayDiscoveryURL))
+	}
+	errs = append(errs, validateLength(at.Child("audienceClaim"), t.AudienceClaim, maxClaimLength)...)
 	errs = append(errs, validateLength(at.Child("audience"), t.Audience, maxClaimLength)...)
 	if t.Audience == "" {
 		errs = append(errs, field.Required(at.Child("audience"), sayAudience))

@@ -189,6 +189,21 @@ type WampRealmSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=64
 	Webhooks []Webhook `json:"webhooks,omitempty"`
+	// authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
+	// authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	AuthGrants []AuthGrant `json:"authGrants,omitempty"`
+	// procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
+	// own namespace always may: list only that one to exclude all others. When absent, every namespace that
+	// the WampCluster allows.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="list at least one name of a namespace, or '*' for all"
+	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 
 // WampRealmStatus says whether the routers serve the realm.

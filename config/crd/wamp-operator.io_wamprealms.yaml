@@ -78,6 +78,43 @@ spec:
                 required:
                 - role
                 type: object
+              authGrants:
+                description: |-
+                  authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
+                  authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+                items:
+                  description: |-
+                    AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
+                    authorizer. Routers call it without a permission, with arguments from the clients of those realms.
+                  properties:
+                    namespaces:
+                      description: namespaces of those WampRealms. "*" is every namespace
+                        that the WampCluster allows.
+                      items:
+                        maxLength: 63
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      x-kubernetes-validations:
+                      - message: list at least one name of a namespace, or '*' for
+                          all
+                        rule: self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))
+                    procedure:
+                      description: procedure is the exact URI.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write a URI of components with one dot between them,
+                          without white space and '#', for example com.example.authenticate
+                        rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
+                  required:
+                  - namespaces
+                  - procedure
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
               authenticators:
                 description: authenticators are procedures that are asked about clients
                   whom principals does not name.
@@ -587,6 +624,20 @@ spec:
                 x-kubernetes-list-map-keys:
                 - authid
                 x-kubernetes-list-type: map
+              procedureNamespaces:
+                description: |-
+                  procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
+                  own namespace always may: list only that one to exclude all others. When absent, every namespace that
+                  the WampCluster allows.
+                items:
+                  maxLength: 63
+                  type: string
+                maxItems: 256
+                type: array
+                x-kubernetes-list-type: atomic
+                x-kubernetes-validations:
+                - message: list at least one name of a namespace, or '*' for all
+                  rule: self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))
               realm:
                 description: realm is the URI that clients write in HELLO. At most
                   255 characters.
@@ -751,7 +802,7 @@ spec:
                     TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
                     ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
                     in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-                    every minute. So log-ins work while issuer and operator are down.
+                    every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
                   properties:
                     audience:
                       description: |-
@@ -760,9 +811,18 @@ spec:
                       maxLength: 255
                       minLength: 1
                       type: string
+                    audienceClaim:
+                      description: |-
+                        audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
+                        of Amazon Cognito.
+                      maxLength: 255
+                      minLength: 1
+                      type: string
                     authidClaim:
-                      description: authidClaim is the claim whose value becomes the
-                        authid of the client; sub when absent.
+                      description: |-
+                        authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
+                        that users cannot change. With email or phone_number, a token that marks the value as not verified is
+                        refused.
                       maxLength: 255
                       minLength: 1
                       type: string
@@ -781,6 +841,15 @@ spec:
                       x-kubernetes-validations:
                       - message: write the name of a cookie, for example session
                         rule: self.matches('^[A-Za-z0-9_.-]+$')
+                    discoveryURL:
+                      description: |-
+                        discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
+                        Azure AD B2C.
+                      maxLength: 1024
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write an https URL, for example https://login.example.com/.well-known/openid-configuration
+                        rule: self.matches('^https://[^\\s?#@/]+/[^\\s#]*$')
                     issuer:
                       description: |-
                         issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
@@ -823,8 +892,9 @@ spec:
                       type: string
                     roleClaim:
                       description: |-
-                        roleClaim is the claim that names the client's role: a text or a list of texts, of which the first
-                        that is a role of this realm counts. A claim inside another one is written with a dot, for example
+                        roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
+                        separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
+                        one that comes first in roles. A claim inside another one is written with a dot, for example
                         realm_access.roles.
                       maxLength: 255
                       minLength: 1
@@ -961,7 +1031,8 @@ spec:
                     signingSecretRef:
                       description: |-
                         signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-                        by a key in base64. Without it requests are not signed.
+                        by a key in base64. Several of them, separated by white space, give one signature each. Without it
+                        requests are not signed.
                       properties:
                         key:
                           description: key in the Secret's data.
@@ -1010,10 +1081,32 @@ spec:
                           white space and '#', for example https://api.example.com/orders
                         rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                           && isURL(self)
+                    urlSecretRef:
+                      description: urlSecretRef names a value in a Secret that is
+                        the URL, for URLs with a token in them.
+                      properties:
+                        key:
+                          description: key in the Secret's data.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write a key of the Secret's data
+                            rule: self.size() > 0
+                        name:
+                          description: name of the Secret.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write the name of a Secret
+                            rule: self.size() > 0
+                      required:
+                      - key
+                      - name
+                      type: object
+                      x-kubernetes-map-type: atomic
                   required:
                   - name
                   - uri
-                  - url
                   type: object
                   x-kubernetes-validations:
                   - message: 'with match: exact write a URI of components with one
@@ -1026,6 +1119,8 @@ spec:
                   - message: 'with match: wildcard write a URI in which an empty component
                       stands for any, for example com..add'
                     rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
+                  - message: write either url or urlSecretRef
+                    rule: has(self.url) != has(self.urlSecretRef)
                 maxItems: 64
                 type: array
                 x-kubernetes-list-map-keys:

@@ -26,6 +26,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AuthenticatorApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AuthenticatorCRA"):
 		return &apiv1alpha1.AuthenticatorCRAApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AuthGrant"):
+		return &apiv1alpha1.AuthGrantApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Authorizer"):
 		return &apiv1alpha1.AuthorizerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CalleeSelection"):

@@ -293,6 +293,16 @@ metadata: {name: local-callee}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LocalFirst}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: grants}
+spec: {clusterRef: {name: demo}, realm: realm1, procedureNamespaces: [a], authGrants: [{procedure: a, namespaces: ["*"]}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: secret-url}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, urlSecretRef: {name: a, key: b}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: egress}
 spec: {egress: {allow: [{host: "*", ports: [443]}, {host: "*.a.test"}, {host: "::1"}, {host: 10.0.0.0/8}]}}

@@ -883,6 +883,31 @@ metadata: {name: webhook-queue, annotations: {says: "spec.webhooks[0].queueLengt
 spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, queueLength: 0, url: "https://a.test"}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: webhook-no-url, annotations: {says: "spec.webhooks[0]|write either url or urlSecretRef"}}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: grant-procedure, annotations: {says: "spec.authGrants[0].procedure|write a URI of components"}}
+spec: {clusterRef: {name: demo}, realm: realm1, authGrants: [{procedure: a., namespaces: [a]}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: grant-namespaces, annotations: {says: "spec.authGrants[0].namespaces|list at least one name"}}
+spec: {clusterRef: {name: demo}, realm: realm1, authGrants: [{procedure: a, namespaces: [team-*]}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: procedure-namespaces, annotations: {says: "spec.procedureNamespaces|list at least one name"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedureNamespaces: []}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: token-discovery, annotations: {says: "spec.tokens[0].discoveryURL|write an https URL"}}
+spec: {clusterRef: {name: demo}, realm: realm1, tokens: [{issuer: "https://a.test", discoveryURL: "http://a.test/d", audience: a, roleClaim: r}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: egress-host, annotations: {says: "spec.egress.allow[0].host|write a host in lower case"}}
 spec: {egress: {allow: [{host: "a.test:443"}]}}

@@ -58,6 +58,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: role
       type:
         scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthGrant
+  map:
+    fields:
+    - name: namespaces
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: procedure
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthMethod
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Authenticator
@@ -383,6 +395,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: url
       type:
         scalar: string
+    - name: urlSecretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InvocationPolicy
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.IssuerReference
@@ -808,6 +823,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: audience
       type:
         scalar: string
+    - name: audienceClaim
+      type:
+        scalar: string
     - name: authidClaim
       type:
         scalar: string
@@ -815,6 +833,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     - name: cookie
+      type:
+        scalar: string
+    - name: discoveryURL
       type:
         scalar: string
     - name: issuer
@@ -1119,6 +1140,12 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: anonymous
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AnonymousAccess
+    - name: authGrants
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthGrant
+          elementRelationship: atomic
     - name: authenticators
       type:
         list:
@@ -1148,6 +1175,12 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - authid
+    - name: procedureNamespaces
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
     - name: realm
       type:
         scalar: string
@@ -1242,6 +1275,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: url
       type:
         scalar: string
+    - name: urlSecretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
 - name: io.k8s.api.core.v1.Affinity
   map:
     fields:

@@ -335,7 +335,8 @@ spec:
                   signingSecretRef:
                     description: |-
                       signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-                      by a key in base64. Without it requests are not signed.
+                      by a key in base64. Several of them, separated by white space, give one signature each. Without it
+                      requests are not signed.
                     properties:
                       key:
                         description: key in the Secret's data.
@@ -376,9 +377,33 @@ spec:
                         white space and '#', for example https://api.example.com/orders
                       rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                         && isURL(self)
-                required:
-                - url
+                  urlSecretRef:
+                    description: urlSecretRef names a value in a Secret that is the
+                      URL, for URLs with a token in them.
+                    properties:
+                      key:
+                        description: key in the Secret's data.
+                        maxLength: 253
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write a key of the Secret's data
+                          rule: self.size() > 0
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write the name of a Secret
+                          rule: self.size() > 0
+                    required:
+                    - key
+                    - name
+                    type: object
+                    x-kubernetes-map-type: atomic
                 type: object
+                x-kubernetes-validations:
+                - message: write either url or urlSecretRef
+                  rule: has(self.url) != has(self.urlSecretRef)
               idempotent:
                 description: |-
                   idempotent says that the procedure may be called twice for one call: when a callee, or its

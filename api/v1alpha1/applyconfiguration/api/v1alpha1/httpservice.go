@@ -39,6 +39,14 @@ func (b *HTTPServiceApplyConfiguration) WithURL(value string) *HTTPServiceApplyC
 	return b
 }
 
+// WithURLSecretRef sets the URLSecretRef field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the URLSecretRef field is set to the value of the last call.
+func (b *HTTPServiceApplyConfiguration) WithURLSecretRef(value *SecretKeyReferenceApplyConfiguration) *HTTPServiceApplyConfiguration {
+	b.HTTPTargetApplyConfiguration.URLSecretRef = value
+	return b
+}
+
 // WithMethod sets the Method field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Method field is set to the value of the last call.

@@ -13,12 +13,15 @@ import (
 type HTTPTargetApplyConfiguration struct {
 	// url of the requests. spec.egress of the WampCluster has to allow its host.
 	URL *string `json:"url,omitempty"`
+	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
+	URLSecretRef *SecretKeyReferenceApplyConfiguration `json:"urlSecretRef,omitempty"`
 	// method of the requests.
 	Method *string `json:"method,omitempty"`
 	// headers are added to each request. At most 16.
 	Headers []HTTPHeaderApplyConfiguration `json:"headers,omitempty"`
 	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-	// by a key in base64. Without it requests are not signed.
+	// by a key in base64. Several of them, separated by white space, give one signature each. Without it
+	// requests are not signed.
 	SigningSecretRef *SecretKeyReferenceApplyConfiguration `json:"signingSecretRef,omitempty"`
 	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
@@ -35,6 +38,14 @@ func HTTPTarget() *HTTPTargetApplyConfiguration {
 // If called multiple times, the URL field is set to the value of the last call.
 func (b *HTTPTargetApplyConfiguration) WithURL(value string) *HTTPTargetApplyConfiguration {
 	b.URL = &value
+	return b
+}
+
+// WithURLSecretRef sets the URLSecretRef field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the URLSecretRef field is set to the value of the last call.
+func (b *HTTPTargetApplyConfiguration) WithURLSecretRef(value *SecretKeyReferenceApplyConfiguration) *HTTPTargetApplyConfiguration {
+	b.URLSecretRef = value
 	return b
 }
 

@@ -8,18 +8,27 @@ package v1alpha1
 // TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
 // ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
 // in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-// every minute. So log-ins work while issuer and operator are down.
+// every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
 type TokenIssuerApplyConfiguration struct {
 	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
 	// (/.well-known/openid-configuration) has to name it too.
 	Issuer *string `json:"issuer,omitempty"`
+	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
+	// Azure AD B2C.
+	DiscoveryURL *string `json:"discoveryURL,omitempty"`
 	// audience that the tokens must have in the claim aud. Give these routers an audience of their own,
 	// so that a token that was made for them opens nothing else.
 	Audience *string `json:"audience,omitempty"`
-	// authidClaim is the claim whose value becomes the authid of the client; sub when absent.
+	// audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
+	// of Amazon Cognito.
+	AudienceClaim *string `json:"audienceClaim,omitempty"`
+	// authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
+	// that users cannot change. With email or phone_number, a token that marks the value as not verified is
+	// refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
-	// roleClaim is the claim that names the client's role: a text or a list of texts, of which the first
-	// that is a role of this realm counts. A claim inside another one is written with a dot, for example
+	// roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
+	// separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
+	// one that comes first in roles. A claim inside another one is written with a dot, for example
 	// realm_access.roles.
 	RoleClaim *string `json:"roleClaim,omitempty"`
 	// role of clients whose token names no role of this realm. Without it they are refused.
@@ -49,11 +58,27 @@ func (b *TokenIssuerApplyConfiguration) WithIssuer(value string) *TokenIssuerApp
 	return b
 }
 
+// WithDiscoveryURL sets the DiscoveryURL field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the DiscoveryURL field is set to the value of the last call.
+func (b *TokenIssuerApplyConfiguration) WithDiscoveryURL(value string) *TokenIssuerApplyConfiguration {
+	b.DiscoveryURL = &value
+	return b
+}
+
 // WithAudience sets the Audience field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Audience field is set to the value of the last call.
 func (b *TokenIssuerApplyConfiguration) WithAudience(value string) *TokenIssuerApplyConfiguration {
 	b.Audience = &value
+	return b
+}
+
+// WithAudienceClaim sets the AudienceClaim field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AudienceClaim field is set to the value of the last call.
+func (b *TokenIssuerApplyConfiguration) WithAudienceClaim(value string) *TokenIssuerApplyConfiguration {
+	b.AudienceClaim = &value
 	return b
 }
 

@@ -50,6 +50,13 @@ type WampRealmSpecApplyConfiguration struct {
 	// webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
 	// them first.
 	Webhooks []WebhookApplyConfiguration `json:"webhooks,omitempty"`
+	// authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
+	// authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+	AuthGrants []AuthGrantApplyConfiguration `json:"authGrants,omitempty"`
+	// procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
+	// own namespace always may: list only that one to exclude all others. When absent, every namespace that
+	// the WampCluster allows.
+	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 
 // WampRealmSpecApplyConfiguration constructs a declarative configuration of the WampRealmSpec type for use with
@@ -172,6 +179,29 @@ func (b *WampRealmSpecApplyConfiguration) WithWebhooks(values ...*WebhookApplyCo
 			panic("nil value passed to WithWebhooks")
 		}
 		b.Webhooks = append(b.Webhooks, *values[i])
+	}
+	return b
+}
+
+// WithAuthGrants adds the given value to the AuthGrants field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the AuthGrants field.
+func (b *WampRealmSpecApplyConfiguration) WithAuthGrants(values ...*AuthGrantApplyConfiguration) *WampRealmSpecApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithAuthGrants")
+		}
+		b.AuthGrants = append(b.AuthGrants, *values[i])
+	}
+	return b
+}
+
+// WithProcedureNamespaces adds the given value to the ProcedureNamespaces field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the ProcedureNamespaces field.
+func (b *WampRealmSpecApplyConfiguration) WithProcedureNamespaces(values ...string) *WampRealmSpecApplyConfiguration {
+	for i := range values {
+		b.ProcedureNamespaces = append(b.ProcedureNamespaces, values[i])
 	}
 	return b
 }

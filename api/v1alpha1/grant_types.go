@@ -1,0 +1,18 @@
+package v1alpha1
+
+// AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
+// authorizer. Routers call it without a permission, with arguments from the clients of those realms.
+type AuthGrant struct {
+	// procedure is the exact URI.
+	// +required
+	// +kubebuilder:validation:MaxLength=255
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="write a URI of components with one dot between them, without white space and '#', for example com.example.authenticate"
+	Procedure string `json:"procedure"`
+	// namespaces of those WampRealms. "*" is every namespace that the WampCluster allows.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="list at least one name of a namespace, or '*' for all"
+	Namespaces []string `json:"namespaces"`
+}

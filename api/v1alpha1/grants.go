@@ -1,0 +1,97 @@
+package v1alpha1
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+)
+
+const (
+	sayNamespaces = "list at least one name of a namespace, or '*' for all"
+
+	maxAuthGrants = 16
+	maxNamespaces = 256
+)
+
+var namespacePattern = regexp.MustCompile(`^([*]|[-a-z0-9]+)$`)
+
+// CheckAuthGrants returns an error if an authenticator or authorizer is in a realm of another namespace that
+// has no grant for it. realms has the WampRealms of the cluster by spec.realm.
+func (r *WampRealm) CheckAuthGrants(realms map[string]*WampRealm) error {
+	for _, a := range r.Spec.Authenticators {
+		if err := realms[a.Realm].checkAuthGrant("authenticator", a.Procedure, r.Namespace); err != nil {
+			return err
+		}
+	}
+	for _, role := range r.Spec.Roles {
+		if a := role.Authorizer; a != nil {
+			if err := realms[a.Realm].checkAuthGrant("authorizer", a.Procedure, r.Namespace); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *WampRealm) checkAuthGrant(use, procedure, namespace string) error {
+	if r == nil || r.isIn(namespace) || slices.ContainsFunc(r.Spec.AuthGrants, func(g AuthGrant) bool {
+		return g.Procedure == procedure && listsNamespace(g.Namespaces, namespace)
+	}) {
+		return nil
+	}
+	return fmt.Errorf("the %s %s is in a realm of another namespace: add {procedure: %s, namespaces: [%s]} to spec.authGrants of WampRealm %s/%s",
+		use, procedure, procedure, namespace, r.Namespace, r.Name)
+}
+
+// CheckProcedureNamespace returns an error if WampProcedures of a namespace may not declare procedures of
+// the realm.
+func (r *WampRealm) CheckProcedureNamespace(namespace string) error {
+	if r.isIn(namespace) || len(r.Spec.ProcedureNamespaces) == 0 || listsNamespace(r.Spec.ProcedureNamespaces, namespace) {
+		return nil
+	}
+	return fmt.Errorf("the realm %s accepts no WampProcedures of the namespace %s: add it to spec.procedureNamespaces of WampRealm %s/%s",
+		r.Spec.Realm, namespace, r.Namespace, r.Name)
+}
+
+// isIn reports whether the realm is in a namespace. A manifest without a namespace can be applied to any.
+func (r *WampRealm) isIn(namespace string) bool {
+	return r.Namespace == namespace || r.Namespace == "" || namespace == ""
+}
+
+func listsNamespace(list []string, namespace string) bool {
+	return slices.Contains(list, namespace) || slices.Contains(list, "*")
+}
+
+func validateGrants(spec *field.Path, realm *WampRealmSpec) (errs field.ErrorList) {
+	if realm.ProcedureNamespaces != nil {
+		errs = validateNamespaces(spec.Child("procedureNamespaces"), realm.ProcedureNamespaces)
+	}
+	path := spec.Child("authGrants")
+	if n := len(realm.AuthGrants); n > maxAuthGrants {
+		errs = append(errs, field.TooMany(path, n, maxAuthGrants))
+	}
+	for i, g := range realm.AuthGrants {
+		procedure := path.Index(i).Child("procedure")
+		if !validURI(g.Procedure) {
+			errs = append(errs, field.Invalid(procedure, g.Procedure, sayAuthenticatorURI))
+		}
+		errs = slices.Concat(errs, validateLength(procedure, g.Procedure, MaxURILength),
+			validateNamespaces(path.Index(i).Child("namespaces"), g.Namespaces))
+	}
+	return errs
+}
+
+func validateNamespaces(at *field.Path, names []string) (errs field.ErrorList) {
+	if len(names) > maxNamespaces {
+		errs = append(errs, field.TooMany(at, len(names), maxNamespaces))
+	}
+	if len(names) == 0 || !all(names, namespacePattern.MatchString) {
+		errs = append(errs, field.Invalid(at, names, sayNamespaces))
+	}
+	for i, name := range names {
+		errs = append(errs, validateLength(at.Index(i), name, maxNameLength)...)
+	}
+	return errs
+}

@@ -60,7 +60,7 @@ const authenticatorWait = 5 * time.Second
 // newAttempt returns the input of authentication for a client.
 func (r *Router) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attempt, error) {
 	a := &auth.Attempt{
-		Methods: hello.AuthMethods, AuthID: hello.AuthID,
+		Methods: hello.AuthMethods, AuthID: hello.AuthID, AuthRole: hello.AuthRole,
 		Guest:      "anonymous-" + strconv.FormatUint(uint64(wamp.RandomID()), 36),
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s) },

@@ -2,6 +2,7 @@ package router
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"time"
 
@@ -27,6 +28,8 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		KeysError: r.keys.text(),
 		Waiting:   r.waiting(),
 		Lookup:    r.lookup(),
+
+		UnknownTokenKeys: r.realms.unknownTokenKeys(),
 	}
 }
 
@@ -105,8 +108,8 @@ func (r *Router) hasJoined() bool {
 }
 
 // watchReadiness notifies the state stream when the readiness of the replica changes, when it joins
-// or leaves a minority, and at most once a second when it waits for something else or the addresses
-// of the others change.
+// or leaves a minority, and at most once a second when it waits for something else, the addresses
+// of the others change, or a token has an unknown key.
 func (r *Router) watchReadiness() {
 	look := time.NewTicker(readinessEvery)
 	defer look.Stop()
@@ -114,12 +117,17 @@ func (r *Router) watchReadiness() {
 	var waiting string
 	var lookup *v1alpha1.RouterLookupState
 	var told time.Time
+	var unknownKeys map[string]int64
 	for {
 		if time.Since(told) >= time.Second {
 			if why, found := r.waiting(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
 				waiting, lookup, told = why, found, time.Now()
 				r.admin.Changed(admin.ProcedureKey{})
 			}
+		}
+		if now := r.realms.unknownTokenKeys(); time.Since(told) >= time.Second && !maps.Equal(now, unknownKeys) {
+			unknownKeys, told = now, time.Now()
+			r.admin.Changed(admin.ProcedureKey{})
 		}
 		if now := len(r.Missing()) == 0; now != ready {
 			ready = now

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -23,10 +24,13 @@ type issuer struct {
 	// only refuses tokens that have further audiences.
 	only                           bool
 	authIDClaim, roleClaim, cookie string
-	role                           string
+	audienceClaim, role            string
 	verifier                       *oidc.IDTokenVerifier
 	// missing is why there are no keys; nil when there are.
 	missing error
+	keyIDs  []string
+	// unknownKey is when a token last named a key that is not in keyIDs, in seconds since 1970.
+	unknownKey atomic.Int64
 }
 
 // algorithms are the signatures that are accepted: all with a public key.
@@ -38,6 +42,7 @@ var algorithms = []string{
 func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	i := &issuer{
 		name: t.Issuer, audience: t.Audience, authIDClaim: orElse(t.AuthIDClaim, "sub"), roleClaim: t.RoleClaim, cookie: t.Cookie, role: t.Role,
+		audienceClaim: t.AudienceClaim,
 	}
 	place := t.KeysPlace()
 	i.use(secrets.plain(place))
@@ -81,6 +86,7 @@ func (i *issuer) use(set []byte, err error) {
 		var key jose.JSONWebKey
 		if json.Unmarshal(raw, &key) == nil && key.IsPublic() && key.Valid() && key.Use != "enc" {
 			public = append(public, key.Key)
+			i.keyIDs = append(i.keyIDs, key.KeyID)
 		}
 	}
 	if err == nil && len(public) == 0 {
@@ -88,55 +94,47 @@ func (i *issuer) use(set []byte, err error) {
 	}
 	i.missing = err
 	i.verifier = oidc.NewVerifier(i.name, &oidc.StaticKeySet{PublicKeys: public}, &oidc.Config{
-		ClientID: i.audience, SupportedSigningAlgs: algorithms,
+		SupportedSigningAlgs: algorithms,
+		SkipClientIDCheck:    true, // verify checks the audience, which may be in another claim
 	})
 }
 
 // verify checks a token. The error is a *Refusal.
 func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	if i.missing != nil {
+		i.unknownKey.Store(time.Now().Unix())
 		return nil, &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router has no keys of the token's issuer", Temporary: true,
 			Cause: fmt.Errorf("issuer %s: %w", i.name, i.missing)}
 	}
-	verified, err := i.verifier.Verify(ctx, token)
-	var expired *oidc.TokenExpiredError
-	switch {
-	case errors.As(err, &expired):
-		return nil, refusedToken("the token expired at %s: get a new one", expired.Expiry.UTC().Format(time.RFC3339))
-	case err != nil:
-		return nil, i.explain(token)
-	case i.only && len(verified.Audience) != 1:
-		return nil, refusedToken("the token has the audiences %.300q: request one with the audience %q alone", verified.Audience, i.audience)
-	}
-	p := &proof{subject: verified.Subject, expires: verified.Expiry}
-	if err := verified.Claims(&p.claims); err != nil {
-		return nil, refusedToken("the claims of the token cannot be read")
-	}
-	return p, nil
-}
-
-// explain returns why a token was refused that has not expired.
-func (i *issuer) explain(token string) error {
+	// These refusals come first, since no new key would change them.
 	claims, _ := readClaims(token)
-	if got := audiences(claims["aud"]); !slices.Contains(got, i.audience) {
-		return refusedToken("the token has the audience %.300q: request one with the audience %q", strings.Join(got, " "), i.audience)
+	switch got := i.audiencesOf(claims); {
+	case !slices.Contains(got, i.audience):
+		return nil, refusedToken("the token has the audience %.300q: request one with the audience %q", strings.Join(got, " "), i.audience)
+	case i.only && len(got) != 1:
+		return nil, refusedToken("the token has the audiences %.300q: request one with the audience %q alone", got, i.audience)
 	}
-	return refusedToken("the signature of the token is not by a key of its issuer, or the token is not valid yet")
+	if seconds, ok := claims["exp"].(float64); ok && seconds <= float64(time.Now().Unix()) {
+		return nil, refusedToken("the token expired at %s: get a new one", time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339))
+	}
+	verified, err := i.verifier.Verify(ctx, token)
+	if err == nil {
+		return &proof{subject: verified.Subject, expires: verified.Expiry, claims: claims}, nil
+	}
+	if id := keyIDOf(token); id != "" && !slices.Contains(i.keyIDs, id) {
+		i.unknownKey.Store(time.Now().Unix())
+		return nil, &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router does not have the key of the token yet: try again", Temporary: true,
+			Cause: fmt.Errorf("issuer %s: unknown key %.100q", i.name, id)}
+	}
+	return nil, refusedToken("the signature of the token is not by a key of its issuer, or the token is not valid yet or has no expiry")
 }
 
-func (i *issuer) authIDOf(p *proof) string {
-	authID, _ := p.claim(i.authIDClaim).(string)
-	return authID
-}
-
-// roleOf returns the client's role in a realm, or nil.
-func (i *issuer) roleOf(r *Realm, p *proof) *Role {
-	if i.roleClaim != "" {
-		for _, name := range audiences(p.claim(i.roleClaim)) {
-			if role := r.roles[name]; role != nil {
-				return role
-			}
+// UnknownTokenKeys yields each issuer of which a token came whose key the realm does not have, and the time
+// of the last such token in seconds since 1970.
+func (r *Realm) UnknownTokenKeys(yield func(issuer string, at int64) bool) {
+	for _, i := range r.tokens.all() {
+		if at := i.unknownKey.Load(); at != 0 && !yield(i.name, at) {
+			return
 		}
 	}
-	return r.roles[i.role]
 }

@@ -18,6 +18,8 @@ type Realm struct {
 	// public key.
 	order []*principal
 	byKey map[string]*principal
+	// ofTenant is set for a realm outside the namespace of its WampCluster.
+	ofTenant bool
 	// authenticators by method.
 	authenticators map[string]*authenticator
 	// offered are the methods that some client can use.
@@ -83,6 +85,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	}
 	realm.key = realm.decoyKey(with.Key, &secrets)
 	realm.compileTokens(r, &secrets)
+	realm.ofTenant = r.Spec.ClusterRef.Key(r.Namespace).Namespace != r.Namespace
 	for _, a := range r.Spec.Authenticators {
 		for _, method := range a.Methods {
 			realm.authenticators[string(method)] = newAuthenticator(&a, realm.name, with.Warn)

@@ -2,14 +2,11 @@ package auth
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,6 +22,8 @@ type tokens struct {
 	accounts *issuer
 	// bySubject are the principals with a ServiceAccount, by the claim sub.
 	bySubject map[string]*principal
+	// roles are the names of the realm's roles in the order of their declaration.
+	roles []string
 }
 
 // subjectOf returns the claim sub of a ServiceAccount's tokens.
@@ -34,6 +33,9 @@ func subjectOf(a *v1alpha1.ServiceAccountCredential, namespace string) string {
 
 // compileTokens compiles spec.tokens and the ServiceAccounts of principals.
 func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
+	for _, role := range declared.Spec.Roles {
+		r.tokens.roles = append(r.tokens.roles, role.Name)
+	}
 	for i := range declared.Spec.Tokens {
 		r.tokens.issuers = append(r.tokens.issuers, r.newIssuer(&declared.Spec.Tokens[i], secrets))
 	}
@@ -60,6 +62,14 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 // any reports whether the realm accepts tokens.
 func (t *tokens) any() bool { return len(t.issuers) > 0 || t.accounts != nil }
 
+// all returns the issuers, including that of ServiceAccounts.
+func (t *tokens) all() []*issuer {
+	if t.accounts == nil {
+		return t.issuers
+	}
+	return append(slices.Clip(t.issuers), t.accounts)
+}
+
 // of returns the issuer that decides on a token: the first one whose audience it has, else the first one
 // with its name. It returns nil if the text is no token, or one of another issuer.
 func (t *tokens) of(token string) *issuer {
@@ -67,13 +77,13 @@ func (t *tokens) of(token string) *issuer {
 	if !ok {
 		return nil
 	}
-	name, _ := claimed["iss"].(string)
+	name := issuerOf(claimed)
 	var found *issuer
-	for _, i := range append(slices.Clone(t.issuers), t.accounts) {
-		if i == nil || i.name != name {
+	for _, i := range t.all() {
+		if i.name != name {
 			continue
 		}
-		if slices.Contains(audiences(claimed["aud"]), i.audience) {
+		if slices.Contains(i.audiencesOf(claimed), i.audience) {
 			return i
 		}
 		if found == nil {
@@ -83,36 +93,8 @@ func (t *tokens) of(token string) *issuer {
 	return found
 }
 
-// maxToken is the size of the largest token that is read, in bytes.
-const maxToken = 16 << 10
-
-// readClaims returns the claims of a JSON Web Token. They are not verified.
-func readClaims(token string) (claims map[string]any, ok bool) {
-	parts := strings.Split(token, ".")
-	if len(parts) != 3 || len(token) > maxToken {
-		return nil, false
-	}
-	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
-	return claims, err == nil && json.Unmarshal(payload, &claims) == nil && claims != nil
-}
-
-// audiences returns the values of the claim aud, which is a text or a list.
-func audiences(claim any) (all []string) {
-	switch claim := claim.(type) {
-	case string:
-		return []string{claim}
-	case []any:
-		for _, one := range claim {
-			if text, ok := one.(string); ok {
-				all = append(all, text)
-			}
-		}
-	}
-	return all
-}
-
 // admitToken returns the identity of a client with a token of the issuer.
-func (r *Realm) admitToken(ctx context.Context, by *issuer, token string) (Identity, error) {
+func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token string) (Identity, error) {
 	proof, err := by.verify(ctx, token)
 	if err != nil {
 		return Identity{}, err
@@ -133,18 +115,22 @@ func (r *Realm) admitToken(ctx context.Context, by *issuer, token string) (Ident
 		}
 		return id, nil
 	}
+	if mark := by.unverifiedBy(proof); mark != "" {
+		return Identity{}, refusedToken("the claim %s, which is the authid, is not verified (%s): verify it at the issuer", by.authIDClaim, mark)
+	}
 	if id.AuthID = by.authIDOf(proof); id.AuthID == "" {
 		return Identity{}, refusedToken("the token has no text in the claim %s, which is the authid", by.authIDClaim)
 	}
-	if id.Role = by.roleOf(r, proof); id.Role == nil {
+	if id.Role = by.roleOf(r, proof, a.AuthRole); id.Role == nil {
 		return Identity{}, refusedToken("the token has no role of the realm in the claim %s", by.roleClaim)
 	}
 	id.again = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
-			if i.name != by.name || i.audience != by.audience || i.authIDOf(proof) != id.AuthID {
+			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
+				i.authIDOf(proof) != id.AuthID || i.unverifiedBy(proof) != "" {
 				return false
 			}
-			role := i.roleOf(now, proof)
+			role := i.roleOf(now, proof, id.Role.Name)
 			return role != nil && role.Name == id.Role.Name
 		})
 	}
@@ -167,7 +153,7 @@ func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, pr
 	scheme, token, _ := strings.Cut(request.Get("Authorization"), " ")
 	if strings.EqualFold(scheme, "Bearer") {
 		if by := r.tokens.of(strings.TrimSpace(token)); by != nil {
-			id, err := r.admitToken(ctx, by, strings.TrimSpace(token))
+			id, err := r.admitToken(ctx, a, by, strings.TrimSpace(token))
 			return id, true, err
 		}
 	}
@@ -176,7 +162,7 @@ func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, pr
 	}
 	for _, cookie := range (&http.Request{Header: request}).Cookies() {
 		if by := r.tokens.of(cookie.Value); by != nil && by.cookie == cookie.Name {
-			id, err := r.admitToken(ctx, by, cookie.Value)
+			id, err := r.admitToken(ctx, a, by, cookie.Value)
 			return id, true, err
 		}
 	}
@@ -207,7 +193,7 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over 
 		return Identity{}, true, err
 	}
 	if by := r.tokens.of(ticket); by != nil {
-		id, err := r.admitToken(ctx, by, ticket)
+		id, err := r.admitToken(ctx, a, by, ticket)
 		return id, true, err
 	}
 	// The ticket is another secret: it is checked as if the realm had no tokens.
@@ -241,24 +227,4 @@ func foreignToken(ticket string) error {
 		return nil
 	}
 	return refusedToken("the realm accepts no tokens of the issuer %.200q: add it to spec.tokens of the WampRealm", fmt.Sprint(claims["iss"]))
-}
-
-// proof is what a verified token states.
-type proof struct {
-	subject string
-	expires time.Time
-	claims  map[string]any
-}
-
-// claim returns the value of a claim. A name with dots also leads into objects.
-func (p *proof) claim(name string) any {
-	if value, ok := p.claims[name]; ok {
-		return value
-	}
-	var value any = p.claims
-	for part := range strings.SplitSeq(name, ".") {
-		object, _ := value.(map[string]any)
-		value = object[part]
-	}
-	return value
 }

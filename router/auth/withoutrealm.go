@@ -4,12 +4,22 @@ package auth
 // each method that is the authenticator which all realms with one have in common. The method is not
 // available when they differ. It returns nil when there is none. The order of realms must be the
 // same on every replica.
+//
+// For a method that a realm in the namespace of the WampCluster has an authenticator for, realms of other
+// namespaces do not count. Otherwise any tenant could turn it off.
 func WithoutRealm(realms []*Realm) *Realm {
 	lobby := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
-	several := map[string]bool{}
+	several, reserved := map[string]bool{}, map[string]bool{}
+	for _, r := range realms {
+		for method := range r.authenticators {
+			reserved[method] = reserved[method] || !r.ofTenant
+		}
+	}
 	for _, r := range realms {
 		for method, by := range r.authenticators {
 			switch known := lobby.authenticators[method]; {
+			case r.ofTenant && reserved[method]:
+				continue
 			case known == nil:
 				lobby.authenticators[method] = by
 			case !known.same(by):

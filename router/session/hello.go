@@ -15,6 +15,8 @@ type Hello struct {
 	AuthMethods []string
 	// AuthID is the name that the client claims. It is not verified yet.
 	AuthID string
+	// AuthRole is the role that the client asks for. It may be empty.
+	AuthRole string
 	// AuthExtra is the input of the authentication methods; it may be empty.
 	AuthExtra wamp.Dict
 	Agent     string
@@ -85,7 +87,10 @@ func parseHello(m *wamp.Message) (Hello, *Refusal) {
 		case "agent":
 			agent, _ := value.Str()
 			hello.Agent = strings.Clone(agent)
-		case "authrole", "authmethod", "authprovider", "realm", "session": // set by the router
+		case "authrole":
+			role, _ := value.Str()
+			hello.AuthRole = strings.Clone(role)
+		case "authmethod", "authprovider", "realm", "session": // set by the router
 		default:
 			text, _ := value.Str()
 			if text != "" && len(text) <= attributeLength && len(key) <= attributeLength && len(hello.Attributes) < mostAttributes {

@@ -1,0 +1,140 @@
+package auth
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxToken is the size of the largest token that is read, in bytes.
+const maxToken = 16 << 10
+
+// proof is what a verified token states.
+type proof struct {
+	subject string
+	expires time.Time
+	claims  map[string]any
+}
+
+// readClaims returns the claims of a JSON Web Token. They are not verified.
+func readClaims(token string) (claims map[string]any, ok bool) {
+	if len(token) > maxToken || strings.Count(token, ".") != 2 {
+		return nil, false
+	}
+	claims = decodeSegment(strings.Split(token, ".")[1])
+	return claims, claims != nil
+}
+
+// keyIDOf returns kid of a token's header, or "".
+func keyIDOf(token string) string {
+	header, _, _ := strings.Cut(token, ".")
+	id, _ := decodeSegment(header)["kid"].(string)
+	return id
+}
+
+// decodeSegment returns the header or payload of a token, or nil if it is malformed.
+func decodeSegment(segment string) (object map[string]any) {
+	text, err := base64.RawURLEncoding.DecodeString(segment)
+	if err != nil || json.Unmarshal(text, &object) != nil {
+		return nil
+	}
+	return object
+}
+
+// claimAt returns the value of a claim, or nil. Each dot in the path either leads into an object or is part
+// of a name, such as a URL or the id of a Keycloak client.
+func claimAt(claims map[string]any, path string) any {
+	if value, ok := claims[path]; ok {
+		return value
+	}
+	for i, c := range path {
+		if c != '.' {
+			continue
+		}
+		if inner, ok := claims[path[:i]].(map[string]any); ok {
+			if value := claimAt(inner, path[i+1:]); value != nil {
+				return value
+			}
+		}
+	}
+	return nil
+}
+
+// claimTexts returns the values of a claim that is a text or a list.
+func claimTexts(claim any) (all []string) {
+	switch claim := claim.(type) {
+	case string:
+		return []string{claim}
+	case []any:
+		for _, one := range claim {
+			if text, ok := one.(string); ok {
+				all = append(all, text)
+			}
+		}
+	}
+	return all
+}
+
+// issuerOf returns the claim iss. Google writes its own with or without the scheme.
+func issuerOf(claims map[string]any) string {
+	name, _ := claims["iss"].(string)
+	if name == "accounts.google.com" {
+		return "https://" + name
+	}
+	return name
+}
+
+func (i *issuer) audiencesOf(claims map[string]any) []string {
+	if claims["aud"] == nil && i.audienceClaim != "" {
+		return claimTexts(claimAt(claims, i.audienceClaim))
+	}
+	return claimTexts(claims["aud"])
+}
+
+func (i *issuer) authIDOf(p *proof) string {
+	authID, _ := claimAt(p.claims, i.authIDClaim).(string)
+	return authID
+}
+
+// unverifiedBy returns the claim that marks the authid as not verified, or "". That of email is
+// email_verified, also below a prefix or for phone_number. Entra ID has xms_edov instead.
+func (i *issuer) unverifiedBy(p *proof) string {
+	marks := []string{i.authIDClaim + "_verified"}
+	if i.authIDClaim == "email" {
+		marks = append(marks, "xms_edov")
+	}
+	for _, mark := range marks {
+		switch claimAt(p.claims, mark) {
+		case nil, true, "true", "1": // some issuers write booleans as text
+		default:
+			return mark
+		}
+	}
+	return ""
+}
+
+// roleOf returns the client's role in a realm, or nil. Of several in the token it is the wanted one, or else
+// the first that the realm declares: issuers list them in no fixed order.
+func (i *issuer) roleOf(r *Realm, p *proof, wanted string) *Role {
+	names := i.roleNames(p)
+	for _, name := range append([]string{wanted}, r.tokens.roles...) {
+		if role := r.roles[name]; role != nil && slices.Contains(names, name) {
+			return role
+		}
+	}
+	return r.roles[i.role]
+}
+
+func (i *issuer) roleNames(p *proof) []string {
+	if i.roleClaim == "" {
+		return nil
+	}
+	claim := claimAt(p.claims, i.roleClaim)
+	// Other claims are not split: the group "former admin" is not the role admin.
+	if scopes, ok := claim.(string); ok && (i.roleClaim == "scope" || i.roleClaim == "scp") {
+		return strings.Fields(scopes)
+	}
+	return claimTexts(claim)
+}

@@ -32,14 +32,15 @@ func (r *Reconciler) issuerKeys(s *scope, compiled *snapshot.Snapshot) snapshot.
 		for key, from := range sources {
 			keys, err := r.Issuers.Keys(issuers.Source(from))
 			last := s.memory.issuerKeys[name].Values[key]
+			if err != nil {
+				document.Missing[key] = fmt.Sprintf("its keys cannot be read: %.300s", err)
+			}
 			switch {
 			case keys != nil:
 				document.Values[key] = keySet(s.name, from, keys)
 			case last != nil:
 				document.Values[key] = last
-			case err != nil:
-				document.Missing[key] = fmt.Sprintf("its keys cannot be read: %.300s", err)
-			default:
+			case err == nil:
 				document.Missing[key] = "its keys are being read"
 			}
 		}
@@ -47,6 +48,30 @@ func (r *Reconciler) issuerKeys(s *scope, compiled *snapshot.Snapshot) snapshot.
 	}
 	s.memory.issuerKeys = out
 	return out
+}
+
+// unknownKey is a router's report of a token whose key it does not have.
+type unknownKey struct {
+	replica, issuer string
+	at              int64
+}
+
+// refreshIssuers reads the keys of an issuer again for each new report of an unknown key.
+func (r *Reconciler) refreshIssuers(s *scope) {
+	reported := map[unknownKey]bool{}
+	for name, replica := range s.view.Replicas {
+		if replica.State == nil {
+			continue
+		}
+		for issuer, at := range replica.State.UnknownTokenKeys {
+			report := unknownKey{name, issuer, at}
+			reported[report] = true
+			if !s.memory.unknownKeys[report] {
+				r.Issuers.Refresh(s.name, issuer)
+			}
+		}
+	}
+	s.memory.unknownKeys = reported
 }
 
 // keySet returns keys as the routers read them.

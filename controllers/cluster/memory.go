@@ -34,6 +34,8 @@ type memory struct {
 	left []byte
 	// issuerKeys are the keys of token issuers as they were published last.
 	issuerKeys snapshot.Secrets
+	// unknownKeys are the reports of routers for which keys have been read again.
+	unknownKeys map[unknownKey]bool
 
 	// ownSecrets is set when one of the Secrets that the operator writes changed or is gone.
 	ownSecrets         atomic.Bool

@@ -39,5 +39,6 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	}
 	r.Watcher.Watch(s.name, targets, string(s.memory.admin.value))
 	s.view = r.Watcher.View(s.name)
+	r.refreshIssuers(s)
 	return nil
 }

@@ -79,7 +79,7 @@ func TestIssuerKeysReachRouters(t *testing.T) {
 	w.create(other)
 	w.Eventually(w.condition(other, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionFalse, "IssuerNotRead"))
 	w.Expect(published()).To(ContainSubstring(`"kid":"second"`))
-	w.Expect(w.condition(realm, v1alpha1.ConditionResolvedRefs)()).To(be(metav1.ConditionTrue, "Resolved"))
+	w.Eventually(w.condition(realm, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionTrue, "IssuerKeysStale"))
 }
 
 // What the routers are given verifies a token that the API server signs for a ServiceAccount.

@@ -2,6 +2,7 @@ package issuers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,13 +12,11 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"slices"
-	"syscall"
+	"strings"
 	"time"
 
-	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
 	"k8s.io/client-go/rest"
 )
@@ -27,6 +26,8 @@ const (
 	// maxAnswer is the size of the largest answer of an issuer that is read, in bytes.
 	maxAnswer = 1 << 20
 	maxHops   = 5
+
+	discoveryPath = "/.well-known/openid-configuration"
 )
 
 // Keys are the public keys of an issuer.
@@ -49,21 +50,32 @@ func (w *Watcher) readIssuer(ctx context.Context, s Source) (*Keys, error) {
 		return nil, err
 	}
 	defer client.CloseIdleConnections()
-	ctx = oidc.ClientContext(ctx, client)
-	provider, err := oidc.NewProvider(ctx, s.Issuer)
+	document, err := get(ctx, client, cmp.Or(s.DiscoveryURL, strings.TrimSuffix(s.Issuer, "/")+discoveryPath))
 	if err != nil {
 		return nil, err
 	}
 	var about struct {
-		Keys string `json:"jwks_uri"`
+		Issuer string `json:"issuer"`
+		Keys   string `json:"jwks_uri"`
 	}
-	if err := provider.Claims(&about); err != nil {
-		return nil, fmt.Errorf("reading its discovery document: %w", err)
+	if json.Unmarshal(document, &about) != nil {
+		return nil, errors.New("its discovery document is not a JSON object with issuer and jwks_uri")
+	}
+	if about.Issuer != s.Issuer {
+		return nil, fmt.Errorf("the issuer did not match that of its discovery document, %.200q", about.Issuer)
 	}
 	if u, err := url.Parse(about.Keys); err != nil || u.Scheme != "https" {
 		return nil, errors.New("jwks_uri of its discovery document is no https URL")
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, about.Keys, nil)
+	set, err := get(ctx, client, about.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return parseKeys(s.Issuer, set)
+}
+
+func get(ctx context.Context, client *http.Client, from string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, from, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -72,16 +84,12 @@ func (w *Watcher) readIssuer(ctx context.Context, s Source) (*Keys, error) {
 		return nil, err
 	}
 	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err != nil {
-		return nil, err
-	}
-	return parseKeys(s.Issuer, body)
+	return io.ReadAll(answer.Body)
 }
 
 // readKubernetes reads the keys with which the API server signs the tokens of ServiceAccounts.
 func readKubernetes(ctx context.Context, api rest.Interface) (*Keys, error) {
-	about, err := api.Get().AbsPath("/.well-known/openid-configuration").DoRaw(ctx)
+	about, err := api.Get().AbsPath(discoveryPath).DoRaw(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reading the discovery document of the API server: %w", err)
 	}
@@ -137,14 +145,14 @@ func (w *Watcher) client(authority string) (*http.Client, error) {
 	if authority != "" && !trusted.AppendCertsFromPEM([]byte(authority)) {
 		return nil, errors.New("certificateAuthority has no certificate in PEM")
 	}
-	dialer := &net.Dialer{Timeout: readTimeout}
+	dialer, proxy := &net.Dialer{Timeout: readTimeout}, http.ProxyFromEnvironment
 	if !w.AllowLocal {
-		dialer.Control = refuseLocal
+		dialer.Control, proxy = refuseLocal, guardProxy(proxy, net.DefaultResolver.LookupNetIP)
 	}
 	return &http.Client{
 		Timeout: readTimeout,
 		Transport: limited{&http.Transport{
-			Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext, ForceAttemptHTTP2: true,
+			Proxy: proxy, DialContext: dialer.DialContext, ForceAttemptHTTP2: true,
 			TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12},
 		}},
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
@@ -154,21 +162,6 @@ func (w *Watcher) client(authority string) (*http.Client, error) {
 			return nil
 		},
 	}, nil
-}
-
-// refuseLocal refuses addresses that only this machine or its network segment has, such as the
-// metadata service of a cloud. Whoever writes a WampRealm chooses the issuer. It is called with the
-// address that is connected to, whatever DNS answered.
-func refuseLocal(_, address string, _ syscall.RawConn) error {
-	at, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return err
-	}
-	ip := at.Addr().Unmap()
-	if ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() {
-		return fmt.Errorf("the address %s is not that of an issuer", ip)
-	}
-	return nil
 }
 
 // redirections are the statuses that http.Client follows.

@@ -17,6 +17,8 @@ const (
 	readEvery = time.Minute
 	// retry is the first pause after a failure. It doubles up to Watcher.Every.
 	retry = time.Second
+	// refreshPause is the least time between a read and one that Refresh asks for. Any client can cause those.
+	refreshPause = 5 * time.Second
 )
 
 // Source is where keys are read.
@@ -26,6 +28,8 @@ type Source struct {
 	Issuer string
 	// CertificateAuthority has further certificates to trust, in PEM.
 	CertificateAuthority string
+	// DiscoveryURL is that of the discovery document, if it is not below Issuer.
+	DiscoveryURL string
 }
 
 // Watcher reads the keys of the issuers that clusters need. It is safe for concurrent use.
@@ -49,6 +53,7 @@ type Watcher struct {
 type reader struct {
 	cancel   context.CancelFunc
 	clusters map[types.NamespacedName]struct{}
+	refresh  chan struct{} // holds one request
 	keys     *Keys
 	err      error // of the last attempt
 }
@@ -69,8 +74,8 @@ func (w *Watcher) Start(ctx context.Context) error {
 	return nil
 }
 
-// Subscribe calls f for each cluster that needs other keys from now on. f must not block and must not
-// call the Watcher.
+// Subscribe calls f for each cluster that needs other keys from now on, and when reading them begins or
+// ceases to fail. f must not block and must not call the Watcher.
 func (w *Watcher) Subscribe(f func(cluster types.NamespacedName)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,7 +99,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, sources map[Source]bool) {
 	for s := range sources {
 		r := w.watched[s]
 		if r == nil {
-			r = &reader{cancel: func() {}, clusters: map[types.NamespacedName]struct{}{}}
+			r = &reader{cancel: func() {}, refresh: make(chan struct{}, 1), clusters: map[types.NamespacedName]struct{}{}}
 			if w.watched == nil {
 				w.watched = map[Source]*reader{}
 			}
@@ -113,6 +118,21 @@ func (w *Watcher) Keys(s Source) (*Keys, error) {
 		return r.keys, r.err
 	}
 	return nil, nil
+}
+
+// Refresh reads the keys of an issuer of a cluster again, within five seconds. It does not block.
+func (w *Watcher) Refresh(cluster types.NamespacedName, issuer string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for s, r := range w.watched {
+		// The name of the API server as an issuer is known only from its keys.
+		if _, needed := r.clusters[cluster]; needed && (s.Issuer == issuer || r.keys != nil && r.keys.Issuer == issuer) {
+			select {
+			case r.refresh <- struct{}{}:
+			default:
+			}
+		}
+	}
 }
 
 // begin starts to read. mu must be held.
@@ -140,12 +160,26 @@ func (w *Watcher) run(ctx context.Context, s Source, r *reader) {
 		} else {
 			pause = min(retry, every)
 		}
-		timer := time.NewTimer(wait*9/10 + rand.N(wait/5))
+		if !r.wait(ctx, wait*9/10+rand.N(wait/5)) {
+			return
+		}
+	}
+}
+
+// wait waits for d, or for a refresh once refreshPause is over. It reports false when ctx ends.
+func (r *reader) wait(ctx context.Context, d time.Duration) bool {
+	due, paused := time.After(d), time.After(refreshPause)
+	var refresh <-chan struct{}
+	for {
 		select {
 		case <-ctx.Done():
-			timer.Stop()
-			return
-		case <-timer.C:
+			return false
+		case <-paused:
+			refresh = r.refresh
+		case <-refresh:
+			return true
+		case <-due:
+			return true
 		}
 	}
 }
@@ -173,7 +207,7 @@ func (w *Watcher) store(s Source, r *reader, keys *Keys, err error) {
 	if err != nil && !failing {
 		w.Log.Error(err, "cannot read the keys of an issuer, the last ones stay in use", "issuer", s.name())
 	}
-	if !changed && (r.keys != nil || failing == (err != nil)) {
+	if !changed && failing == (err != nil) {
 		return
 	}
 	for cluster := range r.clusters {

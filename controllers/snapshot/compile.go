@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -49,7 +50,20 @@ type Snapshot struct {
 
 	written
 	values map[place][sha256.Size]byte
-	denied map[ObjectKey][]string // see deniedTargets
+	items  []*item // in the order of Content
+
+	cluster         types.NamespacedName
+	clusterDocument []byte
+	egress          *v1alpha1.Egress
+	egressErr       error // why egress is not in clusterDocument
+}
+
+// item is an accepted realm or procedure.
+type item struct {
+	document
+	key     ObjectKey
+	realm   string
+	created time.Time
 }
 
 // TooLarge reports whether the snapshot does not fit into so many ConfigMaps as there can be, or its
@@ -68,72 +82,89 @@ type Compiler struct {
 // accepted ones into a snapshot: the cluster where it matters, realms, then procedures, each by
 // namespace and name. The snapshot has still to be resolved.
 func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure) *Snapshot {
-	s := &Snapshot{Entries: make(map[ObjectKey]Entry, len(realms)+len(procedures)), written: written{
-		documents: make(map[ObjectKey]string, len(realms)+len(procedures)), references: map[ObjectKey][]reference{}}}
-	s.denied = map[ObjectKey][]string{}
+	s := &Snapshot{
+		Entries: make(map[ObjectKey]Entry, len(realms)+len(procedures)),
+		cluster: client.ObjectKeyFromObject(info.Cluster), egress: info.Cluster.Spec.Egress,
+	}
+	s.clusterDocument, s.egressErr = clusterDocument(info)
 	kept := make(map[types.UID]document, len(realms)+len(procedures))
-	var content bytes.Buffer
-	content.WriteString(v1alpha1.SnapshotHeader + "\n")
-	content.Write(clusterDocument(info))
-	add := func(object client.Object, key ObjectKey, decision conditions.State, spec any) {
-		entry := Entry{UID: object.GetUID(), Generation: object.GetGeneration(), Accepted: decision}
+	add := func(object client.Object, kind, realm string, decision conditions.State) bool {
+		o := &item{key: ObjectKey{kind, client.ObjectKeyFromObject(object)}, realm: realm, created: object.GetCreationTimestamp().Time}
 		if decision.IsTrue() {
 			d, known := c.documents[object.GetUID()]
 			if !known || d.generation != object.GetGeneration() {
-				d = newDocument(object, key.Kind, spec)
-				d.remark = remarkOn(object)
+				d = newDocument(object, kind)
 			}
-			entry.Accepted.Message += d.remark
-			kept[object.GetUID()] = d
-			content.Write(d.content)
-			s.documents[key] = d.hash
+			kept[object.GetUID()], o.document, decision = d, d, d.decision
 		}
-		s.Entries[key] = entry
+		s.Entries[o.key] = Entry{UID: object.GetUID(), Generation: object.GetGeneration(), Accepted: decision}
+		if decision.IsTrue() {
+			s.items = append(s.items, o)
+		}
+		return decision.IsTrue()
 	}
 
+	// Conflicts are decided first, so that a mistake in a realm does not pass its name to another namespace.
 	declared := decideRealms(info, realms)
-	byName := make([]*v1alpha1.WampRealm, len(realms))
-	for i := range realms {
-		byName[i] = &realms[i]
-	}
-	slices.SortFunc(byName, func(a, b *v1alpha1.WampRealm) int { return compareName(a, b) })
-	for _, realm := range byName {
-		decision := declared.decisions[realm]
-		key := RealmKey(client.ObjectKeyFromObject(realm))
-		add(realm, key, decision, realm.Spec)
-		if decision.IsTrue() {
-			s.Realms++
-			s.refer(key, references(realm))
-			s.denied[key] = deniedTargets(info.Cluster.Spec.Egress, webhookTargets(realm))
+	served := make(map[string]*v1alpha1.WampRealm, len(realms))
+	for _, realm := range byName(realms) {
+		if add(realm, v1alpha1.KindWampRealm, realm.Spec.Realm, declared[realm]) {
+			served[realm.Spec.Realm] = realm
 		}
 	}
-
-	sorted := make([]*v1alpha1.WampProcedure, len(procedures))
-	for i := range procedures {
-		sorted[i] = &procedures[i]
-	}
-	slices.SortFunc(sorted, func(a, b *v1alpha1.WampProcedure) int { return compareName(a, b) })
-	decisions := decideProcedures(info, sorted, declared.realms)
+	sorted := byName(procedures)
+	decisions := decideProcedures(info, sorted, served)
 	for _, procedure := range sorted {
-		decision := decisions[procedure]
-		key := ProcedureObjectKey(client.ObjectKeyFromObject(procedure))
-		add(procedure, key, decision, procedure.Spec)
-		if decision.IsTrue() {
-			s.Procedures++
-			if targets := serviceTargets(procedure); targets != nil {
-				s.refer(key, targetReferences(procedure.Namespace, targets))
-				s.denied[key] = deniedTargets(info.Cluster.Spec.Egress, targets)
-			}
+		add(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure])
+	}
+	c.documents = kept
+	s.fitContent()
+	return s
+}
+
+func byName[T any, P interface {
+	*T
+	client.Object
+}](objects []T) []P {
+	sorted := make([]P, len(objects))
+	for i := range objects {
+		sorted[i] = &objects[i]
+	}
+	slices.SortFunc(sorted, func(a, b P) int { return compareName(a, b) })
+	return sorted
+}
+
+// decide replaces the decision on an object.
+func (s *Snapshot) decide(o *item, decision conditions.State) {
+	entry := s.Entries[o.key]
+	s.Entries[o.key] = Entry{UID: entry.UID, Generation: entry.Generation, Accepted: decision}
+}
+
+// assemble sets everything that follows from the items without their Secrets.
+func (s *Snapshot) assemble() {
+	s.written = written{documents: make(map[ObjectKey]string, len(s.items)), references: map[ObjectKey][]reference{}}
+	s.Realms, s.PartHashes = 0, nil
+	for _, o := range s.items {
+		s.documents[o.key] = o.hash
+		s.refer(o.key, o.references)
+		if o.key.Kind == v1alpha1.KindWampRealm {
+			s.Realms++
 		}
 	}
-
-	c.documents = kept
-	s.Content = content.Bytes()
+	s.Procedures = len(s.items) - s.Realms
+	s.Content = s.contentOf(s.items)
 	s.Parts = v1alpha1.SplitSnapshot(s.Content, MaxBytes)
 	for i, part := range s.Parts {
 		s.PartHashes = append(s.PartHashes, v1alpha1.HashDocuments(map[string][]byte{v1alpha1.SnapshotFileName(i): part}))
 	}
-	return s
+}
+
+func (s *Snapshot) contentOf(items []*item) []byte {
+	pieces := [][]byte{[]byte(v1alpha1.SnapshotHeader + "\n"), s.clusterDocument}
+	for _, o := range items {
+		pieces = append(pieces, o.content)
+	}
+	return bytes.Join(pieces, nil)
 }
 
 // hashOf is the hash that a router reports when it serves these files; credentials are nil where
@@ -149,21 +180,13 @@ func hashOf(parts [][]byte, credentials []byte) string {
 	return v1alpha1.HashDocuments(files)
 }
 
-type realmDecisions struct {
-	decisions map[*v1alpha1.WampRealm]conditions.State
-	realms    map[string]*v1alpha1.WampRealm // the accepted one of each URI
-}
-
-func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) realmDecisions {
-	out := realmDecisions{
-		decisions: make(map[*v1alpha1.WampRealm]conditions.State, len(realms)),
-		realms:    make(map[string]*v1alpha1.WampRealm, len(realms)),
-	}
-	oldest := out.realms
+func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) map[*v1alpha1.WampRealm]conditions.State {
+	decisions := make(map[*v1alpha1.WampRealm]conditions.State, len(realms))
+	oldest := make(map[string]*v1alpha1.WampRealm, len(realms))
 	for i := range realms {
 		realm := &realms[i]
 		decision := info.Admits(realm.Namespace)
-		out.decisions[realm] = decision
+		decisions[realm] = decision
 		if !decision.IsTrue() {
 			continue
 		}
@@ -171,12 +194,17 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) realmDecisions 
 			oldest[realm.Spec.Realm] = realm
 		}
 	}
-	for realm, decision := range out.decisions {
-		if first := oldest[realm.Spec.Realm]; decision.IsTrue() && first != realm {
-			out.decisions[realm] = conflict(v1alpha1.KindWampRealm, first, fmt.Sprintf("the realm %q", realm.Spec.Realm))
+	for realm, decision := range decisions {
+		if !decision.IsTrue() {
+			continue
+		}
+		if first := oldest[realm.Spec.Realm]; first != realm {
+			decisions[realm] = conflict(v1alpha1.KindWampRealm, first, fmt.Sprintf("the realm %q", realm.Spec.Realm))
+		} else if err := realm.CheckAuthGrants(oldest); err != nil {
+			decisions[realm] = refusal(ReasonRefNotPermitted, err)
 		}
 	}
-	return out
+	return decisions
 }
 
 func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, realms map[string]*v1alpha1.WampRealm) map[*v1alpha1.WampProcedure]conditions.State {
@@ -187,9 +215,13 @@ func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, re
 		switch realm := realms[p.Spec.Realm]; {
 		case !decision.IsTrue():
 		case realm == nil:
-			decision = realmNotDeclared(p.Spec.Realm, info.Cluster)
+			decision = realmNotDeclared(p.Spec.Realm, client.ObjectKeyFromObject(info.Cluster))
 		case p.Spec.HTTP != nil && p.Namespace != realm.Namespace:
 			decision = serviceOfOtherNamespace(realm)
+		default:
+			if err := realm.CheckProcedureNamespace(p.Namespace); err != nil {
+				decision = refusal(ReasonNamespaceNotAllowed, err)
+			}
 		}
 		decisions[p] = decision
 		key := ProcedureKeyOf(p)

@@ -27,7 +27,7 @@ type Secret struct {
 	Trouble string
 	// Reason is that of the condition ResolvedRefs when there is trouble.
 	Reason string
-	// Missing is why the operator has no keys of an issuer, by key.
+	// Missing is why the operator has no current keys of an issuer, by key. Values may have earlier ones.
 	Missing map[string]string
 }
 
@@ -42,6 +42,7 @@ const (
 	ReasonKeyNotFound      = "KeyNotFound"
 	ReasonValueUnusable    = "ValueUnusable"
 	ReasonIssuerNotRead    = "IssuerNotRead"
+	ReasonIssuerKeysStale  = "IssuerKeysStale"
 	ReasonHostNotAllowed   = "HostNotAllowed"
 )
 
@@ -69,17 +70,16 @@ func SaltOf(credentials []byte) string {
 
 // Resolve completes a compiled snapshot with the Secrets that it refers to: the credentials, the
 // hash, and for every realm what is missing. The salt has to be the same as long as the cluster
-// lives.
+// lives. Objects whose values do not fit into the credentials are no longer accepted.
 func (s *Snapshot) Resolve(salt string, secrets Secrets) {
-	s.Credentials = credentials(salt, s.References(), secrets)
+	s.fitCredentials(salt, secrets)
 	s.Hash = hashOf(s.Parts, s.Credentials)
 	s.values = digests(secrets)
-	for key, entry := range s.Entries {
-		entry.DocumentHash = s.document(s.values, key)
-		if refs := s.references[key]; entry.Accepted.IsTrue() {
-			entry.ResolvedRefs = resolved(refs, secrets, s.denied[key])
-		}
-		s.Entries[key] = entry
+	for _, o := range s.items {
+		entry := s.Entries[o.key]
+		entry.DocumentHash = s.document(s.values, o.key)
+		entry.ResolvedRefs = resolved(o.references, secrets, s.deniedTargets(o, secrets))
+		s.Entries[o.key] = entry
 	}
 }
 
@@ -175,6 +175,11 @@ func resolved(refs []reference, secrets Secrets, denied []string) conditions.Sta
 			sentences = append(sentences, r.affected()+": "+says)
 		}
 	}
+	stale := staleIssuers(refs, secrets)
+	if len(sentences) == 0 && len(stale) > 0 {
+		// Log-ins still work, so the realm stays ready.
+		return conditions.True(ReasonIssuerKeysStale, strings.Join(stale, " "))
+	}
 	if len(sentences) == 0 {
 		return conditions.True(ReasonResolved, "All Secrets that this object refers to were found.")
 	}
@@ -184,7 +189,17 @@ func resolved(refs []reference, secrets Secrets, denied []string) conditions.Sta
 	if logins {
 		sentences = append(sentences, "Other principals are not affected.")
 	}
-	return conditions.False(reason, strings.Join(sentences, " "))
+	return conditions.False(reason, strings.Join(append(sentences, stale...), " "))
+}
+
+// staleIssuers returns a sentence for each issuer whose earlier keys are in use because reading them fails.
+func staleIssuers(refs []reference, secrets Secrets) (sentences []string) {
+	for _, r := range refs {
+		if keys := secrets[r.secret]; keys.Values[r.key] != nil && keys.Missing[r.key] != "" {
+			sentences = append(sentences, fmt.Sprintf("Tokens of %s are verified with earlier keys: %s.", cmp.Or(r.issuer, "the API server"), keys.Missing[r.key]))
+		}
+	}
+	return slices.Compact(sentences)
 }
 
 // affected returns what fails without the value.
@@ -217,6 +232,8 @@ func (r reference) trouble(secret Secret) (reason, says string) {
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is empty: set its value.", r.key, r.secret)
 	case r.header && !v1alpha1.ValidHeaderValue(string(value)):
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s has a line break or control character: set it to one line.", r.key, r.secret)
+	case r.url && !v1alpha1.ValidTargetURL(string(value)):
+		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is not an http or https URL without user, password and '#'.", r.key, r.secret)
 	case r.octets && !isKey(value):
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is not 32 bytes in base64 or hex: set it to the key of RFC 5802.", r.key, r.secret)
 	}

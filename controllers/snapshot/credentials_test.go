@@ -27,7 +27,8 @@ func people() v1alpha1.WampRealm {
 	r.Spec.Principals = []v1alpha1.Principal{
 		{AuthID: "alice", Role: "user", Ticket: &v1alpha1.TicketCredential{SecretRef: ref("people", "alice")}},
 		{AuthID: "bob", Role: "user", WampCRA: &v1alpha1.CRACredential{SecretRef: ref("people", "bob")}},
-		{AuthID: "carol", Role: "user", SCRAM: &v1alpha1.SCRAMCredential{
+		{AuthID: "carol", Role: "user", SCRAM: &v1alpha1.SCRAMCredential{KDF: v1alpha1.KDFPBKDF2, Iterations: 4096, Salt: "c2FsdCBvZiBjYXJvbA==",
+
 			StoredKeyRef: ref("scram", "stored"), ServerKeyRef: ref("scram", "server")}},
 		{AuthID: "dave", Role: "user", Cryptosign: &v1alpha1.CryptosignCredential{PublicKeys: []string{strings.Repeat("00", 32)}}},
 	}

@@ -20,6 +20,9 @@ const (
 	ReasonNamespaceNotAllowed = "NamespaceNotAllowed"
 	ReasonRealmNotDeclared    = "RealmNotDeclared"
 	ReasonConflict            = "Conflict"
+	ReasonInvalid             = "Invalid"
+	ReasonTooLarge            = "TooLarge"
+	ReasonRefNotPermitted     = "RefNotPermitted"
 )
 
 func accepted() conditions.State {
@@ -39,10 +42,10 @@ func OtherOperator(cluster types.NamespacedName, owner string) conditions.State 
 		"WampCluster %s is managed by the operator in namespace %s, and this object by another operator: both namespaces need the same operator.", cluster, owner))
 }
 
-func realmNotDeclared(realm string, cluster *v1alpha1.WampCluster) conditions.State {
+func realmNotDeclared(realm string, cluster types.NamespacedName) conditions.State {
 	return conditions.False(ReasonRealmNotDeclared, fmt.Sprintf(
 		"No accepted WampRealm of WampCluster %s declares the realm %q: create a WampRealm with spec.realm %q.",
-		client.ObjectKeyFromObject(cluster), realm, realm))
+		cluster, realm, realm))
 }
 
 // serviceOfOtherNamespace is the decision on a procedure with http outside the namespace of its realm. It
@@ -50,6 +53,11 @@ func realmNotDeclared(realm string, cluster *v1alpha1.WampCluster) conditions.St
 func serviceOfOtherNamespace(realm *v1alpha1.WampRealm) conditions.State {
 	return conditions.False(ReasonNamespaceNotAllowed, fmt.Sprintf(
 		"A WampProcedure with spec.http has to be in the namespace of its WampRealm: create it in the namespace %s.", realm.Namespace))
+}
+
+// refusal is the decision on an object with an error.
+func refusal(reason string, err error) conditions.State {
+	return conditions.False(reason, fmt.Sprintf("The object is not served: %.2000v.", err))
 }
 
 func conflict(kind string, older client.Object, about string) conditions.State {

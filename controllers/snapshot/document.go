@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
 // document is one object as routers read it: nothing of its metadata but the names, so that a new
@@ -20,32 +22,44 @@ type document struct {
 	generation int64
 	content    []byte
 	hash       string
-	remark     string // what people should know of an accepted object
+	// decision is on the object by itself, whatever the others declare.
+	decision   conditions.State
+	references []reference
+	targets    []target
 }
 
-func newDocument(object client.Object, kind string, spec any) document {
-	body, err := yaml.Marshal(struct {
-		APIVersion string `json:"apiVersion"`
-		Kind       string `json:"kind"`
-		Metadata   struct {
-			Name      string `json:"name"`
-			Namespace string `json:"namespace"`
-		} `json:"metadata"`
-		Spec any `json:"spec"`
-	}{
-		APIVersion: v1alpha1.GroupVersion.String(),
-		Kind:       kind,
-		Metadata: struct {
-			Name      string `json:"name"`
-			Namespace string `json:"namespace"`
-		}{object.GetName(), object.GetNamespace()},
-		Spec: spec,
-	})
-	if err != nil {
-		// Strings, numbers and lists of them: only a change of the types could make this fail.
-		panic(fmt.Sprintf("marshalling a %s: %v", kind, err))
+// maxDocumentBytes leaves room for the first line of a part.
+const maxDocumentBytes = MaxBytes - 256
+
+// newDocument checks a realm or procedure as routers do. The CRDs admit more, and a router refuses a whole
+// snapshot for one document.
+func newDocument(object client.Object, kind string) document {
+	d := document{generation: object.GetGeneration(), decision: accepted()}
+	var spec any
+	var invalid error
+	switch o := object.(type) {
+	case *v1alpha1.WampRealm:
+		// The operator enforces these, and routers of earlier releases would refuse them.
+		served := o.Spec
+		served.AuthGrants, served.ProcedureNamespaces = nil, nil
+		spec, invalid = served, validate(o.DeepCopy())
+		d.targets, d.references = webhookTargets(o), references(o)
+	case *v1alpha1.WampProcedure:
+		spec, invalid = o.Spec, validate(o.DeepCopy())
+		d.targets = serviceTargets(o)
+		d.references = targetReferences(o.Namespace, d.targets)
 	}
-	return document{generation: object.GetGeneration(), content: append([]byte(separator), body...), hash: bodyHash(body)}
+	body, err := encode(object, kind, spec)
+	switch err = cmp.Or(invalid, err, checkIssuerNames(d.references)); {
+	case err != nil:
+		d.decision = refusal(ReasonInvalid, err)
+	case len(body) > maxDocumentBytes:
+		d.decision = refusal(ReasonTooLarge, fmt.Errorf("it has %d bytes, and the limit is %d: shorten its roles or principals", len(body), maxDocumentBytes))
+	default:
+		d.content, d.hash = append([]byte(separator), body...), bodyHash(body)
+		d.decision.Message += remarkOn(object)
+	}
+	return d
 }
 
 // maxRemarks is how many rules of a realm its status names.
@@ -69,22 +83,25 @@ func remarkOn(object client.Object) string {
 
 // clusterDocument returns what routers need of the cluster: the allowed hosts, and its size where
 // partitionPolicy depends on it. Elsewhere the size is left out, so that scaling is no new snapshot.
-func clusterDocument(info ClusterInfo) []byte {
+// An egress that routers would refuse is left out, which allows no host, and is the error.
+func clusterDocument(info ClusterInfo) ([]byte, error) {
 	spec := map[string]any{}
 	if info.Cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority {
 		spec["replicas"], spec["partitionPolicy"] = info.Routers, v1alpha1.PartitionMajority
 	}
-	if egress := info.Cluster.Spec.Egress; egress != nil {
+	invalid := checkEgress(info.Cluster)
+	if egress := info.Cluster.Spec.Egress; egress != nil && invalid == nil {
 		spec["egress"] = egress
 	}
 	if len(spec) == 0 {
-		return nil
+		return nil, invalid
 	}
-	return newDocument(info.Cluster, v1alpha1.KindWampCluster, spec).content
+	body, err := encode(info.Cluster, v1alpha1.KindWampCluster, spec)
+	return append([]byte(separator), body...), cmp.Or(invalid, err)
 }
 
-// separator is the line before every document. No line in a document is like it: their strings
-// have no line feeds.
+// separator is the line before every document. No line in a document is like it: those of strings
+// are indented.
 const separator = "---\n"
 
 func bodyHash(body []byte) string {

@@ -25,12 +25,12 @@ type reference struct {
 	source IssuerSource
 	// consequence names the webhook or HTTP service that fails without the value. It is empty for log-ins.
 	consequence string
-	// header reports that the value is that of an HTTP header.
-	header bool
+	// header and url report that the value is that of an HTTP header, or the URL of requests.
+	header, url bool
 }
 
 // IssuerSource is where the keys of a token issuer are read; see issuers.Source.
-type IssuerSource struct{ Issuer, CertificateAuthority string }
+type IssuerSource struct{ Issuer, CertificateAuthority, DiscoveryURL string }
 
 // fetched reports whether the operator reads the value from an issuer.
 func (r reference) fetched() bool { return r.secret.Name == v1alpha1.IssuerKeysName }
@@ -64,7 +64,7 @@ func references(realm *v1alpha1.WampRealm) (refs []reference) {
 		place := t.KeysPlace()
 		refs = append(refs, reference{
 			secret: types.NamespacedName{Namespace: realm.Namespace, Name: place.Name}, key: place.Key, issuer: t.Issuer,
-			source: IssuerSource{t.Issuer, t.CertificateAuthority},
+			source: IssuerSource{t.Issuer, t.CertificateAuthority, t.DiscoveryURL},
 		})
 	}
 	return append(refs, targetReferences(realm.Namespace, webhookTargets(realm))...)
@@ -90,10 +90,12 @@ func (s *Snapshot) Issuers() map[types.NamespacedName]map[string]IssuerSource {
 
 // References returns the Secrets that the accepted objects refer to, and of each the keys, in order
 // and each once.
-func (s *Snapshot) References() map[types.NamespacedName][]string {
+func (s *Snapshot) References() map[types.NamespacedName][]string { return secretKeys(s.items) }
+
+func secretKeys(items []*item) map[types.NamespacedName][]string {
 	keys := map[types.NamespacedName][]string{}
-	for _, refs := range s.references {
-		for _, r := range refs {
+	for _, o := range items {
+		for _, r := range o.references {
 			keys[r.secret] = append(keys[r.secret], r.key)
 		}
 	}

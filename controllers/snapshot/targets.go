@@ -1,7 +1,9 @@
 package snapshot
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -33,26 +35,35 @@ func serviceTargets(procedure *v1alpha1.WampProcedure) []target {
 // targetReferences returns the values in Secrets that targets need.
 func targetReferences(namespace string, targets []target) (refs []reference) {
 	for _, t := range targets {
-		add := func(ref *v1alpha1.SecretKeyReference, header bool) {
+		add := func(ref *v1alpha1.SecretKeyReference, header, url bool) {
 			if ref != nil {
 				refs = append(refs, reference{
-					secret: types.NamespacedName{Namespace: namespace, Name: ref.Name}, key: ref.Key, consequence: t.consequence, header: header,
+					secret: types.NamespacedName{Namespace: namespace, Name: ref.Name}, key: ref.Key, consequence: t.consequence,
+					header: header, url: url,
 				})
 			}
 		}
+		add(t.URLSecretRef, false, true)
 		for _, h := range t.Headers {
-			add(h.SecretRef, true)
+			add(h.SecretRef, true, false)
 		}
-		add(t.SigningSecretRef, false)
+		add(t.SigningSecretRef, false, false)
 	}
 	return refs
 }
 
-// deniedTargets returns a sentence for each target that egress does not allow.
-func deniedTargets(egress *v1alpha1.Egress, targets []target) (sentences []string) {
-	for _, t := range targets {
-		if err := egress.CheckURL(t.URL); err != nil {
-			sentences = append(sentences, fmt.Sprintf("%s: %v.", t.consequence, err))
+// deniedTargets returns a sentence for each target of an object that the cluster's egress does not allow.
+func (s *Snapshot) deniedTargets(o *item, secrets Secrets) (sentences []string) {
+	for _, t := range o.targets {
+		url := t.URL
+		if ref := t.URLSecretRef; ref != nil {
+			url = strings.TrimSpace(string(secrets[types.NamespacedName{Namespace: o.key.Namespace, Name: ref.Name}].Values[ref.Key]))
+		}
+		if !v1alpha1.ValidTargetURL(url) {
+			continue // reported as a problem of its Secret
+		}
+		if err := cmp.Or(s.egressErr, s.egress.CheckURL(url)); err != nil {
+			sentences = append(sentences, fmt.Sprintf("%s: %.600v.", t.consequence, err))
 		}
 	}
 	return sentences

@@ -13,6 +13,7 @@ func TestHTTPServices(t *testing.T) {
 	procedures := []v1alpha1.WampProcedure{procedure("shop", "own", "r", "a", 1), procedure("other", "foreign", "r", "b", 1)}
 	token := ref("backend", "token")
 	for i := range procedures {
+		procedures[i].Spec.Invoke = v1alpha1.InvokeRandom
 		procedures[i].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: v1alpha1.HTTPTarget{
 			URL: "https://a.test", Headers: []v1alpha1.HTTPHeader{{Name: "Authorization", SecretRef: &token}},
 		}}

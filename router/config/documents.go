@@ -65,6 +65,7 @@ func parseDocuments(files []file) (*Documents, error) {
 	if len(p.found) > 0 {
 		return nil, problems(p.found)
 	}
+	p.enforceGrants()
 	p.docs.Unknown = p.unknown.sentences()
 	for _, d := range p.declared {
 		p.docs.addAdvice(d)

@@ -92,7 +92,16 @@ func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alph
 
 func (t *target) compile(docs *config.Documents, namespace string, from *v1alpha1.HTTPTarget) (err error) {
 	t.url, t.method, t.timeout, t.header = from.URL, from.Method, from.Timeout.Duration, http.Header{}
-	if err := docs.Egress().CheckURL(from.URL); err != nil {
+	if ref := from.URLSecretRef; ref != nil {
+		value, err := secretValue(docs, namespace, ref)
+		if err != nil {
+			return err
+		}
+		if t.url = string(value); !v1alpha1.ValidTargetURL(t.url) {
+			return fmt.Errorf("the key %s of the Secret %s is not an http or https URL without user, password and '#'", ref.Key, ref.Name)
+		}
+	}
+	if err := docs.Egress().CheckURL(t.url); err != nil {
 		return err
 	}
 	for _, h := range from.Headers {

@@ -1,0 +1,105 @@
+package snapshot
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode"
+
+	routeryaml "go.yaml.in/yaml/v3"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// validate defaults an object and returns its first problem, without the value, which may be secret.
+func validate(object interface {
+	Default()
+	Validate() error
+}) error {
+	object.Default()
+	err := object.Validate()
+	if all, ok := errors.AsType[utilerrors.Aggregate](err); ok {
+		if first, ok := errors.AsType[*field.Error](all.Errors()[0]); ok {
+			return fmt.Errorf("%s: %s", first.Field, first.Detail)
+		}
+	}
+	return err
+}
+
+func checkEgress(cluster *v1alpha1.WampCluster) error {
+	_, err := encode(cluster, v1alpha1.KindWampCluster, map[string]any{"egress": cluster.Spec.Egress})
+	if err = cmp.Or(validate(cluster.DeepCopy()), err); err != nil {
+		return fmt.Errorf("the WampCluster is invalid: %w", err)
+	}
+	return nil
+}
+
+// encode returns the YAML of an object. It fails if routers would read something else from it.
+func encode(object client.Object, kind string, spec any) ([]byte, error) {
+	body, ok := roundTrip(map[string]any{
+		"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "spec": spec,
+		"metadata": map[string]string{"name": object.GetName(), "namespace": object.GetNamespace()},
+	})
+	if !ok {
+		return nil, fmt.Errorf("%s has a control character or other text that YAML does not preserve: remove it", unencodable(field.NewPath("spec"), asJSON(spec)))
+	}
+	return body, nil
+}
+
+// roundTrip returns the YAML of a value, and whether the parser of routers reads the same value from it.
+func roundTrip(value any) ([]byte, bool) {
+	var read any
+	body, err := yaml.Marshal(value)
+	return body, err == nil && routeryaml.Unmarshal(body, &read) == nil && reflect.DeepEqual(asJSON(read), asJSON(value))
+}
+
+// asJSON returns a value as maps, lists and scalars, or nil if it has no JSON.
+func asJSON(value any) (tree any) {
+	if text, err := json.Marshal(value); err != nil || json.Unmarshal(text, &tree) != nil {
+		return nil
+	}
+	return tree
+}
+
+// unencodable returns the path of the innermost part of a value that fails roundTrip.
+func unencodable(at *field.Path, value any) *field.Path {
+	switch value := value.(type) {
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			if _, ok := roundTrip(value[name]); !ok {
+				return unencodable(at.Child(name), value[name])
+			}
+		}
+	case []any:
+		for i, element := range value {
+			if _, ok := roundTrip(element); !ok {
+				return unencodable(at.Index(i), element)
+			}
+		}
+	}
+	return at
+}
+
+// checkIssuerNames returns an error for an issuer whose URL cannot be a key in the credentials. Unlike the
+// keys of real Secrets it is free text, and YAML limits a key to 1024 characters after escaping.
+func checkIssuerNames(refs []reference) error {
+	for _, r := range refs {
+		if !r.fetched() {
+			continue
+		}
+		text, err := json.Marshal(map[string]string{r.key: ""})
+		if err != nil || routeryaml.Unmarshal(text, new(any)) != nil || strings.ContainsFunc(r.key, func(c rune) bool { return !unicode.IsPrint(c) }) {
+			return fmt.Errorf("the issuer %.100q has invisible or too many special characters", r.key)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,111 @@
+package snapshot
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// fitContent sets the content, without the newest objects of the largest namespaces if it would not fit.
+func (s *Snapshot) fitContent() {
+	if s.assemble(); v1alpha1.SnapshotFits(s.Parts, MaxBytes) {
+		return
+	}
+	oldestFirst := slices.SortedStableFunc(slices.Values(s.items), func(a, b *item) int { return a.created.Compare(b.created) })
+	s.shed("realms and procedures", v1alpha1.MaxSnapshotParts*MaxBytes, oldestFirst, func(o *item) int { return len(o.content) }, func(kept []*item) bool {
+		return v1alpha1.SnapshotFits(v1alpha1.SplitSnapshot(s.contentOf(kept), MaxBytes), MaxBytes)
+	})
+}
+
+// fitCredentials sets the credentials, without the largest objects of the largest namespaces if they would not fit.
+func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
+	if s.Credentials = credentials(salt, s.References(), secrets); len(s.Credentials) <= MaxBytes {
+		return
+	}
+	sizes := map[*item]int{}
+	var smallestFirst []*item
+	for _, o := range s.items {
+		if sizes[o] = credentialBytes(o, secrets, map[place]bool{}); sizes[o] > 0 {
+			smallestFirst = append(smallestFirst, o)
+		}
+	}
+	slices.SortStableFunc(smallestFirst, func(a, b *item) int { return cmp.Or(sizes[a]-sizes[b], a.created.Compare(b.created)) })
+	counted := map[place]bool{}
+	s.shed("values of Secrets and keys of issuers", MaxBytes, smallestFirst, func(o *item) int { return credentialBytes(o, secrets, counted) }, func(kept []*item) bool {
+		return len(credentials(salt, secretKeys(kept), secrets)) <= MaxBytes
+	})
+	s.Credentials = credentials(salt, s.References(), secrets)
+}
+
+// secretOverhead is the size of a Secret in the credentials without its names and data, in bytes.
+const secretOverhead = 88
+
+// credentialBytes returns about how much an object adds to the credentials besides what is counted, and counts that.
+func credentialBytes(o *item, secrets Secrets, counted map[place]bool) (size int) {
+	add := func(p place, bytes int) {
+		if !counted[p] {
+			counted[p] = true
+			size += bytes
+		}
+	}
+	for _, r := range o.references {
+		if value, there := secrets[r.secret].Values[r.key]; there {
+			add(place{secret: r.secret}, secretOverhead+len(r.secret.String()))
+			add(place{r.secret, r.key}, len(`"":"",`)+len(r.key)+base64.StdEncoding.EncodedLen(len(value)))
+		}
+	}
+	return size
+}
+
+// shed refuses candidates until the rest fits, each time the last one of the namespace that takes most. So a
+// namespace can use the room that others leave, and loses nothing while another one is larger.
+func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
+	used := map[string]int{}
+	level := map[*item]int{} // what the namespace takes up to and including the object
+	for _, o := range candidates {
+		used[o.key.Namespace] += size(o)
+		level[o] = used[o.key.Namespace]
+	}
+	slices.Reverse(candidates)
+	slices.SortStableFunc(candidates, func(a, b *item) int { return level[b] - level[a] })
+	refused := candidates[:sort.Search(len(candidates), func(n int) bool {
+		kept, _ := without(s.items, candidates[:n])
+		return fits(kept)
+	})]
+	kept, orphans := without(s.items, refused)
+	for _, o := range refused {
+		s.decide(o, refusal(ReasonTooLarge, fmt.Errorf(
+			"with it the %s of this namespace take %d bytes, and all namespaces of the WampCluster share %d: shorten them, or use another WampCluster",
+			what, level[o], limit)))
+	}
+	for _, o := range orphans {
+		s.decide(o, realmNotDeclared(o.realm, s.cluster))
+	}
+	s.items = kept
+	s.assemble()
+}
+
+// without returns the items that remain when some are refused, and the procedures that lose their realm.
+func without(items, refused []*item) (kept, orphans []*item) {
+	gone, goneRealms := map[*item]bool{}, map[string]bool{}
+	for _, o := range refused {
+		gone[o] = true
+		if o.key.Kind == v1alpha1.KindWampRealm {
+			goneRealms[o.realm] = true
+		}
+	}
+	for _, o := range items {
+		switch {
+		case gone[o]:
+		case goneRealms[o.realm]:
+			orphans = append(orphans, o)
+		default:
+			kept = append(kept, o)
+		}
+	}
+	return kept, orphans
+}

@@ -1,0 +1,164 @@
+package snapshot
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+func sharedCluster() ClusterInfo {
+	in := ClusterInfo{Cluster: cluster(v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromAll})}
+	in.Cluster.Spec.Egress = &v1alpha1.Egress{Allow: []v1alpha1.EgressRule{{Host: "a.test"}}}
+	return in
+}
+
+// tenant returns a realm that has the name of its namespace, the role r, and the fields in spec.
+func tenant(t *testing.T, name, spec string) v1alpha1.WampRealm {
+	t.Helper()
+	r := realm(name, name, name, 1)
+	r.Spec.Roles = []v1alpha1.Role{{Name: "r"}}
+	if err := yaml.UnmarshalStrict([]byte("{"+spec+"}"), &r.Spec); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func tenantKey(name string) ObjectKey { return key(v1alpha1.KindWampRealm, name, name) }
+
+const withTicket = `principals: [{authid: u, role: r, ticket: {secretRef: {name: s, key: k}}}]`
+
+func secretOf(value string) Secret { return Secret{Values: map[string][]byte{"k": []byte(value)}} }
+
+// load reads a snapshot as a router does, which has to serve exactly the accepted objects.
+func load(t *testing.T, s *Snapshot) *config.Documents {
+	t.Helper()
+	if s.TooLarge() {
+		t.Fatal("the snapshot is too large to be published")
+	}
+	folder := t.TempDir()
+	files := map[string][]byte{resource.CredentialsFile: s.Credentials}
+	for i, part := range s.Parts {
+		files[v1alpha1.SnapshotFileName(i)] = part
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(folder, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	docs, err := config.LoadDocuments([]string{folder})
+	if err != nil {
+		t.Fatalf("routers refuse the snapshot: %.500v", err)
+	}
+	accepted := 0
+	for _, entry := range s.Entries {
+		if entry.Accepted.IsTrue() {
+			accepted++
+		}
+	}
+	if served := len(docs.Realms) + len(docs.Procedures); served != accepted || docs.Hash != s.Hash {
+		t.Fatalf("routers serve %d objects as %s, want %d as %s", served, docs.Hash, accepted, s.Hash)
+	}
+	return docs
+}
+
+func TestOnlyTheOffenderIsRefused(t *testing.T) {
+	t.Parallel()
+	const foreign = `authenticators: [{methods: [ticket], procedure: login, realm: shop}]`
+	for name, c := range map[string]struct{ shop, lab, reason, says string }{
+		"method twice":            {"", `authenticators: [{methods: [ticket, ticket], procedure: a}]`, ReasonInvalid, "list each method once"},
+		"U+009F":                  {"", strings.Replace(withTicket, "u,", `"a\u009fb",`, 1), ReasonInvalid, "spec.principals[0].authid has a control character"},
+		"U+0085":                  {"", strings.Replace(withTicket, "u,", `"a\u0085b",`, 1), ReasonInvalid, "spec.principals[0].authid"},
+		"long key in credentials": {"", `tokens: [{audience: a, role: r, issuer: "https://a.test/` + strings.Repeat("&", 200) + `"}]`, ReasonInvalid, "special characters"},
+		"large Secret":            {withTicket, withTicket, ReasonTooLarge, "values of Secrets"},
+		"foreign authenticator":   {"", foreign, ReasonRefNotPermitted, "add {procedure: login, namespaces: [lab]} to spec.authGrants of WampRealm shop/shop"},
+		"foreign authorizer":      {"", `roles: [{name: r, authorizer: {procedure: may, realm: shop}}]`, ReasonRefNotPermitted, "authorizer may"},
+		"other grants":            {`authGrants: [{procedure: login, namespaces: [dev]}, {procedure: other, namespaces: [lab]}]`, foreign, ReasonRefNotPermitted, "login"},
+		"grant":                   {`authGrants: [{procedure: login, namespaces: [lab]}]`, foreign, ReasonAccepted, ""},
+		"grant to all":            {`authGrants: [{procedure: login, namespaces: ["*"]}]`, foreign, ReasonAccepted, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			realms := []v1alpha1.WampRealm{tenant(t, "shop", c.shop), tenant(t, "lab", c.lab), realm("late", "late", "lab", 0)}
+			s := new(Compiler).Compile(sharedCluster(), realms, []v1alpha1.WampProcedure{procedure("lab", "p", "lab", "p", 1)})
+			s.Resolve("salt", Secrets{{Namespace: "shop", Name: "s"}: secretOf("t"), {Namespace: "lab", Name: "s"}: secretOf(strings.Repeat("x", 780000))})
+			load(t, s)
+			expect(t, s, tenantKey("shop"), ReasonAccepted)
+			expect(t, s, tenantKey("lab"), c.reason, c.says)
+			expect(t, s, tenantKey("late"), ReasonConflict)
+			if c.reason != ReasonAccepted {
+				expect(t, s, key(v1alpha1.KindWampProcedure, "lab", "p"), ReasonRealmNotDeclared)
+			}
+			if bytes.Contains(s.Content, []byte("authGrants")) {
+				t.Error("the snapshot has authGrants, which routers of the previous release refuse")
+			}
+		})
+	}
+}
+
+func TestProcedureNamespaces(t *testing.T) {
+	t.Parallel()
+	for spec, want := range map[string][2]string{
+		"":                            {ReasonAccepted, ReasonConflict},
+		"procedureNamespaces: [lab]":  {ReasonAccepted, ReasonConflict},
+		"procedureNamespaces: [shop]": {ReasonNamespaceNotAllowed, ReasonAccepted},
+	} {
+		s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{tenant(t, "shop", spec)},
+			[]v1alpha1.WampProcedure{procedure("lab", "older", "shop", "p", 2), procedure("shop", "own", "shop", "p", 1)})
+		expect(t, s, key(v1alpha1.KindWampProcedure, "lab", "older"), want[0])
+		expect(t, s, key(v1alpha1.KindWampProcedure, "shop", "own"), want[1])
+	}
+}
+
+func TestLargestNamespaceLosesItsNewestObjects(t *testing.T) {
+	t.Parallel()
+	realms := []v1alpha1.WampRealm{tenant(t, "shop", "")}
+	for i := range 20 {
+		realms = append(realms, realm("lab", fmt.Sprint("r", i), fmt.Sprint("r", i), 100-i))
+	}
+	c := new(Compiler)
+	c.Compile(sharedCluster(), realms, nil)
+	for _, r := range realms[1:] { // padded, since encoding 12 MB takes seconds
+		d := c.documents[r.UID]
+		d.content = append(d.content, "#"+strings.Repeat(" ", 600<<10)+"\n"...)
+		c.documents[r.UID] = d
+	}
+	s := compile(c, sharedCluster(), realms, nil)
+	if s.TooLarge() {
+		t.Error("the snapshot is too large to be published")
+	}
+	expect(t, s, tenantKey("shop"), ReasonAccepted)
+	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "r15"), ReasonAccepted)
+	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "r16"), ReasonTooLarge, "realms and procedures")
+}
+
+func TestURLInASecret(t *testing.T) {
+	t.Parallel()
+	shop := tenant(t, "shop", `webhooks: [{name: h, uri: t, urlSecretRef: {name: s, key: k}}]`)
+	for url, want := range map[string]string{
+		"https://a.test/hunter2\n": ReasonResolved, "https://b.test/hunter2": ReasonHostNotAllowed, "hunter2": ReasonValueUnusable,
+	} {
+		s := new(Compiler).Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
+		s.Resolve("salt", Secrets{{Namespace: "shop", Name: "s"}: secretOf(url)})
+		if got := s.Entries[tenantKey("shop")].ResolvedRefs; got.Reason != want || strings.Contains(got.Message, "hunter2") {
+			t.Errorf("%q: %+v, want %s", url, got, want)
+		}
+	}
+}
+
+func TestInvalidEgressStopsOnlyRequests(t *testing.T) {
+	t.Parallel()
+	in := sharedCluster()
+	in.Cluster.Spec.Egress.CertificateAuthority = "\u009f"
+	s := compile(new(Compiler), in, []v1alpha1.WampRealm{tenant(t, "shop", `webhooks: [{name: h, uri: t, url: "http://a.test"}]`)}, nil)
+	if got := s.Entries[tenantKey("shop")].ResolvedRefs; load(t, s).Egress() != nil || !strings.Contains(got.Message, "spec.egress.certificateAuthority") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -47,7 +47,8 @@ func reportCommand(p *plugin) *cobra.Command {
 events, logs of the routers and the operator, the callee lists and links of each router, and
 versions.
 
-The archive contains no Secrets and no values of environment variables. It contains names of
+The archive contains no Secrets, no values of environment variables or HTTP headers, and of the
+URLs of webhooks and HTTP services only the host. It contains names of
 procedures, sessions and pods, and addresses: review it before you publish it. The file
 missing.txt lists what could not be read, for example because of missing permissions.`,
 		Example: `  kubectl wamp report demo
@@ -237,40 +238,6 @@ func (a *archive) add(o *unstructured.Unstructured) {
 		return
 	}
 	a.files[name] = append(append(a.files[name], "---\n"...), text...)
-}
-
-// removed stands where a value was that may be a secret.
-const removed = "(removed)"
-
-// strip takes out of an object what may be a secret, and what only machines read.
-func strip(o *unstructured.Unstructured) {
-	o.SetManagedFields(nil)
-	annotations := o.GetAnnotations()
-	delete(annotations, "kubectl.kubernetes.io/last-applied-configuration") // has all values again
-	o.SetAnnotations(annotations)
-	stripVariables(o.Object)
-}
-
-func stripVariables(v any) {
-	switch v := v.(type) {
-	case []any:
-		for _, item := range v {
-			stripVariables(item)
-		}
-	case map[string]any:
-		for key, item := range v {
-			variables, ok := item.([]any)
-			if key != "env" || !ok {
-				stripVariables(item)
-				continue
-			}
-			for _, one := range variables {
-				if variable, ok := one.(map[string]any); ok && variable["value"] != nil {
-					variable["value"] = removed
-				}
-			}
-		}
-	}
 }
 
 // events has those of the objects in the archive, the oldest first.

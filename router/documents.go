@@ -89,6 +89,7 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	r.quorum.Store(int64(docs.Quorum()))
 	r.node.SetQuorum(docs.Quorum())
 	r.node.SetDeclared(declared)
+	r.declareSilences(declared)
 	plan := r.planOutgoing(docs)
 	warnings = append(warnings, plan.Problems[:min(len(plan.Problems), maxWarnings-len(warnings))]...)
 	unsafe := r.exclusiveWarnings(docs.Procedures)

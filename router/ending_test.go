@@ -96,7 +96,10 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 		},
 		{
 			name: "no answer to pings", limits: v1alpha1.RouterLimits{KeepAlive: &metav1.Duration{Duration: 50 * time.Millisecond}},
-			send: joined(nothing), says: []string{wamp.ErrTimeout, "did not answer two pings"}, code: transport.ClosePolicy, quiet: true,
+			send: func(s *spoken) string { // on RawSocket, unknown clients are not pinged
+				return s.message(`[1,"realm1",{"agent":"wamp-operator-go","roles":{"caller":{}}}]`)
+			},
+			says: []string{wamp.ErrTimeout, "did not answer two pings"}, code: transport.ClosePolicy, quiet: true,
 		},
 		{
 			name: "router that closes", send: joined(nothing),

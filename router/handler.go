@@ -45,6 +45,7 @@ func (r *realms) join(router *Router, s *session.Session, in *realm, identity au
 		return nil, refused
 	}
 	in.handle.Joined(meta.Info(s))
+	h.allowPings()
 	h.endAt(identity.Expires)
 	router.admin.Changed(admin.ProcedureKey{})
 	return h, nil
@@ -119,6 +120,7 @@ func (h *handler) Handle(m *wamp.Message) {
 		h.session.AwaitChanges()
 		h.broker.Publish(m)
 	case wamp.Register:
+		h.watchSilence()
 		h.dealer.Register(m)
 	case wamp.Unregister:
 		h.dealer.Unregister(m)
@@ -166,6 +168,7 @@ func (h *handler) Forget() {
 // Leave implements session.Handler. The session is removed from the lists first, so that no call is
 // routed to it while its open calls are answered.
 func (h *handler) Leave() {
+	h.unwatchSilence()
 	if h.expiry != nil {
 		h.expiry.Stop()
 	}

@@ -59,6 +59,7 @@ var (
 	descPauses        = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
 	descRegistrations = describe("procedures", "Procedures that have a callee anywhere in the cluster, by realm.", "realm")
 	descCallees       = describe("callees", "Registrations anywhere in the cluster, by realm.", "realm")
+	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this replica went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
 	descTopics        = describe("topics", "Topics with a subscriber on this replica, by realm.", "realm")
 	descMembers       = describe("cluster_members", "Replicas that this one sees, including itself.")
 	descDocuments     = describe("documents_info", "Hash of the documents that are served; always 1.", "hash")
@@ -72,7 +73,7 @@ var (
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
-		descRegistrations, descCallees, descTopics, descMembers, descDocuments, descReloadOK,
+		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK,
 	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descOutgoing)...) {
 		out <- d
@@ -114,6 +115,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	each(descRefused, map[string]*atomic.Uint64{"full": &stats.RefusedFull, "address": &stats.RefusedAddress, "origin": &stats.RefusedOrigin, "timeout": &stats.RefusedSlow})
 	named := stats.RefusedFull.Load() + stats.RefusedAddress.Load() + stats.RefusedOrigin.Load() + stats.RefusedSlow.Load()
 	counter(descRefused, max(stats.Refused.Load(), named)-named, "other")
+	counter(descUnreachable, r.silent.unreachable.Load())
 	counter(descPauses, stats.Pauses.Load())
 	r.collectMemory(gauge, counter)
 	r.collectRPC(gauge, counter)

@@ -24,6 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -90,6 +91,7 @@ type Router struct {
 	realms         realms
 	authorizations authorizations
 	logins         logins
+	silent         silentCallees
 	failedLogins   *failedLogins
 	endings        lines.Limit // of log lines about sessions that the router ended
 	refusals       lines.Limit // of log lines about connections that it refused
@@ -134,6 +136,7 @@ func Start(cfg Config) (*Router, error) {
 	}
 	r := &Router{cfg: cfg, log: cfg.Logger, failed: make(chan error, 3), memory: budget.NewWithReserve(memoryLimit(cfg.Configuration), nil)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.silent.monitor = liveness.NewMonitor()
 	r.failedLogins = newFailedLogins()
 	r.served.Store(&v1alpha1.RouterDocumentsState{})
 	r.sessions = session.Config{
@@ -283,10 +286,12 @@ func (r *Router) serve() {
 	}
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.releaseMemory)
+	r.wg.Go(func() { r.silent.monitor.Run(r.ctx) })
 }
 
 // connected serves one connection.
 func (r *Router) connected(conn transport.Conn) {
+	liveness.Of(conn).SetRawSocketPings(false) // see handler.allowPings
 	session.New(r.ctx, r.sessions, conn).Run(r)
 }
 

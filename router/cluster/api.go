@@ -127,6 +127,8 @@ const (
 	// Disclosed reports that the caller's identity is disclosed to every callee
 	// (CALL.Options.disclose_me).
 	Disclosed
+	// LastAttempt reports that an idempotent call is not sent again if it is lost once more.
+	LastAttempt
 )
 
 // Call is a CALL from a client of this replica.

@@ -112,8 +112,14 @@ func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session
 	}
 	e := p.Record(&entries[at])
 	x.clock.AfterFunc(0, func() { x.eject(&e, now.Add(pause)) })
-	x.clock.AfterFunc(pause, func() {
+	readmit := func() {
 		h.readmit(x.clock.Now())
 		x.eject(&e, time.Time{})
-	})
+	}
+	// A callee that is still silent would only fail further calls.
+	if callee, ok := entries[at].Handle.(interface{ WhenResponsive(func()) }); ok {
+		x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
+		return
+	}
+	x.clock.AfterFunc(pause, readmit)
 }

@@ -109,6 +109,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	if d.Flags&cluster.ReceiveProgress != 0 {
 		inv.progress = cl.session.Has(calleeProgress)
 	}
+	inv.pinned = d.Flags&(cluster.Progress|cluster.LastAttempt) != 0
 	cl.invocations.Put(id, inv)
 	if c := localState(d.Caller); c != nil {
 		c.invocation.Store(uint64(id))

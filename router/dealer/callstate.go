@@ -95,6 +95,7 @@ type invocation struct {
 	// later.
 	registration *registration
 	progress     bool   // the caller accepts progressive results
+	pinned       bool   // its caller would not send it to another callee, see GiveUpCalls
 	overdue      bool   // the call has timed out, and the callee still has it
 	period       uint32 // see cluster.CalleeHealth
 	// since is when it was sent; 0 if the procedure is not declared.

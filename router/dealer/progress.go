@@ -21,6 +21,7 @@ func (cl *Client) progress(id wamp.ID) {
 		cl.mu.Unlock()
 		return
 	}
+	inv.pinned = true
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}

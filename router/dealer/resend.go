@@ -1,6 +1,7 @@
 package dealer
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync"
@@ -11,6 +12,14 @@ import (
 // maxLosses is how often a call to an idempotent procedure may be lost with its callee before its
 // caller gets an error. It keeps a call that crashes its callees from reaching all of them.
 const maxLosses = 16
+
+// maxAttempts returns the declared bound for a call of the URI, or else maxLosses.
+func (d *Dealer) maxAttempts(uri string) int {
+	if realm, ok := d.realm.(interface{ MaxAttempts(uri string) int }); ok {
+		return cmp.Or(realm.MaxAttempts(uri), maxLosses)
+	}
+	return maxLosses
+}
 
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
 // first callee is lost.
@@ -89,14 +98,18 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 		s.memory.release()
 		return false
 	}
-	if s.losses++; s.losses >= maxLosses {
+	most := d.maxAttempts(s.call.URI)
+	if s.losses++; s.losses >= most {
 		s.memory.release()
-		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again", s.losses))
+		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
 		return false
 	}
 	d.counts.resent.Add(1)
 	call := s.call
 	call.Lost, call.Must = s.losses, true
+	if s.losses+1 == most {
+		call.Flags |= cluster.LastAttempt
+	}
 	c.storeCopy(s)
 	go d.realm.Retry(&call) // the goroutine of the answer must not block
 	return true

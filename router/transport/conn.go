@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/socket"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -131,6 +132,10 @@ type conn struct {
 	progressAt  atomic.Int64                       // watcher time of the last progress of the current large message, 0 when there is none
 	memoryWait  atomic.Pointer[context.CancelFunc] // ends the wait for memory; nil when there is none
 	largeBuffer atomic.Bool                        // the read buffer is larger than a quiet connection needs
+
+	// See liveness.go.
+	noPings atomic.Bool                    // the peer may fail at a ping
+	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee
 }
 
 // outbound is the writing side.

@@ -155,6 +155,7 @@ func (p *conn) readMessage() ([]byte, error) {
 				return p.unpackWhole(in.parts, in.deflated)
 			}
 		case framePing:
+			p.noPings.Store(false) // a library that sends pings also answers them
 			p.pong(payload)
 			p.awaitRate()
 		case framePong:
@@ -293,6 +294,7 @@ func (p *conn) fill(total int) error {
 		in.w += n
 		p.stats.BytesIn.Add(uint64(n))
 		p.pinged.Store(0)
+		p.watch.Load().Input()
 		in.adapt(time.Duration(p.watcher.now() - in.began))
 		in.began = 0
 		if p.inputMemory.Load() > 0 {

@@ -116,6 +116,7 @@ func (p *conn) fitHeader(start, head, n int) int {
 // one, and releases mu.
 func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 	p.out.queued.Add(int64(n))
+	p.watch.Load().Wake()
 	before := p.out.writer
 	if via != nil && via.Soon && before != writerBusy && p.deferWrite() {
 		p.out.mu.Unlock()

@@ -125,6 +125,10 @@ func (p *conn) check(now int64) bool {
 	}
 	switch pings := p.pinged.Load(); {
 	case now-since < int64(pings+1)*int64(p.cfg.KeepAlive):
+	case p.noPings.Load():
+		if p.pinged.Add(1) > 2 {
+			p.checkHost()
+		}
 	case pings >= 2:
 		p.stats.Silences.Add(1)
 		p.fail(ErrSilent)

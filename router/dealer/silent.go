@@ -1,0 +1,65 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The methods here are for a callee that has gone silent. They may be called from any goroutine.
+
+// SilenceLimits returns the strictest limits that are declared for the registrations of the session.
+func (cl *Client) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	add := func(id wamp.ID) {
+		if reg := cl.registrations[id]; reg != nil && reg.confirmed {
+			limits = limits.Min(declared[id])
+		}
+	}
+	if len(declared) < len(cl.registrations) { // either can be very large
+		for id := range declared {
+			add(id)
+		}
+		return limits
+	}
+	for id := range cl.registrations {
+		add(id)
+	}
+	return limits
+}
+
+// GiveUpCalls reports open invocations as lost, so that their callers send them to another callee. It does
+// so for the registrations that canResend selects. Calls that would fail instead stay open, since the callee
+// may still answer. A late answer to the others is dropped.
+func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
+	var lost []cluster.Caller
+	cl.mu.Lock()
+	for id := range cl.invocations.All() {
+		inv := cl.invocations.Get(id)
+		if inv.pinned || !inv.caller.Open() || !canResend(inv.registration.id) {
+			continue
+		}
+		if c := localState(inv.caller); c != nil {
+			c.leftCallee(cl)
+		}
+		lost = append(lost, inv.caller)
+		inv.caller = abandonedCaller{}
+		inv.dropCopy()
+	}
+	cl.mu.Unlock()
+	for _, caller := range lost {
+		answer := failure(wamp.ErrCanceled, "the callee became unreachable before it answered")
+		answer.Lost = true
+		caller.Answer(answer)
+	}
+}
+
+// WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.
+func (cl *Client) WhenResponsive(f func()) {
+	if conn := cl.session.Liveness(); conn != nil {
+		conn.Watch().WhenResponsive(f)
+		return
+	}
+	f()
+}

@@ -1,0 +1,62 @@
+package liveness
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+const (
+	// minSilence is the shortest silence after which a host is unreachable.
+	minSilence = time.Second
+	// silentRTOs is that silence in retransmission timeouts. Linux sends a segment at 0, 1, 2 and 4
+	// timeouts, so all four were lost: with 2% loss each way, that happens to one lone segment in 400,000.
+	silentRTOs = 5
+	// minAttempts is how many segments or probes in a row must be unanswered. Time alone proves nothing,
+	// since the probes of a full window are up to two minutes apart.
+	minAttempts = 3
+)
+
+// acks decides from samples of a TCP connection whether the peer's host is unreachable.
+type acks struct {
+	answered socket.TCPState // the last sample that showed an answer
+	segments uint32          // of the previous sample
+	waiting  bool            // an earlier sample showed an unanswered attempt
+	silence  time.Duration   // since that sample
+	overdue  time.Duration   // for how long samples have shown minAttempts
+	// unreachable stays set until the host answers.
+	unreachable bool
+}
+
+// observe adds a sample that was taken elapsed after the previous one.
+func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
+	// While the peer has room for data in flight, only an acknowledgement of it counts: its own
+	// retransmissions also arrive over a line that is broken one way.
+	arrived := s.Segments != a.segments && (!s.InFlight || !s.WindowOpen)
+	if a.segments == 0 || arrived || s.Progress != a.answered.Progress {
+		*a = acks{answered: s}
+	}
+	a.segments = s.Segments
+	attempts := a.attempts(s)
+	if a.waiting {
+		a.silence += elapsed
+	}
+	a.waiting = a.waiting || attempts > 0
+	if attempts < minAttempts {
+		return
+	}
+	if a.overdue >= s.RTO && a.silence >= max(minSilence, silentRTOs*s.RTO) {
+		a.unreachable = true
+	}
+	a.overdue += elapsed
+}
+
+// attempts returns how often the kernel has tried to reach the peer since its last answer.
+func (a *acks) attempts(s socket.TCPState) int {
+	// Without a route nothing is sent: then only timeouts and probes are counted, and data stays unsent.
+	n := int(s.Probes) + max(int(s.Retransmitted-a.answered.Retransmitted), int(s.Timeouts)-int(a.answered.Timeouts))
+	if s.InFlight || s.Unsent && s.WindowOpen {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,205 @@
+package liveness
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+const ms = time.Millisecond
+
+// A line returns the kernel's state at a time after the start of a test.
+type line func(at time.Duration) socket.TCPState
+
+func idle(time.Duration) socket.TCPState {
+	return socket.TCPState{Segments: 1, WindowOpen: true, RTO: 204 * ms}
+}
+
+// losing returns a line that loses a segment and its retransmissions, n in all.
+func losing(n int, roundTrip time.Duration) line {
+	return func(at time.Duration) socket.TCPState {
+		s := idle(at)
+		s.RTO += roundTrip
+		for next := s.RTO; next <= at && int(s.Retransmitted) < n; next *= 2 {
+			s.Retransmitted++
+		}
+		if s.InFlight = at < s.RTO<<(n-1)+roundTrip; !s.InFlight {
+			s.Segments, s.Progress = 2, 1
+		}
+		return s
+	}
+}
+
+var dead = losing(20, 0)
+
+// changed returns l with a change to each sample.
+func changed(l line, change func(s *socket.TCPState, at time.Duration)) line {
+	return func(at time.Duration) socket.TCPState {
+		s := l(at)
+		change(&s, at)
+		return s
+	}
+}
+
+// peer implements Conn and Callee.
+type peer struct {
+	line                  line
+	limits                Limits
+	noPings, backPressure bool
+	pongAfter             time.Duration
+	began                 time.Time
+	watch                 atomic.Pointer[Watch]
+
+	mu                    sync.Mutex
+	samples               int
+	marked, back, dropped time.Duration
+	why                   string
+}
+
+func (p *peer) Attach(w *Watch)          { p.watch.Store(w) }
+func (p *peer) Watch() *Watch            { return p.watch.Load() }
+func (p *peer) ProbeEvery(time.Duration) {}
+func (p *peer) Queued() bool             { return false }
+func (p *peer) Reading() bool            { return !p.backPressure }
+func (p *peer) SetRawSocketPings(bool)   {}
+func (p *peer) CanPing() bool            { return !p.noPings }
+func (p *peer) Ping()                    { time.AfterFunc(p.pongAfter, p.Watch().Input) }
+func (p *peer) Limits() Limits           { return p.limits }
+func (p *peer) PassOver()                {}
+
+func (p *peer) TCPState() (socket.TCPState, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.samples++
+	return p.line(time.Since(p.began)), true
+}
+
+func (p *peer) SetUnreachable(is bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if is {
+		p.marked = time.Since(p.began)
+	} else {
+		p.back = time.Since(p.began)
+	}
+}
+
+func (p *peer) Drop(why string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dropped, p.why = time.Since(p.began), why
+	p.Attach(nil)
+}
+
+func (p *peer) start(t *testing.T) {
+	m := NewMonitor()
+	go m.Run(t.Context())
+	p.began = time.Now()
+	m.Watch(p, p)
+	p.Watch().Wake()
+}
+
+func TestSilence(t *testing.T) {
+	t.Parallel()
+	unreachable, unresponsive := Limits{Unreachable: 3 * time.Second}, Limits{Unresponsive: 2 * time.Second}
+	for name, c := range map[string]struct {
+		peer                  *peer
+		marked, back, dropped time.Duration
+		why                   string
+	}{
+		"dead host":                   {peer: &peer{line: dead}, marked: 1200 * ms},
+		"dead host on a long line":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4200 * ms},
+		"three losses":                {peer: &peer{line: losing(3, 0)}},
+		"three losses on a long line": {peer: &peer{line: losing(3, 600*ms), limits: unreachable}},
+		"line that comes back":        {peer: &peer{line: losing(6, 0)}, marked: 1200 * ms, back: 6600 * ms},
+		"line that is broken one way": {marked: 1200 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
+			s.Segments += uint32(at / (300 * ms))
+		})}},
+		"no route": {marked: 1200 * ms, peer: &peer{line: changed(idle, func(s *socket.TCPState, at time.Duration) {
+			s.Unsent, s.Probes = true, uint8((at+300*ms)/(500*ms))
+		})}},
+		"full window and two lost probes": {peer: &peer{limits: unreachable, line: changed(idle, func(s *socket.TCPState, _ time.Duration) {
+			s.Unsent, s.WindowOpen, s.Probes = true, false, 2
+		})}},
+		"window that closed with data in flight": {peer: &peer{limits: unreachable, line: changed(dead, func(s *socket.TCPState, _ time.Duration) {
+			s.WindowOpen, s.Segments = false, 1+s.Retransmitted
+		})}},
+		"dead host with a limit": {peer: &peer{line: dead, limits: unreachable}, marked: 1200 * ms, dropped: 3100 * ms, why: "unreachableAfter"},
+		"dead idle standby": {marked: 3300 * ms, dropped: 4 * time.Second, why: "unreachableAfter", peer: &peer{
+			limits: unreachable, line: changed(idle, func(s *socket.TCPState, at time.Duration) { s.Probes = uint8(at / time.Second) }),
+		}},
+		"frozen":                       {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2200 * ms, dropped: 2200 * ms, why: "unresponsiveAfter"},
+		"frozen without a limit":       {peer: &peer{line: idle, limits: unreachable, pongAfter: time.Hour}},
+		"blocked for almost the limit": {peer: &peer{line: idle, limits: unresponsive, pongAfter: 1990 * ms}},
+		"cannot be pinged":             {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},
+		"not read":                     {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, backPressure: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := c.peer
+				p.start(t)
+				time.Sleep(time.Minute)
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				if p.marked != c.marked || p.back != c.back || p.dropped != c.dropped || !strings.Contains(p.why, c.why) {
+					t.Errorf("unreachable at %v, back at %v, dropped at %v (%s); want %v, %v, %v (%s)",
+						p.marked, p.back, p.dropped, p.why, c.marked, c.back, c.dropped, c.why)
+				}
+			})
+		})
+	}
+}
+
+func TestIdleCalleeIsNotChecked(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := &peer{line: idle}
+		p.start(t)
+		time.Sleep(time.Minute)
+		p.Watch().Wake()
+		time.Sleep(time.Minute)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.samples != 4 {
+			t.Errorf("%d samples, want two after each output", p.samples)
+		}
+	})
+}
+
+func TestPausedRouterDropsNoCallee(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := &peer{limits: Limits{Unresponsive: time.Second}, pongAfter: 10500 * ms}
+		p.line = changed(idle, func(_ *socket.TCPState, at time.Duration) {
+			if at == 300*ms { // the ping is out
+				time.Sleep(10 * time.Second)
+			}
+		})
+		p.start(t)
+		time.Sleep(11 * time.Second)
+		if p.Watch() == nil {
+			t.Error("the pause counted as the callee's silence")
+		}
+	})
+}
+
+func TestWhenResponsive(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		for p, want := range map[*peer]time.Duration{{line: idle, pongAfter: time.Minute}: time.Minute, {line: idle, noPings: true}: 0} {
+			p.start(t)
+			called := make(chan time.Duration, 2)
+			for range 2 {
+				p.Watch().WhenResponsive(func() { called <- time.Since(p.began) })
+			}
+			if a, b := <-called, <-called; a != want || b != want {
+				t.Errorf("called after %v and %v, want %v", a, b, want)
+			}
+		}
+	})
+}

@@ -1,0 +1,123 @@
+package liveness
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+// Conn is a client's connection. No method blocks.
+type Conn interface {
+	// Attach sets the Watch that the connection notifies of its traffic, or nil. Watch returns it.
+	Attach(*Watch)
+	Watch() *Watch
+	// TCPState reports false where there is none.
+	TCPState() (socket.TCPState, bool)
+	// ProbeEvery sets the interval of TCP keep-alive. 0 restores the default.
+	ProbeEvery(time.Duration)
+	// Queued reports whether output has not reached the kernel yet.
+	Queued() bool
+	// Reading reports whether this side waits for input. It does not under back-pressure.
+	Reading() bool
+	// SetRawSocketPings sets whether the client is pinged if it uses RawSocket.
+	SetRawSocketPings(bool)
+	// CanPing reports whether the client is known to answer pings.
+	CanPing() bool
+	Ping()
+	// Drop ends the connection of a silent client.
+	Drop(why string)
+}
+
+// Of returns the Conn of a connection of package transport, and nil for any other.
+func Of(conn any) Conn {
+	if c, ok := conn.(interface{ Liveness() Conn }); ok {
+		return c.Liveness()
+	}
+	return nil
+}
+
+// Callee is the session on a connection. Its methods are called by one goroutine at a time.
+type Callee interface {
+	// Limits returns the limits of its registrations.
+	Limits() Limits
+	// SetUnreachable is called when the host becomes unreachable, and when it answers again.
+	SetUnreachable(bool)
+	// PassOver is called at every check while the host is unreachable.
+	PassOver()
+}
+
+// Limits are the silences after which a session ends. 0 is no limit.
+type Limits struct{ Unreachable, Unresponsive time.Duration }
+
+// Min returns the stricter value of each limit.
+func (l Limits) Min(o Limits) Limits {
+	return Limits{stricter(l.Unreachable, o.Unreachable), stricter(l.Unresponsive, o.Unresponsive)}
+}
+
+func stricter(a, b time.Duration) time.Duration {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
+
+// Watch is one callee of a Monitor. Its methods may be called from any goroutine, and on nil.
+type Watch struct {
+	monitor    *Monitor
+	conn       Conn
+	callee     Callee
+	state      atomic.Uint32
+	input      atomic.Bool // has arrived since the last check
+	responsive atomic.Pointer[waiter]
+}
+
+// The states of a Watch.
+const (
+	resting = iota // the monitor does not check it
+	checked        // Wake was not called since the last check began
+	woken
+)
+
+// waiter is a list of the functions of WhenResponsive.
+type waiter struct {
+	f    func()
+	next *waiter
+}
+
+// Wake has the callee checked until all its output is acknowledged. It is called after output was
+// queued, and after limits have changed.
+func (w *Watch) Wake() {
+	if w != nil && w.state.Load() != woken && w.state.Swap(woken) == resting {
+		w.monitor.add(w)
+	}
+}
+
+// Input records that bytes have arrived.
+func (w *Watch) Input() {
+	if w == nil {
+		return
+	}
+	if !w.input.Load() {
+		w.input.Store(true)
+	}
+	if w.responsive.Load() != nil {
+		for next := w.responsive.Swap(nil); next != nil; next = next.next {
+			go next.f()
+		}
+	}
+}
+
+// WhenResponsive pings the callee and calls f at its next input, which may never come. It calls f at
+// once for a callee that cannot be pinged.
+func (w *Watch) WhenResponsive(f func()) {
+	if w == nil || !w.conn.CanPing() {
+		f()
+		return
+	}
+	first := &waiter{f, w.responsive.Load()}
+	for !w.responsive.CompareAndSwap(first.next, first) {
+		first.next = w.responsive.Load()
+	}
+	w.conn.Ping()
+}

@@ -1,0 +1,54 @@
+package socket
+
+import (
+	"net"
+	"syscall"
+	"time"
+)
+
+// TCPState is the kernel's state of a TCP connection. The counters wrap around.
+type TCPState struct {
+	// Segments and Received count the segments and the bytes that have arrived.
+	Segments, Received uint32
+	// Progress changes when the peer acknowledges data, in order or selectively.
+	Progress uint32
+	// Retransmitted counts the segments that were sent again.
+	Retransmitted uint32
+	// Timeouts is the number of retransmission timeouts in a row.
+	Timeouts uint8
+	// Probes is the number of unanswered keep-alive and window probes.
+	Probes uint8
+	// InFlight and Unsent report that data is not acknowledged, and not sent yet.
+	InFlight, Unsent bool
+	// WindowOpen reports that the peer has room for data. It is always false before Linux 5.4.
+	WindowOpen bool
+	// RTO is the retransmission timeout without backoff: the round trip and at least 200 ms.
+	RTO time.Duration
+	// SinceAck is the age of the last acknowledgement.
+	SinceAck time.Duration
+}
+
+// control calls f with the descriptor of conn, if it has one and is open.
+func control(conn net.Conn, f func(fd uintptr)) {
+	switch c := conn.(type) {
+	case interface{ Control(func(fd uintptr)) }:
+		c.Control(f)
+	case syscall.Conn:
+		if raw, err := c.SyscallConn(); err == nil {
+			_ = raw.Control(f)
+		}
+	}
+}
+
+// ReadTCPState returns the state of conn. It reports false if conn is closed or not TCP, and on
+// systems other than Linux.
+func ReadTCPState(conn net.Conn) (state TCPState, ok bool) {
+	control(conn, func(fd uintptr) { state, ok = tcpState(int(fd)) })
+	return state, ok
+}
+
+// SetKeepAlive makes the kernel probe an idle peer at an interval of whole seconds, and close the
+// connection after count unanswered probes. It has no effect where ReadTCPState reports false.
+func SetKeepAlive(conn net.Conn, interval time.Duration, count int) {
+	control(conn, func(fd uintptr) { setKeepAlive(int(fd), max(1, int(interval/time.Second)), count) })
+}

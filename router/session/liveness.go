@@ -1,0 +1,10 @@
+package session
+
+import "github.com/wamp-operator/wamp-operator/router/internal/liveness"
+
+// Liveness returns the connection for checks of liveness, or nil if it supports none.
+func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
+
+// AnswersRawSocketPings reports whether the client's library is known to answer pings on RawSocket.
+// Autobahn|Python closes the connection at one, and does not name itself in HELLO.
+func (s *Session) AnswersRawSocketPings() bool { return s.finishes }

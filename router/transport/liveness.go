@@ -1,0 +1,86 @@
+package transport
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+const (
+	// The TCP keep-alive that package net gives to accepted connections.
+	defaultProbeInterval = 15 * time.Second
+	defaultProbes        = 9
+	// maxProbes is the largest count that Linux accepts. The kernel must not give up first: it would not
+	// repeat its reset, so a client whose line comes back would never reconnect.
+	maxProbes = 127
+)
+
+// silence is an ErrSilent with another text.
+type silence string
+
+func (s silence) Error() string      { return string(s) }
+func (silence) Is(target error) bool { return target == ErrSilent }
+
+// livenessConn implements liveness.Conn.
+type livenessConn struct{ p *conn }
+
+// Liveness is for liveness.Of.
+func (p *conn) Liveness() liveness.Conn { return livenessConn{p} }
+
+func (c livenessConn) Watch() *liveness.Watch { return c.p.watch.Load() }
+func (c livenessConn) Queued() bool           { return c.p.out.queued.Load() > 0 }
+func (c livenessConn) Reading() bool          { return c.p.readSince.Load() != 0 }
+func (c livenessConn) CanPing() bool          { return c.p.kind != LongPoll && !c.p.noPings.Load() }
+
+func (c livenessConn) Attach(w *liveness.Watch) { c.p.watch.Store(w) }
+
+func (c livenessConn) TCPState() (socket.TCPState, bool) { return socket.ReadTCPState(rawConn(c.p.nc)) }
+
+func (c livenessConn) ProbeEvery(interval time.Duration) {
+	count := maxProbes
+	if interval == 0 {
+		interval, count = c.p.probeInterval(), defaultProbes
+	}
+	socket.SetKeepAlive(rawConn(c.p.nc), min(interval, c.p.probeInterval()), count)
+}
+
+func (c livenessConn) SetRawSocketPings(on bool) {
+	if c.p.kind != RawSocket {
+		return
+	}
+	if c.p.noPings.Store(!on); c.p.probeInterval() != defaultProbeInterval {
+		c.ProbeEvery(0)
+	}
+}
+
+func (c livenessConn) Ping() {
+	var via backlog.Via
+	c.p.ping(&via)
+	via.Flush()
+}
+
+func (c livenessConn) Drop(why string) {
+	if !c.p.closing.Load() {
+		c.p.stats.Silences.Add(1)
+		c.p.fail(silence(why))
+	}
+}
+
+// probeInterval returns the interval of TCP keep-alive, which replaces pings where there are none.
+func (p *conn) probeInterval() time.Duration {
+	if p.noPings.Load() && p.cfg.KeepAlive > 0 {
+		return min(p.cfg.KeepAlive, defaultProbeInterval)
+	}
+	return defaultProbeInterval
+}
+
+// checkHost drops a peer that is not pinged when its host has been silent for as long as two unanswered
+// pings take. With data in flight the kernel would try for a quarter of an hour.
+func (p *conn) checkHost() {
+	c := livenessConn{p}
+	if s, ok := c.TCPState(); ok && s.SinceAck >= 3*p.cfg.KeepAlive && max(s.Probes, s.Timeouts) >= 2 {
+		c.Drop("the peer's host acknowledged nothing for three times limits.keepAlive")
+	}
+}

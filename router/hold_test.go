@@ -155,7 +155,7 @@ func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 			caller := join(t, dev, 0)
 			served, queued := caller.StartCall(uri, 1), caller.StartCall(uri, 2)
 			m := box.next(t)
-			metric(t, dev.Routers[at], `wamp_router_calls_queued{realm="realm1"} 1`)
+			metric(t, dev.Routers[0], `wamp_router_calls_queued{realm="realm1"} 1`)
 			if err := first.Unregister(id); err != nil {
 				t.Fatal(err)
 			}

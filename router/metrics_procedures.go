@@ -29,7 +29,7 @@ var ofProcedure = []string{"realm", "procedure", "match"}
 var (
 	descEnded    = describe("procedure_calls_total", "Calls of this replica's callers to a declared procedure, by outcome: ok; error (by the callee); timeout; canceled (by the caller, or it left); lost (with the callee or its replica); unavailable (no callee accepted it); no_callee; refused (too large, or not possible for one of the two clients).", append(ofProcedure, "outcome")...)
 	descRunning  = describe("procedure_calls_in_flight", "Calls of a declared procedure that callees on this replica work on.", ofProcedure...)
-	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait: for a callee, at the caller's replica, or for the concurrency of one, at its replica.", ofProcedure...)
+	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait for a callee, or until one has room, at the caller's replica.", ofProcedure...)
 	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the latencyTarget of their WampProcedure; absent without one.", ofProcedure...)
 	descTarget   = describe("procedure_latency_target_seconds", "The latencyTarget of the WampProcedure; absent without one.", ofProcedure...)
 	descAnswered = describe("procedure_call_duration_seconds", "Time from CALL to the answer, or to the end of a call without one.", ofProcedure...)

@@ -4,7 +4,7 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	descInFlight = describe("calls_in_flight", "Calls of this replica's callers that have no answer yet, by realm.", "realm")
-	descQueued   = describe("calls_queued", "Calls that wait because a callee on this replica has reached its concurrency, by realm.", "realm")
+	descQueued   = describe("calls_queued", "Calls of this replica's callers that wait until a callee has room, by realm.", "realm")
 	descHeld     = describe("calls_held", "Calls of this replica's callers that wait until there is a callee, by realm.", "realm")
 	descCanceled = describe("calls_canceled_total", "Calls that their callers on this replica canceled, by realm.", "realm")
 	descTimedOut = describe("calls_timed_out_total", "Calls of this replica's callers that timed out, by realm.", "realm")

@@ -138,7 +138,7 @@ func TestHTTPServiceRegistration(t *testing.T) {
 			r.answer(200, "1")
 			s.want(answers[i], "[1]")
 		}
-		s.want(queued, wamp.ErrNetworkFailure+" [spec.egress")
+		s.want(queued, wamp.ErrNoSuchProcedure)
 	})
 }
 

@@ -80,6 +80,9 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 		t.Run(c.invoke+c.selection, func(t *testing.T) {
 			t.Parallel()
 			spec := []string{"invoke: " + c.invoke, "outlierDetection: {consecutiveFailures: 3, baseEjectionTime: 3s}"}
+			if c.failure == silence {
+				spec = append(spec, "timeout: 500ms")
+			}
 			if c.selection != "" {
 				spec = append(spec, c.selection)
 			}
@@ -96,12 +99,8 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 				key := 0
 				call := func() (failed bool) {
 					key++
-					options := map[string]any{}
-					if bad.answer.Load() == silence && len(ejected(dev.Routers[0])) == 0 {
-						options["timeout"] = 100
-					}
 					caller := callers[key%len(callers)]
-					_, answer := caller.StartOptions(uri, options, nil, key)
+					_, answer := caller.StartOptions(uri, nil, nil, key)
 					_, err := caller.Await(answer)
 					return err != nil
 				}

@@ -62,7 +62,7 @@ func TestPermissionTakenAwayEndsCalls(t *testing.T) {
 		queue := register(callee, "com.lost.queued", map[string]any{"concurrency": 1})
 		running, queued := caller.StartCall("com.lost.queued", 1), caller.StartCall("com.lost.queued", 2)
 		first := queue.next(t)
-		metric(t, dev.Routers[at], `wamp_router_calls_queued{realm="realm1"} 1`)
+		metric(t, dev.Routers[0], `wamp_router_calls_queued{realm="realm1"} 1`)
 
 		pieces := register(callee, "com.lost.pieces", nil)
 		request, cut := caller.StartOptions("com.lost.pieces", map[string]any{"progress": true}, nil, 1)

@@ -192,7 +192,7 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 			ids, answers = append(ids, id), append(answers, answer)
 		}
 		first := invocations.next(t)
-		metric(t, dev.Routers[calleeAt], `wamp_router_calls_queued{realm="realm1"} 3`) // on their way, they may be delivered before CANCEL
+		metric(t, dev.Routers[callerAt], `wamp_router_calls_queued{realm="realm1"} 3`) // on their way, they may be delivered before CANCEL
 		for i, mode := range []string{"killnowait", "kill"} {
 			caller.Cancel(ids[i+1], map[string]any{"mode": mode})
 			fails(t, caller, answers[i+1], wamp.ErrCanceled)

@@ -106,7 +106,7 @@ func TestSpansOfCalls(t *testing.T) {
 	if _, err := caller.Await(second); err == nil {
 		t.Error("the second call did not fail")
 	}
-	names := []string{uri + " server dev-2", uri + " client dev-1", uri + " queued internal dev-1"}
+	names := []string{uri + " server dev-2", uri + " client dev-1", uri + " queued internal dev-2"}
 	for i, name := range names { // those of the call that failed come last
 		eventually(t, name, func() bool {
 			span := got.get(name)

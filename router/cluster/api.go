@@ -49,7 +49,7 @@ type Caller interface {
 	// call was canceled, timed out, or its caller has left.
 	Open() bool
 	// Sent sets the number of the call for Realm.Cancel and Realm.Continue. It is called when the
-	// call has been sent to another replica or is held here. A call that is sent again gets another
+	// call has been sent to another replica or waits here. A call that is sent again gets another
 	// number.
 	Sent(call uint64)
 	// Room returns nil if the caller can take further progressive results, else what to wait for.
@@ -93,15 +93,6 @@ func (NoRoom) Error() string { return "there is no memory for a copy of the call
 // Is makes errors.Is report that NoRoom is an ErrBusy.
 func (NoRoom) Is(target error) bool { return target == ErrBusy }
 
-// roomOf returns what a call must wait for that was refused with err. It returns otherwise if err
-// does not specify it.
-func roomOf(err error, otherwise Waiter) Waiter {
-	if lacks, ok := errors.AsType[NoRoom](err); ok {
-		return lacks.Waiter
-	}
-	return otherwise
-}
-
 // Registration is a request for a place in the callee list of a procedure.
 type Registration struct {
 	URI     string
@@ -122,7 +113,7 @@ const (
 	// Progress reports that further pieces of this call follow (CALL.Options.progress).
 	Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
-	// The cluster sets it.
+	// Only replicas of link protocol 4 and older use it.
 	Queue
 	// Disclosed reports that the caller's identity is disclosed to every callee
 	// (CALL.Options.disclose_me).
@@ -163,8 +154,6 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it.
 	Order *Order
 
-	since     time.Time  // when it first had to wait
-	place     *heldPlace // its place if it waits to be held
 	described bool
 }
 
@@ -201,10 +190,10 @@ type Delivery struct {
 	// must delay this one until Release.
 	Early bool
 
-	called string     // the procedure that was called, even if it is not a pattern
-	lost   int        // how often the call was lost with a callee
-	key    uint64     // see Call.Key
-	place  *heldPlace // its place if it was held before
+	called string // the procedure that was called, even if it is not a pattern
+	lost   int    // how often the call was lost with a callee
+	key    uint64 // see Call.Key
+	place  *place // its place if it has waited
 }
 
 // Procedure returns the URI that was called.

@@ -12,11 +12,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
-	// routeWait is how long a call waits for a callee with room, or for an owner of its rotation.
+	// routeWait is how long a call waits while no callee, or no owner of its rotation, can be reached.
 	routeWait = 10 * time.Second
 	// routePause is the pause before another attempt if there is nothing to wait for.
 	routePause = 5 * time.Millisecond
@@ -29,24 +30,26 @@ type Waiter interface {
 }
 
 // calls routes calls: at the caller's replica, at the owner of the procedure's slot, and at the
-// callee's replica. It locks only what belongs to the procedure, the caller and the callee of a
-// call, and nothing that all calls share.
+// callee's replica. Calls that do not wait share no exclusive lock. The order of the locks is in doc.go.
 type calls struct {
 	self  *registry.Member
 	table *registry.Table
+	alone bool // there is no network, so no call is ever in transit
 	// open are the calls of callers here that are on another replica.
 	open openCalls
 	// progressive are the callees here that have progressive calls from other replicas.
 	progressive registry.Shards[progressKey, Callee]
 	// streams are the progressive results from callees here to callers on other replicas.
 	streams    registry.Shards[progressKey, *answerStream]
-	congestion congestion
-	held       heldCalls
+	lines      lines
+	gates      gates
+	bars       waiting.Bars
+	departures departures
+	audits     audits
 	marks      marks
 	// balanced are the procedures for which this replica, as the owner, chooses the least busy
-	// callee. awaiting are the waiting calls of callers here, by ticket.
+	// callee.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]
-	awaiting registry.Shards[uint64, *routing]
 	last     atomic.Uint64
 	clock    clock
 	random   func(n int) int
@@ -64,7 +67,7 @@ type calls struct {
 	// it.
 	observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// displaced is called, if a test sets it, for each call that has lost its place among the calls
-	// of its session, because it was returned or is held.
+	// of its session, because it was returned or waits.
 	displaced func(Caller)
 }
 
@@ -83,15 +86,15 @@ type openCall struct {
 	// forwarder is the owner that forwarded the call to at, if there is one. If the links between
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
-	// since is when the call first had to wait.
-	since time.Time
-	realm string
+	// killed reports that it was canceled with Kill.
+	killed bool
+	realm  string
 	// uri is the URI of the procedure, for error messages. It is empty for patterns.
 	uri string
 	// lost is how often the call was lost with a callee.
 	lost int
-	// place is set if the call was held before.
-	place *heldPlace
+	// place is set if the call has waited.
+	place *place
 	// progress is set for progressive calls.
 	progress *progressiveCall
 	// credit is set when progressive results have arrived.
@@ -111,11 +114,10 @@ type routing struct {
 	flags        CallFlags
 	timeout      uint32
 	skip         registry.Skip
-	since        time.Time
 	lost         int              // how often the call was lost with a callee
 	number       uint64           // the number that it was sent with before it was returned
-	place        *heldPlace       // set if it was held before
-	retryingHeld bool             // it is held, and stays held if it cannot be sent
+	place        *place           // set if it has waited
+	lacks        Waiter           // the memory that it needs, after refusedMemory
 	procedureURI string           // a copy of the URI that outlives the frame
 	progress     *progressiveCall // for progressive calls
 	describe     *Call            // provides the details if the callees have flags
@@ -124,9 +126,9 @@ type routing struct {
 	must         bool             // see Call.Must
 	owned        bool             // details, payload and uri are copies that belong to the call
 	memory       int              // bytes taken from the caller's memory for the copies; see freeMemory
-	order        *Order           // of the caller's session, if its goroutine makes the call
+	order        *Order           // of the caller's session; nil if the order does not matter
 	behind       string           // the marks that it must arrive behind, as received from the caller's replica
-	ticket       uint64           // identifies the call while it waits for the least busy callee; see leastbusy.go
+	credited     bool             // it is sent for a credit
 	reports      bool             // the owner wants to know the load of the callee
 }
 
@@ -135,55 +137,44 @@ func newCalls(self *registry.Member, t *registry.Table, c clock, pending func(fu
 	x.progressive.Init()
 	x.streams.Init()
 	x.balanced.Init()
-	x.awaiting.Init()
-	x.congestion.marks.Init()
+	x.lines.byID.Init()
+	x.lines.byNumber.Init()
+	x.gates.byKey.Init()
 	t.OnCalleesChange = x.listChanged
 	return x
 }
 
-// Call sends a call to a callee. It returns nil if the call is on its way, or is held until there
-// is a callee. The answer goes to c.Caller, perhaps before Call returns.
+// Call sends a call to a callee. It returns nil if the call is on its way, or waits in the line of
+// its procedure. The answer goes to c.Caller, perhaps before Call returns.
 //
-// It returns a Waiter if nothing was sent because no callee has room, or there is no owner of the
-// rotation at the moment. The caller must wait for it and call Call again with the same c. A call
-// that had to wait for more than 10 s in total is answered with an error.
+// It returns a Waiter if the call must be copied and there is no memory. The caller must wait for it
+// and call Call again with the same c.
 func (r *Realm) Call(c *Call) Waiter {
 	x := r.node.calls
 	route := r.routing(c)
-	if x.held.queues.Load() > 0 {
-		if w, held := x.holdBehind(&route); w != nil || held {
-			c.place = route.place
-			return w
-		}
-	}
-	w := x.route(&route)
-	if absent(w) {
-		room, held := x.hold(&route)
-		if held {
-			return nil
-		}
-		if room != nil {
-			w = room
-		}
-	}
-	if w == nil {
+	if c.Must && x.refuseForbidden(&route) || !c.Caller.Open() {
 		return nil
 	}
-	c.place = route.place
-	if c.since.IsZero() {
-		c.since = x.clock.Now()
-	} else if x.clock.Now().Sub(c.since) > routeWait {
-		x.failTimeout(&route)
-		return nil
+	var departing *sync.RWMutex
+	if !x.alone {
+		departing = &x.departures[c.Via.Number()%uint32(len(x.departures))].RWMutex
+		departing.RLock()
 	}
-	return w
+	sent := !x.othersWait(&route) && x.attempt(&route).why == 0
+	if departing != nil {
+		departing.RUnlock()
+	}
+	if sent || route.lacks != nil {
+		return route.lacks
+	}
+	return x.wait(route)
 }
 
 func (r *Realm) routing(c *Call) routing {
 	route := routing{
 		via: c.Via, procedure: registry.RegistrationID(r.name, registry.Exact, c.URI), realm: r.name, uri: c.URI,
-		caller: c.Caller, details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout, since: c.since,
-		lost: c.Lost, place: c.place, must: c.Must, skip: registry.Skip{Random: r.node.calls.random, Key: c.Key}, order: c.Order,
+		caller: c.Caller, details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout,
+		lost: c.Lost, must: c.Must, skip: registry.Skip{Random: r.node.calls.random, Key: c.Key}, order: c.Order,
 	}
 	if c.Describe != nil && !c.described {
 		route.describe = c
@@ -191,37 +182,19 @@ func (r *Realm) routing(c *Call) routing {
 	return route
 }
 
-// route chooses a callee for a call and sends the call to it.
-func (x *calls) route(r *routing) Waiter {
-	if r.must && x.refuseForbidden(r) {
-		return nil
-	}
-	for r.caller.Open() {
-		if w, again := x.attempt(r); !again {
-			return w
+// attempt chooses a callee for a call of a caller here, and sends the call to it.
+func (x *calls) attempt(r *routing) verdict {
+	p, l := x.resolve(r), r.line()
+	if p == nil {
+		if x.mayHold(r) {
+			return verdict{why: refusedNoCallee}
 		}
-	}
-	return nil
-}
-
-// attempt makes one attempt to send a call. It returns what to wait for, or reports that the callee
-// list has changed and the procedure must be looked up again.
-func (x *calls) attempt(r *routing) (w Waiter, again bool) {
-	p := x.resolve(r)
-	if x.congestion.mustWait(r.procedure, x.clock) {
-		return pause{clock: x.clock}, false
-	}
-	switch {
-	case p != nil:
-	case r.retryingHeld:
-		return pause{clock: x.clock, absent: true, noCallee: true}, false
-	default:
-		if room, held := x.hold(r); held || room != nil {
-			return room, false
-		}
-		return x.askOwner(r), false
+		return verdict{why: x.askOwner(r)}
 	}
 	v := p.Callees()
+	if len(v.Entries) == 0 || l != nil && l.callees != v {
+		return verdict{why: refusedChanged}
+	}
 	if !r.pattern {
 		r.procedureURI = p.Key.URI
 	}
@@ -229,18 +202,27 @@ func (x *calls) attempt(r *routing) (w Waiter, again bool) {
 		c := r.describe
 		details, room := c.Describe(c, v.Flags)
 		if room != nil {
-			return room, false
+			r.lacks = room
+			return verdict{why: refusedMemory}
 		}
 		c.described, c.Details = true, details
 		r.details, r.must, r.describe = details, c.Must, nil
 	}
-	switch v.Chooser {
+	r.findKey(v)
+	var result verdict
+	switch x.chooser(p, v, r) {
 	case registry.LocalRotation:
-		return x.rotateLocally(p, r)
+		result = x.rotateLocally(p, v, r)
 	case registry.Owner:
-		return x.rotateByOwner(p, r)
+		result = x.rotateByOwner(p, v, r)
+	default:
+		result = x.chooseHere(p, v, r)
 	}
-	return x.chooseHere(p, r, nil)
+	if result.why == refusedAll {
+		x.failNoneAvailable(r)
+		return verdict{}
+	}
+	return result
 }
 
 // resolve returns the procedure for a call: the one with exactly its URI, else the best matching
@@ -264,112 +246,17 @@ func (x *calls) resolve(r *routing) *registry.Procedure {
 	return nil
 }
 
-// chooseHere sends a call to a callee that this replica chooses. All replicas choose from the same
-// list by the same rule. For a local rotation, last points to the stamp of the callee that got the
-// previous turn. Otherwise it is nil.
-func (x *calls) chooseHere(p *registry.Procedure, r *routing, last *uint64) (w Waiter, again bool) {
-	var cursor uint64
-	if last != nil {
-		cursor = *last
-	}
-	var room Waiter
-	for {
-		v := p.Callees()
-		r.findKey(v)
-		e := v.Choose(cursor, &r.skip)
-		switch {
-		case len(v.Entries) == 0, v.Chooser == registry.Owner, (v.Chooser == registry.LocalRotation) != (last != nil):
-			return nil, true // another rule applies now
-		case e == nil:
-			if w, again = x.allSkipped(v, r, room); again {
-				continue
-			}
-			return w, false
-		}
-		// Only a policy that leaves the choice open skips a callee that has no room.
-		open := v.Open()
-		var full Waiter = e.Handle
-		if e.Handle != nil {
-			err := x.deliverTo(calleeOf(e), p, e.Stamp, r, r.caller)
-			switch {
-			case err == nil:
-				recordTurn(last, e)
-				return nil, false
-			case errors.Is(err, ErrLimit) && r.flags&Queue == 0:
-				if open {
-					r.skip.Limited = append(r.skip.Limited, e.Stamp)
-				} else {
-					r.flags |= Queue
-				}
-				continue
-			case !errors.Is(err, ErrBusy) && !errors.Is(err, ErrLimit):
-				r.skip.Gone = append(r.skip.Gone, e.Stamp)
-				continue
-			}
-			if r.flags&Queue != 0 {
-				full = pause{clock: x.clock} // the queue of the registration is full, not the connection
-			}
-			full = roomOf(err, full)
-		} else {
-			if !e.Member.Full() {
-				f := x.callFrame(frameCall, p, r)
-				f.stamp = e.Stamp
-				if x.sendCall(r, e.Member, &f) {
-					recordTurn(last, e)
-					return nil, false
-				}
-				r.skip.Gone = append(r.skip.Gone, e.Stamp)
-				continue
-			}
-			full = *e.Member.Link.Load()
-		}
-		if !open {
-			return full, false
-		}
-		room = full
-		r.skip.Busy = append(r.skip.Busy, e.Stamp)
-	}
-}
-
-// allSkipped handles a call for which every callee was skipped. If all have answered that they are
-// not available, that is the answer. If some are at their concurrency limit, the call is queued at
-// one of them. Otherwise the call waits: full callees may soon have room, and callees on
-// unreachable replicas may soon be reachable, or be removed.
-func (x *calls) allSkipped(v *registry.CalleeList, r *routing, room Waiter) (w Waiter, again bool) {
-	if r.skip.Exhausted(v) {
-		x.failNoneAvailable(r)
-		return nil, false
-	}
-	if r.allowQueue() {
-		return nil, true
-	}
-	r.skip.Busy, r.skip.Gone = nil, nil
-	if room != nil {
-		return room, false
-	}
-	return pause{clock: x.clock, absent: true}, false
-}
-
-// allowQueue allows the call to wait in the queue of a callee, if callees are at their concurrency
-// limit. It reports false if there are none, or if that was allowed before.
-func (r *routing) allowQueue() bool {
-	if len(r.skip.Limited) == 0 || r.flags&Queue != 0 {
-		return false
-	}
-	r.flags |= Queue
-	r.skip.Limited = nil
-	return true
-}
-
 // callFrame returns the frame that sends a call to another replica.
 func (x *calls) callFrame(kind frameKind, p *registry.Procedure, r *routing) frame {
 	f := frame{
 		via: r.via, kind: kind, procedure: uint64(r.procedure), details: r.details, Payload: r.payload,
-		flags: r.flags, timeout: r.timeout, skips: packSkips(&r.skip), options: wamp.Dict{Raw: r.role}, realm: r.behind,
-		epoch: r.skip.Key,
+		flags: r.flags, timeout: r.timeout, skips: packSkips(&r.skip),
 	}
+	f.setBehind(r.behind)
+	f.setKey(r.skip.Key)
+	f.setRole(r.role)
 	if r.caller != nil {
-		f.options.Raw = r.caller.Role()
+		f.setRole(r.caller.Role())
 	}
 	if p != nil && p.Key.Match != registry.Exact {
 		f.text = r.uri
@@ -378,46 +265,44 @@ func (x *calls) callFrame(kind frameKind, p *registry.Procedure, r *routing) fra
 }
 
 // sendToOwner sends a call to the owner of the slot, which chooses the callee.
-func (x *calls) sendToOwner(s *registry.Slot, r *routing) Waiter {
+func (x *calls) sendToOwner(s *registry.Slot, r *routing) refusal {
 	owner := s.Owner.Load()
 	if owner == nil || owner == x.self || !owner.Up.Load() {
 		if x.table.InMinority.Load() {
 			x.refuseInMinority(r)
-			return nil
+			return 0
 		}
-		return pause{clock: x.clock, absent: true} // a new owner will be elected soon
+		return refusedNotOwner // a new one will be elected soon
 	}
-	if owner.Full() {
-		return *owner.Link.Load()
+	if l := r.line(); owner.Full() || l != nil && l.awaitsOwner(owner) {
+		return refusedNotOwner
 	}
 	p, _ := x.table.Procedures.Get(r.procedure)
-	r.skip.Busy = nil // the owner checks that itself
 	f := x.callFrame(frameDeal, p, r)
-	f.stamp = r.ticket
 	if !x.sendCall(r, owner, &f) {
-		return pause{clock: x.clock, absent: true}
+		return refusedNotOwner
 	}
-	return nil
+	return 0
 }
 
 // askOwner handles a call to a procedure without callees on this replica's list. The owner already
 // knows a registration that was confirmed elsewhere a moment ago.
-func (x *calls) askOwner(r *routing) Waiter {
+func (x *calls) askOwner(r *routing) refusal {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
 	if x.ownedEpoch(s) == 0 {
 		if r.procedureURI == "" {
 			r.procedureURI = strings.Clone(r.uri)
 		}
-		if room := x.describeIdempotent(r); room != nil {
-			return room
+		if r.lacks = x.describeIdempotent(r); r.lacks != nil {
+			return refusedMemory
 		}
 		return x.sendToOwner(s, r)
 	}
 	if p, ok := x.table.Procedures.Get(r.procedure); ok && len(p.Callees().Entries) > 0 {
-		return pause{clock: x.clock, absent: true}
+		return refusedChanged
 	}
 	x.failNoProcedure(r)
-	return nil
+	return 0
 }
 
 // calleeOf returns the session of a callee that is connected here.
@@ -428,7 +313,7 @@ func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
 
 // deliverTo delivers a call to a callee that is connected here.
-func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) error {
+func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) refusal {
 	d := deliveries.Get().(*Delivery)
 	*d = Delivery{
 		Via: r.via, Registration: p.ID, Caller: caller, Details: r.details, Payload: r.payload, Flags: r.flags,
@@ -441,8 +326,8 @@ func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *rou
 		d.URI = r.uri
 	}
 	behind := r.behind
-	if r.order != nil {
-		behind = x.marksFor(r.order, nil, false)
+	if r.order != nil && r.order.remote.Load() {
+		behind, _ = x.depart(r.order, nil, false)
 	}
 	var err error
 	if behind == "" {
@@ -450,12 +335,31 @@ func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *rou
 	} else {
 		err = x.marks.deliver(x, to, p, d, behind, r.number)
 	}
-	if err == nil {
-		x.congestion.clear(p.ID) // no answer from another replica will do that
-	}
 	*d = Delivery{}
 	deliveries.Put(d)
-	return err
+	if err == nil {
+		return 0
+	}
+	if lacks, ok := errors.AsType[NoRoom](err); ok && r.caller != nil && !r.must {
+		r.lacks = lacks.Waiter
+		return refusedMemory
+	}
+	return refusalOf(err)
+}
+
+// refusalOf returns the reason for an error of Callee.Deliver.
+func refusalOf(err error) refusal {
+	switch {
+	case err == nil:
+		return 0
+	case errors.Is(err, waiting.ErrPaused):
+		return refusedPaused
+	case errors.Is(err, ErrLimit):
+		return refusedLimit
+	case errors.Is(err, ErrBusy):
+		return refusedBusy
+	}
+	return refusedGone
 }
 
 // sendCall sends a call of a caller here to another replica and stores where it is.
@@ -466,12 +370,12 @@ func (x *calls) sendCall(r *routing, to *registry.Member, f *frame) bool {
 	}
 	var w *callPath
 	if r.order != nil {
-		f.realm = x.marksFor(r.order, to, f.kind == frameDeal)
-		w = r.order.path(to, f.kind == frameDeal)
-		w.started()
+		var behind string
+		behind, w = x.depart(r.order, to, f.kind == frameDeal)
+		f.setBehind(behind)
 	}
 	x.open.set(f.call, openCall{
-		caller: r.caller, procedure: r.procedure, at: to, since: r.since, realm: r.realm, uri: r.procedureURI, progress: r.progress,
+		caller: r.caller, procedure: r.procedure, at: to, realm: r.realm, uri: r.procedureURI, progress: r.progress,
 		lost: r.lost, place: r.place, path: w,
 	})
 	r.caller.Sent(f.call)
@@ -480,7 +384,7 @@ func (x *calls) sendCall(r *routing, to *registry.Member, f *frame) bool {
 			// The call was canceled meanwhile: with an earlier number, or with this one before the call was sent.
 			i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
 			if !x.cancelAt(f.call, i) {
-				sendTo(to, x.cancelFrame(f.call, r.procedure, i))
+				sendTo(to, x.cancelFrame(f.call, r.procedure, nil, i))
 			}
 		}
 		return true
@@ -490,41 +394,8 @@ func (x *calls) sendCall(r *routing, to *registry.Member, f *frame) bool {
 	return !mine
 }
 
-// retryLater makes another attempt later, for a call that cannot block its goroutine. The pause
-// grows with the time that the call has waited.
-func (x *calls) retryLater(r *routing) {
-	now := x.clock.Now()
-	if r.since.IsZero() {
-		r.since = now
-	}
-	waited := now.Sub(r.since)
-	if waited > routeWait {
-		x.failTimeout(r)
-		r.freeMemory()
-		return
-	}
-	x.clock.AfterFunc(min(max(routePause, waited/4), maxCongestionPause), func() {
-		w := x.route(r)
-		if absent(w) {
-			if _, held := x.hold(r); held {
-				return
-			}
-		}
-		if w != nil {
-			x.retryLater(r)
-			return
-		}
-		r.freeMemory()
-	})
-}
-
-// pause waits for a short time, for a new owner or for links.
-type pause struct {
-	clock clock
-	// absent reports that no callee, or no owner of the rotation, can be reached. noCallee reports
-	// that the procedure has no callee at all.
-	absent, noCallee bool
-}
+// pause waits for a short time.
+type pause struct{ clock clock }
 
 func (p pause) WaitRoom(ctx context.Context) error {
 	over := make(chan struct{})

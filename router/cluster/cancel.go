@@ -6,10 +6,15 @@ import (
 )
 
 // Cancel interrupts a call at its callee on another replica. call is the last number that
-// Caller.Sent received. No further answer is expected, except with Kill. If the call is held, or no
+// Caller.Sent received. No further answer is expected, except with Kill. If the call waits, or no
 // callee has received it yet, it ends here. With Kill it is answered then.
 func (r *Realm) Cancel(call uint64, i *Interruption) {
-	if !r.node.calls.cancelAt(call, i) && i.Mode == Kill {
+	x := r.node.calls
+	if x.cancelAt(call, i) {
+		return
+	}
+	x.withWaiting(call, func(at *place) { at.room.leave(at.Value) })
+	if i.Mode == Kill {
 		answerError(i.Caller, i.Reason, "the call was canceled before a callee got it")
 	}
 }
@@ -21,38 +26,49 @@ func (x *calls) cancelAt(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
 	if i.Mode == Kill {
-		c, ok = x.open.get(call)
+		ok = x.open.update(call, func(found *openCall) { found.killed, c = true, *found })
 	} else {
 		c, ok = x.open.take(call)
 	}
 	if !ok {
-		x.held.remove(call)
 		return false
 	}
-	to := c.at
-	if c.forwarder != nil {
-		to = c.forwarder
+	if c.forwarder == nil || c.forwarder == c.at {
+		sendTo(c.at, x.cancelFrame(call, c.procedure, nil, i))
+		return true
 	}
-	sendTo(to, x.cancelFrame(call, c.procedure, i))
+	f := x.cancelFrame(call, c.procedure, c.at, i)
+	// The owner may be gone by now. Older replicas would interrupt a callee for each copy.
+	if !sendTo(c.forwarder, f) || c.at.SupportsTickets.Load() {
+		sendTo(c.at, f)
+	}
 	return true
 }
 
-func (x *calls) cancelFrame(call uint64, procedure wamp.ID, i *Interruption) *frame {
-	return &frame{
-		kind: frameCancel, call: call, origin: x.self.Hash, procedure: uint64(procedure), seq: uint64(i.Mode), text: i.Reason,
+// cancelFrame returns a cancellation. at is the member that has the call, or nil if that is not known.
+func (x *calls) cancelFrame(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) *frame {
+	f := &frame{kind: frameCancel, call: call, origin: x.self.Hash, procedure: uint64(procedure), seq: uint64(i.Mode), text: i.Reason}
+	if at != nil {
+		f.stamp = at.Hash
 	}
+	return f
 }
 
 // onCancel interrupts the callee if it is here. The owner of a rotation does not store which
 // callees got the calls that it forwarded. So it forwards the cancellation to all replicas that may
-// have the call.
+// have the call, unless the frame names one.
 func (x *calls) onCancel(from *registry.Member, f *frame) {
 	origin := x.table.Member(f.origin)
 	if origin == nil {
 		return
 	}
+	at := x.table.Member(f.cancelFor())
+	if at != nil && at != x.self {
+		sendTo(at, f)
+		return
+	}
 	i := &Interruption{
-		Caller: &remoteCaller{x: x, to: origin, call: f.call}, Mode: CancelMode(f.seq), Reason: f.text,
+		Caller: &remoteCaller{x: x, to: origin, call: f.call}, Mode: f.cancelMode(), Reason: f.text,
 	}
 	if i.Mode != Kill { // no answer will arrive that ends these
 		defer func() {
@@ -61,7 +77,8 @@ func (x *calls) onCancel(from *registry.Member, f *frame) {
 		}()
 	}
 	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
-	if ok && x.interrupt(p, i) || x.interruptPending(i) || !ok || from != origin {
+	second := at != nil && from != origin // the direct copy searches all sessions
+	if ok && x.interrupt(p, i) || second || x.interruptPending(i) || !ok || from != origin || at != nil {
 		return
 	}
 	told := map[*registry.Member]bool{x.self: true, origin: true}

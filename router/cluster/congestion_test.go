@@ -60,7 +60,7 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 		}
 	}
 	s.run(s.now.Add(2 * time.Second))
-	if callee.tries < calls || callee.tries > calls+40 {
+	if callee.tries == 0 || callee.tries > int(2*time.Second/lookInterval)+2 {
 		t.Errorf("%d calls were tried %d times in two seconds", calls, callee.tries)
 	}
 	sent := calls
@@ -69,8 +69,8 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 			sent++
 		}
 	}
-	if sent > calls+1 {
-		t.Errorf("%d more calls were sent although the callee has no room; one may find out", sent-calls)
+	if sent != calls+10 {
+		t.Errorf("%d calls held up their caller", calls+10-sent)
 	}
 	callee.open = true
 	s.run(s.now.Add(2 * time.Second))
@@ -104,7 +104,7 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 				t.Fatal("the first call waits before anybody was refused")
 			}
 			s.run(s.now.Add(time.Second))
-			if a.calls.congestion.n.Load() == 0 {
+			if a.calls.lines.n.Load() == 0 {
 				t.Fatal("no callee has room, and callers do not wait: this test does not show what it should")
 			}
 			here.open = true

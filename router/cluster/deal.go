@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -9,42 +8,40 @@ import (
 )
 
 // rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
-func (x *calls) rotateByOwner(p *registry.Procedure, r *routing) (w Waiter, again bool) {
+func (x *calls) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) verdict {
 	if x.table.InMinority.Load() {
 		x.refuseInMinority(r)
-		return nil, false
+		return verdict{}
 	}
-	if x.ownedEpoch(p.Slot) != 0 {
-		refused, room := x.deal(p, x.self, 0, r)
-		switch refused {
-		case 0:
-			return nil, false
-		case refusedNoCallee:
-			return nil, true
-		case refusedAll:
-			x.failNoneAvailable(r)
-			return nil, false
-		case refusedAllFull:
-			return x.awaitHere(p, r), false
+	if l := r.line(); l != nil && len(l.tickets) > 0 {
+		// The owner skips the callees that the line waits for. If these are all, it is not asked.
+		if result := x.choose(p, v, r, 0, func(*registry.Entry) refusal { return 0 }); result.why != 0 {
+			return result
 		}
-		r.skip.Busy, r.skip.Gone = nil, nil
-		if room != nil {
-			return room, false
-		}
-		return pause{clock: x.clock, absent: true}, false
 	}
-	return x.sendToOwner(p.Slot, r), false
+	if x.ownedEpoch(p.Slot) == 0 {
+		return verdict{why: x.sendToOwner(p.Slot, r)}
+	}
+	result := x.deal(p, x.self, 0, r)
+	if result.why != 0 && result.why != refusedMemory && p.Callees() != v {
+		return verdict{why: refusedChanged}
+	}
+	return result
 }
 
 // deal gives a call to a callee, as the owner of the procedure's slot. In a rotation that is the
 // next turn. origin is the caller's replica, and call the number of the call there. Both are used
-// only if it is another replica. The result is 0 if the call is on its way.
-func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) (refusal, Waiter) {
+// only if it is another replica.
+func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) verdict {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	epoch := x.ownedEpoch(p.Slot)
 	if epoch == 0 {
-		return refusedNotOwner, nil
+		return verdict{why: refusedNotOwner}
+	}
+	v := p.Callees()
+	if len(v.Entries) == 0 {
+		return verdict{why: refusedNoCallee}
 	}
 	last := p.EnsureRotation()
 	next := registry.Turn{Epoch: epoch, Seq: last.Dealt.Seq + 1}
@@ -53,84 +50,53 @@ func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64
 		// because it had no callees, and is registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
-	var room Waiter
 	routed := false
-	balance := x.balance(p, origin, call, r)
-	for {
-		v := p.Callees()
-		if len(v.Entries) == 0 {
-			return refusedNoCallee, nil
-		}
-		if room != nil && !v.Open() {
-			return refusedBusy, room
-		}
-		if balance.behind(&r.skip) {
-			return refusedAllFull, nil
-		}
-		r.findKey(v)
-		e := v.Choose(last.Dealt.Stamp, &r.skip)
-		switch {
-		case e != nil:
-		case r.skip.Exhausted(v):
-			return refusedAll, nil
-		case balance.full(&r.skip):
-			return refusedAllFull, nil
-		case r.allowQueue():
-			continue
-		default:
-			return refusedBusy, room
-		}
+	balance := x.balance(p, r)
+	r.findKey(v)
+	return x.choose(p, v, r, last.Dealt.Stamp, func(e *registry.Entry) refusal {
 		next.Stamp = e.Stamp
-		sent := false
 		switch {
 		case e.Handle != nil:
 			caller := r.caller
 			if origin != x.self {
 				caller = newRemoteCaller(x, origin, call, r.flags)
 			}
-			err := x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
-			sent = err == nil
-			switch {
-			case errors.Is(err, ErrLimit) && r.flags&Queue == 0:
-				r.skip.Limited = append(r.skip.Limited, e.Stamp)
-				continue
-			case errors.Is(err, ErrLimit), errors.Is(err, ErrBusy) && r.flags&Queue != 0:
-				room = roomOf(err, pause{clock: x.clock})
-			case errors.Is(err, ErrBusy):
-				room = roomOf(err, e.Handle)
+			if why := x.admit(p, e, r, origin, caller); why != 0 {
+				return why
 			}
-			if sent {
-				x.startProgress(caller, calleeOf(e))
-			}
-			if sent && routed {
+			x.delivered(caller, calleeOf(e))
+			if routed {
 				sendTo(origin, &frame{kind: frameRouted, call: call, origin: x.self.Hash})
 			}
 		case e.Member.Full():
-			room = *e.Member.Link.Load()
+			return refusedBusy
 		default:
 			f := x.callFrame(frameTurn, p, r)
-			f.call, f.origin, f.stamp, f.epoch, f.seq = call, origin.Hash, e.Stamp, epoch, next.Seq
-			f.progress = balance != nil
-			if origin == x.self {
-				sent = x.sendCall(r, e.Member, &f)
-			} else {
-				// The note must be sent before the turn. Then it arrives before the news that the
-				// link broke.
-				sendTo(origin, &frame{kind: frameRouted, call: call, origin: e.Member.Hash})
-				routed = true
-				sent = sendTo(e.Member, &f)
+			f.call, f.origin = call, origin.Hash
+			f.setTurn(next)
+			f.setWantsLoad(balance != nil)
+			routed = origin != x.self
+			if !x.sendTurn(origin, e.Member, r, &f) {
+				return refusedGone
 			}
+			balance.dealt(x, p, e, next)
 		}
-		if sent {
-			last.Dealt = next
-			balance.dealt(e, next.Seq)
-			if x.observe != nil {
-				x.observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited), e.Handle != nil)
-			}
-			return 0, nil
+		last.Dealt = next
+		if x.observe != nil {
+			x.observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
 		}
-		r.skip.Busy = append(r.skip.Busy, e.Stamp)
+		return 0
+	})
+}
+
+// sendTurn sends a turn to the replica of its callee.
+func (x *calls) sendTurn(origin, to *registry.Member, r *routing, f *frame) bool {
+	if origin == x.self {
+		return x.sendCall(r, to, f)
 	}
+	// The note must be sent before the turn. Then it arrives before the news that the link broke.
+	sendTo(origin, &frame{kind: frameRouted, call: f.call, origin: to.Hash})
+	return sendTo(to, f)
 }
 
 // refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority

@@ -14,4 +14,20 @@
 //
 // The node drives control with membership, links and the clock (node.go, nodelinks.go). Calls and events
 // read the registry and never wait for a step of control (calls.go, deal.go, events.go).
+//
+// # Locks
+//
+// A call takes locks in this order, and may leave any out:
+//
+//  1. audits.mu
+//  2. waitingRoom.mu, of one realm
+//  3. departures
+//  4. Procedure.RotationMu, of one procedure
+//  5. gate.mu
+//  6. Order.mu
+//  7. marks.mu
+//  8. the locks of the dealer, in the methods of [Callee] and [Caller]
+//  9. shards, bars, budgets and the output of connections
+//
+// Calls never take Node.mu, and a step of control takes none of the first three.
 package cluster

@@ -7,21 +7,14 @@ import (
 	"math"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // frame is a message on the link for calls between two replicas. The payload keeps the format of
 // its sender and is not decoded on the way.
 //
-// All kinds share the fields, and some use them for something of their own:
-//
-//	frameCall, frameDeal   options: the role of the caller; realm: marks that the call must arrive behind;
-//	                       epoch: Call.Key
-//	frameDeal              stamp: the ticket of a call that waits for the least busy callee
-//	frameTurn              epoch and seq: the turn; progress: report the load of the callee
-//	frameLoad              call: open calls of the callee; timeout: its concurrency; epoch and seq: the last turn seen
-//	frameCancel            seq: the CancelMode
-//	frameAnswer            seq: Answer.Served
+// All kinds share the fields, and some use them for something of their own; see framefields.go.
 type frame struct {
 	// via is the connection that caused the frame, or nil if another goroutine reads that. It is
 	// not sent.
@@ -31,8 +24,10 @@ type frame struct {
 	// progress marks an answer that is not the final one.
 	progress bool
 	// lost marks an answer for a callee that was lost; see Answer.Lost.
-	lost  bool
-	flags CallFlags
+	lost bool
+	// credited marks a call that is sent for a credit, and the ticket that follows such calls.
+	credited bool
+	flags    CallFlags
 	// timeout is the timeout of a call, in milliseconds.
 	timeout uint32
 	// call is the number of the call at the caller's replica, the publication id of an event, or
@@ -82,31 +77,45 @@ const (
 	frameKeep                                // a kept event, for a replica that requested it
 	frameFence                               // answered with frameFenced when all earlier frames have been handled
 	frameFenced
-	frameMark // a mark behind the earlier calls of the sender; see order.go
-	frameLoad // callee's replica to owner: the load of a callee; see leastbusy.go
-	frameNext // owner to the replica of a caller whose call waits: a callee has room; returned if the call is over
+	frameMark     // a mark behind the earlier calls of the sender; see order.go
+	frameLoad     // callee's replica to owner: the load of a callee; see leastbusy.go
+	frameNext     // owner of protocol 4 to a caller's replica: a callee has room; it is returned unused
+	frameTicket   // caller's replica to callee's: calls wait for this callee
+	frameCredit   // answer to frameTicket
+	frameRecall   // follows the calls of a procedure that are in transit; see recall.go
+	frameRecalled // answer to frameRecall; origin is the first member on its path
+	frameAudit    // callee's replica to caller's: which of these calls are over?
+	frameOver     // answer to frameAudit
 )
 
 // refusal is the reason why a call was not delivered. The callee has received nothing, so the call
 // can be sent to another one.
-type refusal uint8
+type refusal = waiting.Reason
 
 const (
-	refusedGone        refusal = iota + 1 // the callee has left
-	refusedBusy                           // no callee has room
-	refusedStale                          // the owner of the turn was replaced
-	refusedNotOwner                       // the receiver is not the owner
-	refusedNoCallee                       // the owner has no callee in its list
-	refusedLimit                          // the callee is at its concurrency limit
-	refusedUnavailable                    // the callee answered that it is not available
-	refusedAll                            // every callee answered that it is not available
-	refusedAllFull                        // every callee is at its concurrency limit; the owner will send frameNext
+	refusedGone   = waiting.Gone
+	refusedBusy   = waiting.Busy
+	refusedLimit  = waiting.Limit
+	refusedPaused = waiting.Paused
+
+	refusedStale       refusal = 3  // the owner of the turn was replaced
+	refusedNotOwner    refusal = 4  // the receiver is not the owner
+	refusedNoCallee    refusal = 5  // the owner has no callee in its list
+	refusedUnavailable refusal = 7  // the callee answered that it is not available
+	refusedAll         refusal = 8  // every callee answered that it is not available
+	refusedAllFull     refusal = 9  // refusedLimit from an owner of protocol 4, which will send frameNext
+	refusedUnreachable refusal = 11 // no callee can be reached
+
+	// These are never sent.
+	refusedMemory  refusal = 254 // there is no memory for a copy; see routing.lacks
+	refusedChanged refusal = 255 // the callee list has changed during the attempt
 )
 
-// Flags of an answer.
+// Flags of a frame.
 const (
 	markProgress = 1 << iota
 	markLost
+	markCredited
 )
 
 const frameHeader = 1 + 1 + 1 + 1 + 1 + 1 + 6*8
@@ -127,6 +136,9 @@ func appendFrame(dst []byte, f *frame) []byte {
 	}
 	if f.lost {
 		marks |= markLost
+	}
+	if f.credited {
+		marks |= markCredited
 	}
 	dst = append(dst, byte(f.kind), byte(f.reason), marks, byte(f.Format),
 		byte(f.details.Format)|byte(f.options.Format)<<4, byte(f.flags))
@@ -157,6 +169,7 @@ func parseFrame(b []byte, f *frame) error {
 		return errFrame
 	}
 	*f = frame{kind: frameKind(b[0]), reason: refusal(b[1]), progress: b[2]&markProgress != 0, lost: b[2]&markLost != 0, flags: CallFlags(b[5])}
+	f.credited = b[2]&markCredited != 0
 	f.Format, f.details.Format, f.options.Format = wamp.Format(b[3]), wamp.Format(b[4]&15), wamp.Format(b[4]>>4)
 	if f.Format > wamp.CBOR || f.details.Format > wamp.CBOR || f.options.Format > wamp.CBOR {
 		return errFrame

@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -23,7 +23,7 @@ func (x *calls) receive(from *registry.Member, f *frame) {
 	case frameRouted:
 		x.onRouted(from, f)
 	case frameRefused:
-		x.onRefused(f)
+		x.onRefused(from, f)
 	case frameLost:
 		x.onLost(from, f)
 	case frameOpenCallsQuery:
@@ -43,27 +43,39 @@ func (x *calls) receive(from *registry.Member, f *frame) {
 	case frameLoad:
 		x.onLoad(from, f)
 	case frameNext:
-		x.onNext(from, f)
+		if f.origin == 0 {
+			sendTo(from, &frame{kind: frameNext, call: f.call, procedure: f.procedure, origin: from.Hash})
+		}
+	case frameTicket:
+		x.onCredit(f.via, x.self, f.gate(), x.askGate(f.via, f.gate(), from, f.ticket()))
+	case frameCredit:
+		x.onCredit(f.via, from, f.gate(), f.credit())
+	case frameRecall:
+		x.onRecall(from, f)
+	case frameRecalled:
+		x.onRecalled(f)
+	case frameAudit:
+		x.onAudit(from, f)
+	case frameOver:
+		x.onOver(from, f)
 	case frameMark:
 		x.onMark(from, f)
 	}
 }
 
 func (x *calls) routing(f *frame, caller Caller) routing {
-	r := routing{
+	return routing{
 		via: f.via, procedure: wamp.ID(f.procedure), uri: f.text, pattern: f.text != "", caller: caller, details: f.details,
-		payload: f.Payload, flags: f.flags, timeout: f.timeout, skip: registry.Skip{Random: x.random}, role: f.options.Raw, behind: f.realm,
-		number: f.call,
+		payload: f.Payload, flags: f.flags, timeout: f.timeout, skip: registry.Skip{Random: x.random, Key: f.key()}, role: f.role(),
+		behind: f.behind(), number: f.call, reports: f.wantsLoad(), credited: f.credited,
 	}
-	if f.seq == 0 { // otherwise it is a turn, and epoch is that of its owner
-		r.skip.Key = f.epoch
-	}
-	r.reports = f.kind == frameTurn && f.progress
-	return r
 }
 
 // refuse returns a whole call to the caller's replica, so that this one need not store it.
 func (x *calls) refuse(to *registry.Member, f *frame, why refusal) {
+	if why > refusedAllFull && !to.SupportsTickets.Load() {
+		why = refusedBusy
+	}
 	back := *f
 	back.kind, back.reason = frameRefused, why
 	x.reply(to, &back)
@@ -89,56 +101,84 @@ func (x *calls) replyLater(to *registry.Member, f *frame, since time.Time) {
 }
 
 func (x *calls) onCall(from *registry.Member, f *frame) {
-	if why := x.deliver(f, newRemoteCaller(x, from, f.call, f.flags)); why != 0 {
+	if why := x.deliver(from, f, newRemoteCaller(x, from, f.call, f.flags)); why != 0 {
 		x.refuse(from, f, why)
 	}
 }
 
 // deliver delivers a call to the callee with this stamp, if it is still connected here.
-func (x *calls) deliver(f *frame, caller Caller) refusal {
+func (x *calls) deliver(origin *registry.Member, f *frame, caller Caller) refusal {
 	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
 	if !ok {
 		return refusedGone
 	}
-	e := p.Callees().FindLocal(f.stamp)
+	e := findCallee(p.Callees(), x.self, f.stamp)
 	if e == nil {
 		return refusedGone
 	}
-	r := x.routing(f, nil)
-	unpackSkips(&r.skip, f.skips)
-	switch err := x.deliverTo(calleeOf(e), p, e.Stamp, &r, caller); {
-	case err == nil:
-		x.startProgress(caller, calleeOf(e))
-		return 0
-	case errors.Is(err, ErrLimit):
-		return refusedLimit
-	case errors.Is(err, ErrBusy):
-		return refusedBusy
+	toCallee := waiting.Way{Origin: origin.Hash, Procedure: f.procedure, Callee: e.Stamp}
+	toSession := waiting.Way{Origin: origin.Hash, Callee: uint64(e.Session)}
+	why := cmp.Or(x.bars.Check(toCallee, f.call), x.bars.Check(toSession, f.call))
+	if why == 0 {
+		r := x.routing(f, nil)
+		unpackSkips(&r.skip, f.skips)
+		if why = x.admit(p, e, &r, origin, caller); why == refusedBusy {
+			x.raiseBar(origin, toSession, f, why)
+		}
 	}
-	return refusedGone
+	if why == 0 {
+		x.delivered(caller, calleeOf(e))
+	} else if lacksRoom(why) {
+		x.raiseBar(origin, toCallee, f, why)
+	}
+	return why
+}
+
+// delivered notes that a callee here has a call.
+func (x *calls) delivered(caller Caller, callee Callee) {
+	if c, ok := caller.(*remoteCaller); ok {
+		x.auditLater()
+		x.startProgress(c, callee)
+	}
 }
 
 func (x *calls) onDeal(from *registry.Member, f *frame) {
+	way := waiting.Way{Origin: from.Hash, Procedure: f.procedure}
+	why := x.bars.Check(way, f.call)
+	if why == 0 {
+		why = x.dealFor(from, f)
+	}
+	if why == 0 {
+		return
+	}
+	if why != refusedNoCallee && why != refusedAll {
+		x.raiseBar(from, way, f, why)
+	}
+	x.refuse(from, f, why)
+}
+
+// dealFor deals a call of another replica.
+func (x *calls) dealFor(from *registry.Member, f *frame) refusal {
 	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
 	if !ok {
 		// Only the owner can decide that there is no callee.
-		why := refusedNoCallee
 		if x.ownedEpoch(&x.table.Slots[registry.SlotOf(wamp.ID(f.procedure))]) == 0 {
-			why = refusedNotOwner
+			return refusedNotOwner
 		}
-		x.refuse(from, f, why)
-		return
+		return refusedNoCallee
 	}
 	r := x.routing(f, nil)
 	unpackSkips(&r.skip, f.skips)
-	r.ticket = f.stamp
-	why, _ := x.deal(p, from, f.call, &r)
-	if why != 0 {
-		x.refuse(from, f, why)
+	why := x.deal(p, from, f.call, &r).why
+	if why != refusedLimit || from.SupportsTickets.Load() {
+		return why
 	}
-	if why == refusedAllFull {
-		x.requestAgain(p, ticket{from, r.ticket})
+	// The caller's replica has no lines, so the call waits at a callee.
+	r.flags, r.skip.Limited, r.skip.Full = r.flags|Queue, nil, false
+	if why = x.deal(p, from, f.call, &r).why; why == refusedLimit {
+		return refusedBusy
 	}
+	return why
 }
 
 // onTurn delivers a turn of a rotation, unless its owner was replaced.
@@ -153,18 +193,18 @@ func (x *calls) onTurn(f *frame) {
 			x.skipTurn(f)
 			return
 		}
-		if why := x.deliverTurn(f, c.caller); why != 0 {
+		if why := x.deliverTurn(origin, f, c.caller); why != 0 {
 			f.reason = why
-			x.rerouteRefused(f, &c)
+			x.takeReturned(x.self, f, &c)
 		}
 	default:
-		if why := x.deliverTurn(f, newRemoteCaller(x, origin, f.call, f.flags)); why != 0 {
+		if why := x.deliverTurn(origin, f, newRemoteCaller(x, origin, f.call, f.flags)); why != 0 {
 			x.refuse(origin, f, why)
 		}
 	}
 }
 
-func (x *calls) deliverTurn(f *frame, caller Caller) refusal {
+func (x *calls) deliverTurn(origin *registry.Member, f *frame, caller Caller) refusal {
 	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
 	if !ok {
 		return refusedGone
@@ -174,13 +214,12 @@ func (x *calls) deliverTurn(f *frame, caller Caller) refusal {
 	if f.epoch < p.Slot.Promised.Load() && x.table.Flaw != registry.FlawNoFence {
 		return refusedStale
 	}
-	last, t := p.EnsureRotation(), registry.Turn{Epoch: f.epoch, Seq: f.seq, Stamp: f.stamp}
+	last, t := p.EnsureRotation(), f.turn()
 	before := last.Seen
 	last.Seen = t
-	why := x.deliver(f, caller)
-	// In a turn, progress asks for the load of the callee. It is reported here if no end of a call will
-	// report it, or the owner is new.
-	if f.progress && (why != 0 || before.Epoch != t.Epoch || x.isIdle(p, f.stamp)) {
+	why := x.deliver(origin, f, caller)
+	// The load is reported here if no end of a call will report it, or the owner is new.
+	if f.wantsLoad() && (why != 0 || before.Epoch != t.Epoch || x.isIdle(p, f.stamp)) {
 		x.reportLoad(p, f.stamp, nil)
 	}
 	if why != 0 {
@@ -226,96 +265,6 @@ func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
 	return ok && call <= before.(uint64)
 }
 
-func (x *calls) onRefused(f *frame) {
-	if c, ok := x.open.take(f.call); ok {
-		x.rerouteRefused(f, &c)
-	}
-}
-
-// rerouteRefused routes a call again that was not delivered, or whose callee is not available.
-func (x *calls) rerouteRefused(f *frame, c *openCall) {
-	if x.displaced != nil {
-		x.displaced(c.caller)
-	}
-	r := x.routing(f, c.caller)
-	r.since, r.procedureURI, r.realm, r.progress, r.lost, r.place, r.number = c.since, c.uri, c.realm, c.progress, c.lost, c.place, f.call
-	r.must = true
-	if r.uri == "" {
-		r.uri = c.uri
-	}
-	var before registry.Skip
-	unpackSkips(&before, f.skips)
-	r.skip.Tried = before.Tried
-	var w Waiter
-	switch f.reason {
-	case refusedNoCallee:
-		if _, held := x.hold(&r); held {
-			return
-		}
-		// After a split, an owner that has just met this replica may not have every list yet.
-		if p, ok := x.table.Procedures.Get(r.procedure); !ok || len(p.Callees().Entries) == 0 {
-			x.failNoProcedure(&r)
-			return
-		}
-	case refusedAll:
-		x.failNoneAvailable(&r)
-		return
-	case refusedAllFull:
-		r.ticket = cmp.Or(f.stamp, f.call)
-		x.await(&r)
-		return
-	case refusedBusy:
-		// A full callee on another replica is skipped like one here.
-		if x.choosesHere(r.procedure) {
-			if r.skip.Busy = append(before.Busy, f.stamp); x.route(&r) == nil {
-				return
-			}
-		}
-		x.congestion.mark(r.procedure, x.clock.Now())
-	case refusedUnavailable:
-		r.flags &^= Queue
-		r.skip.Tried = append(r.skip.Tried, f.stamp)
-		if w = x.route(&r); w == nil {
-			return
-		}
-	case refusedLimit:
-		if x.passOver(f, &r, before.Limited) && x.route(&r) == nil {
-			return
-		}
-	case refusedGone:
-		// While the list here is out of date, a call may get to one callee after another that is
-		// gone, and to the first one again. That must end, too.
-		now := x.clock.Now()
-		if r.since.IsZero() {
-			r.since = now
-		} else if now.Sub(r.since) > routeWait {
-			x.failTimeout(&r)
-			return
-		}
-		r.skip.Gone = append(r.skip.Gone, f.stamp)
-		if w = x.route(&r); w == nil {
-			return
-		}
-	}
-	x.postpone(&r, w)
-}
-
-// passOver handles a callee that is at its concurrency limit. If the policy leaves the choice open,
-// the other callees are tried. Otherwise the call is queued. It reports false if the queue is full.
-func (x *calls) passOver(f *frame, r *routing, limited []uint64) bool {
-	if f.flags&Queue != 0 {
-		x.congestion.mark(r.procedure, x.clock.Now())
-		return false
-	}
-	p, ok := x.table.Procedures.Get(r.procedure)
-	if ok && p.Callees().Open() {
-		r.skip.Limited = append(limited, f.stamp)
-	} else {
-		r.flags |= Queue
-	}
-	return true
-}
-
 // answers recycles answers. Each one would be allocated otherwise, since Caller is an interface.
 var answers = sync.Pool{New: func() any { return new(Answer) }}
 
@@ -328,9 +277,8 @@ func (x *calls) onAnswer(from *registry.Member, f *frame) {
 		c, ok = x.open.take(f.call)
 	}
 	if ok {
-		x.congestion.clear(c.procedure)
 		a := answers.Get().(*Answer)
-		*a = Answer{Via: f.via, Progress: f.progress, Error: f.text, Lost: f.lost, Served: time.Duration(f.seq), Details: f.details, Payload: f.Payload}
+		*a = Answer{Via: f.via, Progress: f.progress, Error: f.text, Lost: f.lost, Served: f.served(), Details: f.details, Payload: f.Payload}
 		c.caller.Answer(a)
 		*a = Answer{}
 		answers.Put(a)

@@ -34,10 +34,8 @@ func (c *holdCaller) Open() bool { return !c.closed }
 func (c *holdCaller) Sent(n uint64) { c.number = n }
 
 func (n *Node) parked() (calls, queues int) {
-	s := &n.calls.held
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.byNumber), len(s.byURI)
+	n.calls.eachLine(func(l *line) { calls, queues = calls+len(l.All()), queues+1 })
+	return calls, queues
 }
 
 // lister notes what is delivered to it, and answers.
@@ -87,7 +85,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 				t.Fatalf("call %d got the answer %q, the callee got %v", i, got, callee.got)
 			}
 		}
-		if calls, queues := n.parked(); calls+queues != 0 || n.calls.held.queues.Load() != 0 {
+		if calls, queues := n.parked(); calls+queues != 0 || n.calls.lines.n.Load() != 0 {
 			t.Errorf("%d calls are left under %d URIs", calls, queues)
 		}
 	})
@@ -106,7 +104,7 @@ func TestHoldRunsOut(t *testing.T) {
 			if said := args[0].(string); got.Error != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
 				t.Errorf("%s %q", got.Error, said)
 			}
-			if took := time.Since(began); took < 5*time.Second || took > 5*time.Second+2*expiryInterval {
+			if took := time.Since(began); took != 5*time.Second {
 				t.Errorf("that took %v", took)
 			}
 		}
@@ -142,14 +140,11 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 				}
 			}
 		}
-		s := &n.calls.held
-		s.mu.Lock()
-		if left := len(s.byURI[heldKey{"realm1", "x.held"}].calls); left > 2 || len(s.byNumber) != 1 {
-			t.Errorf("%d places are taken for %d calls", left, len(s.byNumber))
+		if calls, _ := n.parked(); calls != 1 {
+			t.Errorf("%d calls are left", calls)
 		}
-		s.mu.Unlock()
 		realm.Cancel(callers[999].number, &Interruption{Caller: callers[999]})
-		if calls, queues := n.parked(); calls+queues != 0 || s.queues.Load() != 0 {
+		if calls, queues := n.parked(); calls+queues != 0 || n.calls.lines.n.Load() != 0 {
 			t.Errorf("%d calls are left under %d URIs", calls, queues)
 		}
 	})

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -15,7 +16,7 @@ type ProcedureLoad struct {
 	ID wamp.ID
 	// Callees are the callees that are connected here.
 	Callees []Callee
-	// Waiting is the number of calls of callers here that wait for a callee.
+	// Waiting is the number of calls of callers here that wait for a callee, or for its room.
 	Waiting int
 }
 
@@ -36,11 +37,16 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		all[key] = load
 	}
 	patterns := map[string]*pattern.Index[registry.ProcedureKey]{}
-	waiting := n.calls.waiting()
+	n.calls.eachLine(func(l *line) {
+		key := l.key
+		if l.p == nil && key.Match == registry.Exact {
+			key = n.declarationFor(Called{key.Realm, key.URI}, declared, patterns)
+		}
+		if load := all[key]; load != nil {
+			load.Waiting += l.Len(waiting.ForCallee) + l.queued()
+		}
+	})
 	for called, count := range blocked {
-		waiting[called] += count
-	}
-	for called, count := range waiting {
 		if load := all[n.declarationFor(called, declared, patterns)]; load != nil {
 			load.Waiting += count
 		}
@@ -48,21 +54,34 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	return all
 }
 
-// waiting returns the numbers of calls that are held here, or that wait here for the least busy
-// callee.
-func (x *calls) waiting() map[Called]int {
-	all := map[Called]int{}
-	x.held.mu.Lock()
-	for key, q := range x.held.byURI {
-		all[Called{key.realm, key.uri}] += len(q.calls) - q.canceled
+// eachLine calls f for each line, under the lock of its realm.
+func (x *calls) eachLine(f func(*line)) {
+	for _, w := range x.lines.rooms.Range {
+		w.(*waitingRoom).each(f)
 	}
-	x.held.mu.Unlock()
-	x.awaiting.Each(func(_ uint64, r *routing) {
-		if r.caller.Open() {
-			all[Called{r.realm, r.uri}]++
-		}
-	})
-	return all
+}
+
+func (w *waitingRoom) each(f func(*line)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range w.lines {
+		f(l)
+	}
+}
+
+// queued returns the number of calls that wait although they have a callee.
+func (l *line) queued() int { return l.Len(waiting.ForRoom) + l.Len(waiting.Behind) }
+
+// HeldCalls returns the number of calls of the realm that wait here for a callee.
+func (r *Realm) HeldCalls() (n int) {
+	r.node.calls.room(r.name).each(func(l *line) { n += l.Len(waiting.ForCallee) })
+	return n
+}
+
+// QueuedCalls returns the number of calls of the realm that wait here until a callee has room.
+func (r *Realm) QueuedCalls() (n int) {
+	r.node.calls.room(r.name).each(func(l *line) { n += l.queued() })
+	return n
 }
 
 // declarationFor returns the procedure that a call of the URI is for: the one that has callees, else

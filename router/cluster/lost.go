@@ -23,6 +23,7 @@ func (x *calls) answerLostCalls(m *registry.Member, last uint64) {
 		sendTo(other, &frame{kind: frameLost, origin: m.Hash, Payload: wamp.Payload{Args: held[other]}})
 	}
 	x.askForOpenCalls(m, last)
+	x.audit()
 }
 
 // askForOpenCalls asks the members to which a lost owner forwarded calls made here whether they
@@ -106,8 +107,8 @@ func (x *calls) onOpenCalls(from *registry.Member, f *frame) {
 // cancelMissing answers the calls that an owner forwarded to a member that does not have them.
 func (x *calls) cancelMissing(at, owner *registry.Member, f *frame, last uint64) {
 	held := make(map[uint64]bool, len(f.Args)/8)
-	for b := f.Args; len(b) >= 8; b = b[8:] {
-		held[binary.BigEndian.Uint64(b)] = true
+	for call := range f.calls {
+		held[call] = true
 	}
 	x.answerLostWhere(owner, func(call uint64, c *openCall) bool {
 		return c.at == at && c.forwarder == owner && call <= last && !held[call]

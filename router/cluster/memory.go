@@ -7,34 +7,49 @@ import (
 // copyOverhead is the size that a copy of a call counts in addition to its payload and details.
 const copyOverhead = 256
 
-// clone returns a copy that refers to no message or frame, so that another goroutine can continue
-// with it. If there is no memory for the copy, it returns what to wait for. If the routing already
-// has its own copies, they are moved to the result. freeMemory must be called on the result when
-// the call is on its way or over.
-func (r *routing) clone() (owned *routing, room Waiter) {
-	c := *r
-	c.via, c.role, c.order = nil, nil, nil
-	if r.owned {
-		r.memory = 0
-		return &c, nil
-	}
-	size := copyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
-	if memory := r.caller.Memory(); r.must {
-		memory.Force(size)
-	} else if full := memory.Take(size); full != nil {
-		return nil, full
-	}
-	c.owned, c.must, c.memory = true, true, size
-	c.details, c.payload, c.uri = r.details.Clone(), r.payload.Clone(), strings.Clone(r.uri)
-	if r.describe != nil { // its results are stored again
-		d := *r.describe
-		d.Via, d.URI, d.Details, d.Payload, d.Must = nil, c.uri, c.details, c.payload, true
-		c.describe = &d
-	}
-	return &c, nil
+// size returns the size that a copy of the call counts.
+func (r *routing) size() int {
+	return copyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
 }
 
-// freeMemory returns the memory that clone has taken to the budget.
+// own makes a call independent of its message or frame. If there is no memory for the copy, it
+// returns what to wait for. freeMemory must be called when the call is on its way or over.
+func (r *routing) own() Waiter {
+	if r.owned {
+		return nil
+	}
+	if !r.shareCopy() {
+		if memory := r.caller.Memory(); r.must {
+			memory.Force(r.size())
+		} else if full := memory.Take(r.size()); full != nil {
+			return full
+		}
+		r.memory, r.payload = r.size(), r.payload.Clone()
+	}
+	r.owned, r.must, r.details, r.uri = true, true, r.details.Clone(), strings.Clone(r.uri)
+	if r.describe != nil { // its results are stored again
+		d := *r.describe
+		d.Via, d.URI, d.Details, d.Payload, d.Must = nil, r.uri, r.details, r.payload, true
+		r.describe = &d
+	}
+	return nil
+}
+
+// shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
+func (r *routing) shareCopy() bool {
+	c, ok := r.caller.(waitingCaller)
+	if !ok {
+		return false
+	}
+	payload, ok := c.Copy()
+	if ok {
+		r.payload = payload
+		r.freeMemory()
+	}
+	return ok
+}
+
+// freeMemory returns the memory that own has taken to the budget.
 func (r *routing) freeMemory() {
 	if r.memory > 0 {
 		r.caller.Memory().Give(r.memory)

@@ -120,8 +120,9 @@ func Start(c Config) (*Node, error) {
 		host: c.Host, logger: c.Logger, self: self, table: t, calls: newCalls(self, t, wallClock{}, c.Host.Pending),
 		ctx: ctx, stop: stop, m: control.New(self, t, c.Logger, randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
 	}
-	n.m.Now, n.calls.memory, n.calls.held.began, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
+	n.m.Now, n.calls.memory, n.calls.lines.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
 	if c.Network == nil {
+		n.calls.alone = true
 		n.step((*control.Machine).AllowReady)
 	} else if err := n.startNetwork(&c); err != nil {
 		stop()

@@ -71,6 +71,7 @@ func (n *Node) useLink(l *link.Link) *registry.Member {
 			used = m.AddPeer(l.To, l.Replica).Member
 			var calls registry.Link = frameLink{l}
 			used.Link.Store(&calls)
+			used.SupportsTickets.Store(l.Version() >= protocolTickets)
 			used.LastConfirmed.Store(0)
 			used.SupportsMarks.Store(l.Version() >= protocolMarks)
 			used.Protocol.Store(uint32(l.Version()))

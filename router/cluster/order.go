@@ -1,11 +1,17 @@
 package cluster
 
 import (
+	"context"
 	"encoding/binary"
 	"slices"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Calls from one caller to one callee must arrive in the order in which they were sent (WAMP basic
@@ -16,9 +22,12 @@ import (
 // names the marks that it must arrive behind. The callee's replica delays the call until they have
 // arrived (marks.go). The caller does not wait.
 
-// Order preserves the order of the calls of one session. The zero value is ready to use. Only the
-// goroutine that makes the calls may use it.
+// Order preserves the order of the calls of one session. The zero value is ready to use.
 type Order struct {
+	chained atomic.Int32 // number of its calls in chains; see chains.go
+	remote  atomic.Bool  // a call was sent to another replica
+
+	mu    sync.Mutex
 	paths []*callPath
 	// marks are those that further calls must arrive behind, encoded by appendMark.
 	marks string
@@ -26,7 +35,8 @@ type Order struct {
 
 // callPath is the first part of the path of calls to other replicas.
 type callPath struct {
-	to *registry.Member
+	order *Order
+	to    *registry.Member
 	// dealt reports that the member chooses the callee, on any replica. Otherwise the callee is
 	// connected to the member.
 	dealt bool
@@ -70,7 +80,7 @@ func (o *Order) path(to *registry.Member, dealt bool) *callPath {
 	}
 	// Remove unused paths, since members come and go.
 	o.paths = slices.DeleteFunc(o.paths, func(w *callPath) bool { return w.open.Load() == 0 })
-	w := &callPath{to: to, dealt: dealt}
+	w := &callPath{order: o, to: to, dealt: dealt}
 	o.paths = append(o.paths, w)
 	return w
 }
@@ -85,6 +95,41 @@ func (w *callPath) started() {
 func (w *callPath) ended() {
 	if w != nil {
 		w.open.Add(-1)
+	}
+}
+
+// depart returns what marksFor does, and counts the call on its path if it goes to a member.
+func (x *calls) depart(o *Order, to *registry.Member, dealt bool) (behind string, w *callPath) {
+	o.mu.Lock()
+	behind = x.marksFor(o, to, dealt)
+	if to != nil {
+		if len(o.paths) == 0 {
+			o.remote.Store(true)
+		}
+		w = o.path(to, dealt)
+		w.started()
+	}
+	o.mu.Unlock()
+	return behind, w
+}
+
+// AwaitCalls returns when the calls that a session has made of a procedure have reached the callees
+// of this replica, or wait for room. They may be on their way through an owner. It waits for at most
+// a second.
+func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
+	x := r.node.calls
+	arrived := func() bool {
+		routed := true
+		look := func(l *line) { routed = routed && l.Len(waiting.ForCallee) == 0 }
+		x.withLine(via, registration, look)
+		behind, _ := x.depart(o, nil, false)
+		passed := x.marks.passed(x, x.self.Hash, behind)
+		x.withLine(via, registration, look) // a call may have been returned before the mark
+		return routed && passed
+	}
+	for began := time.Now(); !arrived() && time.Since(began) < maxDelay && ctx.Err() == nil; {
+		via.BeforeWait()
+		time.Sleep(max(minPause, time.Since(began)/4))
 	}
 }
 

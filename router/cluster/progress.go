@@ -41,13 +41,13 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 }
 
 // Continue sends a further piece of a progressive call (a CALL with the same request) to its callee
-// on another replica. call is the last number that Caller.Sent received. The Waiter is as for Call.
-// A piece of a call that is over is dropped.
+// on another replica. call is the last number that Caller.Sent received. If it returns a Waiter,
+// the caller must wait for it and call Continue again. A piece of a call that is over is dropped.
 func (r *Realm) Continue(call uint64, c *Call) Waiter {
 	x := r.node.calls
 	open, ok := x.open.get(call)
 	if !ok || open.progress == nil {
-		return x.waitForNumber(c)
+		return x.waitForNumber(call, c)
 	}
 	if open.at.Full() {
 		return *open.at.Link.Load()
@@ -58,27 +58,45 @@ func (r *Realm) Continue(call uint64, c *Call) Waiter {
 		return open.progress
 	}
 	if open, ok = x.open.get(call); !ok {
-		return x.waitForNumber(c)
+		return x.waitForNumber(call, c)
 	}
 	// By now it is known where the callee is.
 	sendTo(open.at, &frame{via: c.Via, kind: framePiece, call: call, flags: c.Flags, details: c.Details, Payload: c.Payload})
 	return nil
 }
 
-// waitForNumber handles a piece of a call that is not stored under its number. The call is over, or
-// it was returned and will be sent again with another number.
-func (x *calls) waitForNumber(c *Call) Waiter {
-	if c.Caller.Open() {
-		return pause{clock: x.clock}
+// waitForNumber handles a piece of a call that is not on another replica. The call is over, or it
+// waits and will be sent with another number.
+func (x *calls) waitForNumber(call uint64, c *Call) Waiter {
+	if !c.Caller.Open() {
+		return nil
 	}
-	return nil
+	var w Waiter = pause{clock: x.clock}
+	x.withWaiting(call, func(at *place) {
+		if at.left == nil {
+			at.left = make(chan struct{})
+		}
+		w = untilClosed(at.left)
+	})
+	return w
+}
+
+type untilClosed chan struct{}
+
+// WaitRoom implements Waiter.
+func (c untilClosed) WaitRoom(ctx context.Context) error {
+	select {
+	case <-c:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // startProgress notes that a callee here has the first piece of a progressive call from another
 // replica. It requests the next piece, unless the callee has already answered.
-func (x *calls) startProgress(caller Caller, callee Callee) {
-	c, ok := caller.(*remoteCaller)
-	if !ok || !c.progressive {
+func (x *calls) startProgress(c *remoteCaller, callee Callee) {
+	if !c.progressive {
 		return
 	}
 	key := progressKey{c.to, c.call}

@@ -19,10 +19,11 @@ type refusing struct {
 	now    time.Time
 	queue  []frame
 	sent   int
+	timers map[int64][]func() // by millisecond
 }
 
 func newRefusing(why refusal) *refusing {
-	r := &refusing{why: why, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
+	r := &refusing{why: why, timers: map[int64][]func(){}, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
 	self := registry.NewMember("a.1", "a")
 	self.Up.Store(true)
 	t := registry.New()
@@ -39,7 +40,10 @@ func newRefusing(why refusal) *refusing {
 
 func (r *refusing) Now() time.Time { return r.now }
 
-func (r *refusing) AfterFunc(time.Duration, func()) {}
+func (r *refusing) AfterFunc(d time.Duration, f func()) {
+	at := r.now.Add(d).UnixMilli() + 1
+	r.timers[at] = append(r.timers[at], f)
+}
 
 func (r *refusing) Full() bool { return false }
 
@@ -51,9 +55,15 @@ func (r *refusing) send(f *frame) bool {
 	return true
 }
 
-// run answers what was sent, until there is nothing left or it goes on for a minute.
+// run answers what was sent, for a minute.
 func (r *refusing) run() {
-	for end := r.now.Add(time.Minute); len(r.queue) > 0 && r.now.Before(end); r.now = r.now.Add(time.Millisecond) {
+	for end := r.now.Add(time.Minute); r.now.Before(end); r.now = r.now.Add(time.Millisecond) {
+		for _, f := range r.timers[r.now.UnixMilli()] {
+			f()
+		}
+		if len(r.queue) == 0 {
+			continue
+		}
 		f := r.queue[0]
 		r.queue = r.queue[1:]
 		f.kind, f.reason = frameRefused, r.why
@@ -82,7 +92,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 		r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.First, Member: r.member}, nil)
 	}
 	var got outcome
-	r.calls.route(&routing{procedure: p.ID, realm: key.Realm, uri: key.URI, caller: &got, skip: registry.Skip{Random: r.calls.random}})
+	r.calls.wait(routing{procedure: p.ID, realm: key.Realm, uri: key.URI, caller: &got, skip: registry.Skip{Random: r.calls.random}})
 	r.run()
 	if got.uri != wamp.ErrNoAvailableCallee {
 		t.Errorf("after %d attempts the answer is %q", r.sent, got.uri)
@@ -95,7 +105,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	r := newRefusing(refusedNoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome
-	r.calls.route(&routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), realm: key.Realm, uri: key.URI, caller: &got})
+	r.calls.wait(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), realm: key.Realm, uri: key.URI, caller: &got})
 	r.run()
 	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
 		t.Errorf("%q: %s", got.uri, got.text)

@@ -20,9 +20,7 @@ import (
 func (r *Realm) Retry(c *Call) {
 	route := r.routing(c)
 	route.must, route.owned, route.order = true, true, nil
-	if w := r.node.calls.route(&route); w != nil {
-		r.node.calls.postpone(&route, w)
-	}
+	r.node.calls.wait(route)
 }
 
 // describeIdempotent informs the caller's dealer that the procedure is declared idempotent. That is
@@ -52,18 +50,14 @@ func (x *calls) procedureName(r *routing) string {
 	return "the procedure"
 }
 
-// failNoProcedure answers a call because there is no callee, unless the call can be held.
+// failNoProcedure answers a call because there is no callee.
 func (x *calls) failNoProcedure(r *routing) {
 	text := "no callee has registered " + quote(x.procedureName(r))
-	r.must = true
-	_, held := x.hold(r)
-	switch {
-	case held:
-		return
-	case r.place != nil && r.lost > 0:
-		text += fmt.Sprintf(" within %v", r.place.hold)
-	case r.place != nil:
-		text += fmt.Sprintf(" within %v, the hold that is declared for it", r.place.hold)
+	switch hold := x.holdTime(r); {
+	case r.lost > 0:
+		text += fmt.Sprintf(" within %v", hold)
+	case hold > 0:
+		text += fmt.Sprintf(" within %v, the hold that is declared for it", hold)
 	}
 	r.fail(wamp.ErrNoSuchProcedure, text)
 }
@@ -76,12 +70,9 @@ func (x *calls) failNoneAvailable(r *routing) {
 
 // failTimeout answers a call that has waited too long.
 func (x *calls) failTimeout(r *routing) {
-	waited := routeWait
-	if r.place != nil {
-		waited = max(waited, r.place.hold)
-	}
+	waited := max(routeWait, x.holdTime(r))
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
-		"no callee of %q could take the call within %v: all are full, or on replicas that cannot be reached", x.procedureName(r), waited))
+		"no callee of %q could take the call within %v: their replicas, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
 }
 
 // fail answers a call that finds no callee. If a callee had it before, the error is
@@ -130,16 +121,18 @@ func (r *Realm) takeBack(d *Delivery, why refusal) {
 	x := r.node.calls
 	if c, ok := d.Caller.(*remoteCaller); ok {
 		c.forget()
-		x.reply(c.to, &frame{
-			kind: frameRefused, reason: why, epoch: d.key, call: c.call, procedure: uint64(d.Registration), stamp: d.Stamp, text: d.URI,
+		f := frame{
+			kind: frameRefused, reason: why, call: c.call, procedure: uint64(d.Registration), stamp: d.Stamp, text: d.URI,
 			flags: d.Flags &^ Queue, timeout: d.Timeout, skips: packSkips(&registry.Skip{Tried: d.Tried}), details: d.Details, Payload: d.Payload,
-		})
+		}
+		f.setKey(d.key)
+		x.reply(c.to, &f)
 		return
 	}
 	if x.displaced != nil {
 		x.displaced(d.Caller)
 	}
-	route := &routing{
+	route := routing{
 		procedure: d.Registration, realm: r.name, uri: d.URI, pattern: d.URI != "", caller: d.Caller, details: d.Details,
 		payload: d.Payload, flags: d.Flags &^ Queue, timeout: d.Timeout, skip: registry.Skip{Random: x.random, Tried: slices.Clip(d.Tried), Key: d.key},
 		lost: d.lost, place: d.place, must: true,
@@ -147,12 +140,8 @@ func (r *Realm) takeBack(d *Delivery, why refusal) {
 	if route.uri == "" {
 		route.uri = d.called
 	}
-	if why == refusedGone {
-		route.skip.Gone = []uint64{d.Stamp}
-	} else {
+	if why == refusedUnavailable {
 		route.skip.Tried = append(route.skip.Tried, d.Stamp)
 	}
-	if w := x.route(route); w != nil {
-		x.postpone(route, w)
-	}
+	x.wait(route)
 }

@@ -339,6 +339,7 @@ func (n *simNode) use(l *simLink) {
 		l.member = m.AddPeer(l.to.id, l.to.replica).Member
 		var calls registry.Link = l
 		l.member.Link.Store(&calls)
+		l.member.SupportsTickets.Store(true)
 		l.member.LastConfirmed.Store(0)
 		l.member.SupportsMarks.Store(true)
 		l.member.Protocol.Store(linkProtocol)
@@ -477,6 +478,7 @@ type described struct{ f *frame }
 
 func (d described) String() string {
 	kinds := map[frameKind]string{
+		frameTicket: "ticket", frameCredit: "credit", frameRecall: "recall", frameRecalled: "recalled", frameAudit: "audit", frameOver: "over",
 		frameCall: "call", frameDeal: "deal", frameTurn: "turn", frameRouted: "routed", frameRefused: "refused", frameLost: "lost",
 		frameOpenCallsQuery: "held", frameOpenCalls: "holds", frameAnswer: "answer", frameCancel: "cancel", frameFence: "fence", frameFenced: "fenced",
 	}

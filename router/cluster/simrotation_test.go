@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 // simTurn is a turn of a rotation.
@@ -21,6 +22,7 @@ type simTurn struct {
 	link             *simLink  // that it was sent on; nil: it was delivered where it was dealt
 	deposedBy        *simNode  // who owned the slot by then, for the callee's replica
 	call             *simCall
+	gated            bool       // it arrived while calls that the callee had no room for still waited
 	unreachable      []*simNode // replicas that were leaving, or that the owner had no link to
 }
 
@@ -41,6 +43,7 @@ func (w *simWorld) arriving(l *simLink, f *frame) {
 		for i := len(turns) - 1; i >= 0; i-- {
 			if t := turns[i]; t.link == l && t.Turn == (registry.Turn{Epoch: f.epoch, Seq: f.seq, Stamp: f.stamp}) {
 				t.arrived = w.net.now
+				t.gated = gated(l.to, f)
 				slot := &l.to.m.Table.Slots[registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, what.uri))]
 				if o := slot.Owner.Load(); f.epoch < slot.Promised.Load() && o != nil {
 					t.deposedBy = w.nodeOf(o.ID)
@@ -49,6 +52,14 @@ func (w *simWorld) arriving(l *simLink, f *frame) {
 			}
 		}
 	}
+}
+
+// gated reports whether a turn would overtake calls that wait for its callee.
+func gated(n *simNode, f *frame) bool {
+	if g := n.calls.gates.find(f.gate()); g != nil && !g.Empty() {
+		return true
+	}
+	return n.calls.bars.Check(waiting.Way{Origin: f.origin, Procedure: f.procedure, Callee: f.stamp}, f.call) != 0
 }
 
 // observe learns of a turn that was dealt or delivered.
@@ -269,7 +280,7 @@ func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 	switch {
 	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // it closed
 	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // and did not know it yet
-	case c.turned[t.call], !t.call.canceled.IsZero():
+	case c.turned[t.call], t.gated, !t.call.canceled.IsZero():
 	case t.call.node.dead:
 	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // it was lost with the link
 	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // nobody was left to take the link out of use

@@ -39,6 +39,14 @@ func (r *Realm) Timeout(uri string) time.Duration {
 	return best
 }
 
+// DeclaredTimeout returns the declared timeout of a registered procedure. 0 means none.
+func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
+	if p, ok := r.node.table.Procedures.Get(registration); ok {
+		return r.node.calls.declared(p).Timeout
+	}
+	return 0
+}
+
 // serving returns the procedure that gets a call of the URI now, or nil.
 func (r *Realm) serving(uri string) *registry.Procedure {
 	return r.node.calls.resolve(&routing{procedure: registry.RegistrationID(r.name, registry.Exact, uri), realm: r.name, uri: uri})

@@ -12,4 +12,6 @@ const (
 	linkProtocolLeast = 3
 	// protocolMarks is the first version with frameMark.
 	protocolMarks = 4
+	// protocolTickets is the first version with tickets, recalls and audits.
+	protocolTickets = 5
 )

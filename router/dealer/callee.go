@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/ring"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -49,7 +50,8 @@ func (cl *Client) Deliver(d *cluster.Delivery) error {
 	}
 	cl.mu.Unlock()
 	switch {
-	case err == nil, errors.Is(err, cluster.ErrGone), errors.Is(err, cluster.ErrBusy), errors.Is(err, cluster.ErrLimit):
+	case err == nil, errors.Is(err, cluster.ErrGone), errors.Is(err, cluster.ErrBusy), errors.Is(err, cluster.ErrLimit),
+		errors.Is(err, waiting.ErrPaused):
 		return err
 	case isRefusal(err):
 		cl.refuseDelivery(d.Caller, err)
@@ -64,6 +66,11 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	if cl.gone || cl.quiescing || reg == nil {
 		return cluster.ErrGone
 	}
+	if reg.paused {
+		if c, ok := d.Caller.(*call); !ok || c.client != cl {
+			return waiting.ErrPaused
+		}
+	}
 	reg.reports, reg.watched = d.Reports, d.Watched
 	if d.Flags&cluster.Progress != 0 || hasEntries(d.Details) {
 		if err := cl.supports(d); err != nil {
@@ -71,7 +78,7 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 		}
 	}
 	switch {
-	case reg.busy() && d.Flags&cluster.Queue == 0:
+	case reg.room() <= 0 && d.Flags&cluster.Queue == 0:
 		return cluster.ErrLimit
 	case reg.busy() || !reg.confirmed || d.Early:
 		return cl.enqueue(reg, d, payload)
@@ -200,6 +207,7 @@ func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDeli
 	inv, ok := cl.invocations.Take(id)
 	if ok {
 		inv.registration.open--
+		cl.dealer.finished(inv.registration)
 		if inv.overdue {
 			inv.registration.overdue--
 		}
@@ -324,6 +332,8 @@ func (cl *Client) GoodbyeSent() {
 func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 	for _, inv := range cl.invocations.All() {
 		lost = append(lost, inv.caller)
+		inv.registration.open--
+		cl.dealer.finished(inv.registration)
 		inv.span.End(wamp.ErrCanceled)
 		inv.copy.release()
 	}

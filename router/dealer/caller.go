@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -17,7 +18,7 @@ import (
 
 const (
 	// calleeWait is how long a call, or a further piece of it, blocks its caller's connection while
-	// no callee has room. The cluster waits as long for a callee.
+	// there is no memory for a copy.
 	calleeWait = 10 * time.Second
 	// callerWait is how long the next call of a client waits while the client does not read its
 	// results.
@@ -93,13 +94,14 @@ func (cl *Client) Call(m *wamp.Message) {
 		c.startTimer()
 	}
 	if waiter := cl.dealer.realm.Call(&cl.call); waiter != nil {
-		goesOn := cl.dealer.blocked.add(cl.call.URI)
+		uri := strings.Clone(m.URI) // it belongs to a frame
+		cl.dealer.blocked.add(uri, 1)
 		cl.wait(c, waiter, cl.dealer.realm.Call)
-		goesOn()
+		cl.dealer.blocked.add(uri, -1)
 	}
 }
 
-// wait blocks the caller's connection until a callee has room, which is the back-pressure to the
+// wait blocks the caller's connection until there is memory, which is the back-pressure to the
 // caller. It calls again to retry.
 func (cl *Client) wait(c *call, waiter cluster.Waiter, again func(*cluster.Call) cluster.Waiter) {
 	ctx, cancel := context.WithTimeout(cl.session.Context(), calleeWait)

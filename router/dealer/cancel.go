@@ -67,8 +67,8 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	cl.mu.Lock()
 	if reg, _ := cl.findQueued(i.Caller); reg != nil {
 		w := cl.dequeue(i.Caller)
-		cl.recordWait(reg, i.Reason)
-		cl.mu.Unlock()
+		cl.ends(reg)
+		cl.unlock(nil)
 		w.memory.release()
 		if i.Mode == cluster.Kill {
 			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, "the call was canceled before it was delivered"))
@@ -82,7 +82,7 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	}
 	caller := inv.caller
 	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
-	cl.recordInterrupt(inv, i)
+	cl.recordInterrupt(id, inv, i, tell)
 	var unsent []failedDelivery
 	switch {
 	case !tell:
@@ -98,7 +98,8 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 		inv.span.End(i.Reason)
 		inv.dropCopy()
 		_, unsent = cl.endInvocation(id)
-	default:
+	case !inv.killed: // the cancellation may arrive on two paths
+		inv.killed = true
 		inv.dropCopy() // it must not be sent to another callee
 		cl.sendInterrupt(id, "kill", i.Reason)
 	}

@@ -13,9 +13,11 @@ import (
 )
 
 // A registration may have a concurrency limit: the number of invocations that may be open at a time
-// (REGISTER.Options.concurrency or the declared limit, whichever is lower). Calls beyond it are
-// queued when the policy leaves no free callee. Calls that arrive before REGISTERED was written are
-// queued too. A callee whose queue is full counts as busy, which slows its callers down.
+// (REGISTER.Options.concurrency or the declared limit, whichever is lower). Calls beyond it wait
+// at their callers' replicas.
+//
+// The queue here has calls that were accepted and cannot be written yet: before REGISTERED, or while an
+// earlier call is in transit. Replicas of link protocol 4 also use it for calls beyond the limit.
 const (
 	maxQueued      = 1000     // calls that wait for one registration
 	maxQueuedBytes = 16 << 20 // and what they may take up
@@ -277,7 +279,8 @@ func (cl *Client) Load(registration wamp.ID) (open, limit int) {
 
 // ends notes that a registration has less to do, or may do more, for unlock to report it. Called with mu held.
 func (cl *Client) ends(reg *registration) {
-	if reg.reports {
+	if reg.reports || reg.awaited {
+		reg.awaited = false
 		cl.unreported = append(cl.unreported, reg.id)
 	}
 }

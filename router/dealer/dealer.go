@@ -43,7 +43,8 @@ type Dealer struct {
 	hasTimeouts atomic.Bool // see SetHasTimeouts
 	// concurrency is what is declared, by registration id; see SetConcurrency.
 	concurrency atomic.Pointer[map[wamp.ID]int]
-	blocked     blockedCalls
+	blocked     tally[string]                   // calls that wait for memory, by URI
+	finishing   tally[wamp.ID]                  // see Finishing
 	figures     atomic.Pointer[declaredFigures] // see SetDeclared
 	tracer      *tracing.Tracer                 // nil without traces
 }
@@ -74,17 +75,21 @@ type Counts struct {
 	RefusedCalls, RefusedMemory, RefusedRegistrations uint64
 	RefusedURIs                                       uint64 // registrations for which Limits.Lasting had no room
 
-	Queued int // calls that currently wait for the concurrency of a callee on this replica
+	Queued int // calls that currently wait on this replica until a callee has room
 }
 
 // Counts returns the totals for metrics.
 func (d *Dealer) Counts() Counts {
+	queued := int(d.counts.queued.Load())
+	if realm, ok := d.realm.(waitingRealm); ok {
+		queued += realm.QueuedCalls()
+	}
 	return Counts{
 		Canceled: d.counts.canceled.Load(), TimedOut: d.counts.timedOut.Load(), Rerouted: d.counts.rerouted.Load(),
 		Resent:       d.counts.resent.Load(),
 		RefusedCalls: d.counts.refusedCalls.Load(), RefusedRegistrations: d.counts.refusedRegistrations.Load(),
 		RefusedMemory: d.counts.refusedMemory.Load(), RefusedURIs: d.counts.refusedURIs.Load(),
-		Queued: int(d.counts.queued.Load()),
+		Queued: queued,
 	}
 }
 

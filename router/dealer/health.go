@@ -1,7 +1,10 @@
 package dealer
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,26 +17,72 @@ func (cl *Client) recordAnswer(inv *invocation, failure string) {
 	if inv.caller == nil || !inv.registration.watched || inv.caller == (abandonedCaller{}) {
 		return
 	}
-	if failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout {
-		cl.recordFailure(inv.registration, inv.period)
+	reg := inv.registration
+	reg.failing, reg.silence = false, 0
+	switch {
+	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.declaredTimeout(reg), inv.age()):
+		// It has enforced what was left of a timeout.
+	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
+		cl.recordFailure(reg, inv.period)
+	default:
+		reg.health.Answered(inv.period)
+	}
+}
+
+// age returns how long the callee has had the call, or 0 if that is not known.
+func (i *invocation) age() time.Duration {
+	if i.since == 0 {
+		return 0
+	}
+	return time.Duration(backlog.Now() - i.since)
+}
+
+func (cl *Client) declaredTimeout(reg *registration) time.Duration {
+	if realm, ok := cl.dealer.realm.(waitingRealm); ok {
+		return realm.DeclaredTimeout(reg.id)
+	}
+	return 0
+}
+
+// usedUp reports whether a callee has had the declared timeout. A tenth of it is left for the way there.
+func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
+
+// recordInterrupt records that a call has timed out at the callee. Neither the wait before it arrived
+// nor a shorter timeout of its caller counts against the callee. told reports that it gets INTERRUPT.
+func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
+	reg := inv.registration
+	if i.Reason != wamp.ErrTimeout || !reg.watched {
 		return
 	}
-	inv.registration.health.Answered(inv.period)
-}
-
-// recordInterrupt records that a call has timed out at the callee.
-func (cl *Client) recordInterrupt(inv *invocation, i *cluster.Interruption) {
-	if i.Reason == wamp.ErrTimeout && inv.registration.watched {
-		cl.recordFailure(inv.registration, inv.period)
+	timeout := cl.declaredTimeout(reg)
+	if reg.failing && reg.limit > 0 {
+		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
+		reg.silence += inv.age() / time.Duration(reg.limit)
+	}
+	if usedUp(timeout, max(inv.age(), reg.silence)) {
+		reg.failing, reg.silence = true, 0
+		cl.recordFailure(reg, inv.period)
+	}
+	if !told && timeout > 0 && reg.limit > 0 {
+		cl.watchOverdue(id, timeout)
 	}
 }
 
-// recordWait records that a queued call has timed out. It counts if all calls that the callee works
-// on have timed out, too. Otherwise the callee is busy and no outlier.
-func (cl *Client) recordWait(reg *registration, reason string) {
-	if reason == wamp.ErrTimeout && reg.watched && reg.busy() && reg.overdue == reg.open {
-		cl.recordFailure(reg, reg.health.Period())
-	}
+// watchOverdue records a failure for each further timeout in which calls that have timed out take all
+// of the callee's concurrency. It gets no other call that it could fail.
+func (cl *Client) watchOverdue(id wamp.ID, timeout time.Duration) {
+	time.AfterFunc(timeout, func() {
+		cl.mu.Lock()
+		defer cl.mu.Unlock()
+		inv := cl.invocations.Get(id)
+		if inv == nil {
+			return
+		}
+		if reg := inv.registration; reg.busy() && reg.overdue == reg.open {
+			cl.recordFailure(reg, reg.health.Period())
+		}
+		cl.watchOverdue(id, timeout)
+	})
 }
 
 func (cl *Client) recordFailure(reg *registration, period uint32) {

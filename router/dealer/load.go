@@ -2,42 +2,45 @@ package dealer
 
 import (
 	"maps"
-	"strings"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// blockedCalls counts the calls that keep their callers' connections from being read, by URI.
-type blockedCalls struct {
-	mu    sync.Mutex
-	byURI map[string]int
+// tally counts calls by a key.
+type tally[K comparable] struct {
+	mu sync.Mutex
+	by map[K]int
 }
 
-// add counts a call until the returned function is called.
-func (b *blockedCalls) add(uri string) (remove func()) {
-	uri = strings.Clone(uri) // it belongs to a frame
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.byURI == nil {
-		b.byURI = map[string]int{}
+func (t *tally[K]) add(key K, n int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.by == nil {
+		t.by = map[K]int{}
 	}
-	b.byURI[uri]++
-	return func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		if b.byURI[uri]--; b.byURI[uri] == 0 {
-			delete(b.byURI, uri)
-		}
+	if t.by[key] += n; t.by[key] == 0 {
+		delete(t.by, key)
 	}
 }
 
-// Blocked returns how many calls wait for a callee with room while their callers' connections are not
-// read, by URI.
-func (d *Dealer) Blocked() map[string]int {
-	d.blocked.mu.Lock()
-	defer d.blocked.mu.Unlock()
-	return maps.Clone(d.blocked.byURI)
+func (t *tally[K]) all() map[K]int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.by)
+}
+
+// Blocked returns how many calls wait for memory while their callers' connections are not read, by URI.
+func (d *Dealer) Blocked() map[string]int { return d.blocked.all() }
+
+// Finishing returns how many invocations are open at callees that have unregistered, by registration.
+func (d *Dealer) Finishing() map[wamp.ID]int { return d.finishing.all() }
+
+// finished counts the end of an invocation.
+func (d *Dealer) finished(reg *registration) {
+	if reg.removed {
+		d.finishing.add(reg.id, -1)
+	}
 }
 
 // Calls returns how many calls of a registration this callee works on, and how many are queued for it.

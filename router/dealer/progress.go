@@ -25,17 +25,10 @@ func (cl *Client) progress(id wamp.ID) {
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}
-	caller := inv.caller
+	caller, ahead := inv.caller, int(inv.ahead)
 	cl.mu.Unlock()
 	caller.Answer(&cl.answer)
-	if c, ok := caller.(*call); ok {
-		c.client.throttle.Wait(cl.session.Context(), cl.session.Via(), c.client.session, callerWait)
-	} else if room := caller.Room(); room != nil {
-		cl.session.Via().BeforeWait()
-		ctx, cancel := context.WithTimeout(cl.session.Context(), callerWait)
-		_ = room.WaitRoom(ctx)
-		cancel()
-	}
+	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
 }
 
 // progress sends a progressive result. Called with extras.mu held.
@@ -124,8 +117,10 @@ func (cl *Client) continueCall(m *wamp.Message) {
 	if on, _ := m.Dict.Bool("progress"); on {
 		cl.call.Flags = cluster.Progress
 	}
-	if waiter := c.forward(&cl.call); waiter != nil {
-		cl.wait(c, waiter, c.forward)
+	if waiter := c.sendPiece(&cl.call); waiter != nil {
+		if cl.wait(c, waiter, c.sendPiece); !c.Open() { // the callee will not get the rest
+			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -27,6 +28,12 @@ type registration struct {
 	open           int                   // open invocations
 	overdue        int                   // of these, those that have timed out
 	reports        bool                  // the cluster wants to know its load; see cluster.Delivery.Reports
+	awaited        bool                  // calls wait for its room; see Client.Room
+	awaitsOutput   bool                  // reportOutput is running
+	paused         bool                  // see Client.Pause
+	removed        bool                  // its open invocations count in Dealer.Finishing
+	failing        bool                  // it has answered no call since one timed out
+	silence        time.Duration         // how long it has had calls since then; see recordInterrupt
 	watched        bool                  // see cluster.Delivery.Watched
 	health         *cluster.CalleeHealth // nil until a call failed
 	served         *ServedCounts         // nil if the procedure is not declared
@@ -153,7 +160,8 @@ func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err 
 	if !reg.confirmed && reg.requests == 0 {
 		back = cl.remove(id)
 	}
-	cl.mu.Unlock()
+	cl.ends(reg)
+	cl.unlock(nil)
 	cl.refuseDeliveries(failed)
 	cl.returnCalls(back)
 }
@@ -166,6 +174,8 @@ func (cl *Client) remove(id wamp.ID) []*queuedCall {
 		return nil
 	}
 	delete(cl.registrations, id)
+	reg.removed = true
+	cl.dealer.finishing.add(id, reg.open)
 	cl.uris.Give(reg.uri)
 	return cl.takeQueue(reg)
 }
@@ -173,6 +183,9 @@ func (cl *Client) remove(id wamp.ID) []*queuedCall {
 // Unregister handles UNREGISTER.
 func (cl *Client) Unregister(m *wamp.Message) {
 	id, request := m.ID, m.Request
+	if realm, ok := cl.dealer.realm.(waitingRealm); ok && cl.callsOpen.Load() > 0 {
+		realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.order, id)
+	}
 	cl.session.BeginChange()
 	cl.dealer.realm.Unregister(cl.session.ID, id, func(err error) { cl.unregistered(id, request, err) })
 }

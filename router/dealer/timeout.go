@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -21,9 +22,11 @@ type callExtras struct {
 	timeout  time.Duration // until the first result, and between results
 	declared bool          // the timeout is the declared one, and not that of CALL.Options
 	timer    *time.Timer
+	started  backlog.Moment // of the timer
+	backlog  *pieceBacklog  // nil while no piece waits
 	stopped  bool
 	span     *tracing.Span      // nil if the call is not sampled
-	wake     context.CancelFunc // wakes the reading goroutine, which waits for a callee with room
+	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call
@@ -58,6 +61,7 @@ func (c *call) startTimer() {
 	c.extras.mu.Lock()
 	defer c.extras.mu.Unlock()
 	if c.extras.timeout > 0 {
+		c.extras.started = backlog.Now()
 		c.extras.timer = time.AfterFunc(c.extras.timeout, c.expire)
 	}
 }
@@ -89,7 +93,7 @@ func (m *callExtras) extendForCallee() {
 	defer m.mu.Unlock()
 	if m.timer != nil && !m.stopped {
 		m.timeout += timeoutGrace + m.timeout/10
-		m.timer.Reset(m.timeout)
+		m.timer.Reset(m.timeout - time.Duration(backlog.Now()-m.started))
 	}
 }
 
@@ -107,6 +111,9 @@ func (m *callExtras) stop() {
 	m.stopped = true
 	if m.timer != nil {
 		m.timer.Stop()
+	}
+	if m.backlog != nil {
+		m.backlog.stop()
 	}
 	if m.wake != nil {
 		m.wake()

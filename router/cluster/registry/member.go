@@ -23,6 +23,8 @@ type Member struct {
 	Dropped atomic.Bool
 	// Connected reports that links to the member stand, even if nothing arrives on them.
 	Connected atomic.Bool
+	// SupportsTickets reports that calls wait for the member's callees at their callers' replicas.
+	SupportsTickets atomic.Bool
 	// SupportsMarks reports that the member's protocol version has the marks that keep calls in
 	// order.
 	SupportsMarks atomic.Bool

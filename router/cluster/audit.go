@@ -1,0 +1,98 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A cancellation can be lost with a link or an owner, and a lost replica sends none. So the callee's
+// replica audits its invocations: it asks the callers' replicas which of the calls are over.
+
+// auditInterval is the time between audits. A call is asked about when two in a row have found it.
+const auditInterval = time.Second
+
+type audits struct {
+	scheduled atomic.Bool
+	mu        sync.Mutex
+	found     map[progressKey]bool // by the last audit
+}
+
+// auditLater schedules an audit after a call from another replica was delivered.
+func (x *calls) auditLater() {
+	if a := &x.audits; !a.scheduled.Load() && !a.scheduled.Swap(true) {
+		x.clock.AfterFunc(auditInterval, func() {
+			a.scheduled.Store(false)
+			x.audit()
+		})
+	}
+}
+
+// audit ends the invocations of callers whose replica is lost, and asks about the others.
+func (x *calls) audit() {
+	a := &x.audits
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	found, ask := map[progressKey]bool{}, map[*registry.Member][]byte{}
+	x.pending(func(callee Callee, caller Caller) {
+		c, ok := caller.(*remoteCaller)
+		if !ok {
+			return
+		}
+		if !c.to.Connected.Load() {
+			if c.abandon(callee) { // the answer matters if the links return
+				answerLost(c, "the call was lost: the replicas of its caller and its callee could not reach each other")
+			}
+			return
+		}
+		key := progressKey{c.to, c.call}
+		if found[key] = true; a.found[key] {
+			ask[c.to] = binary.BigEndian.AppendUint64(ask[c.to], c.call)
+		}
+	})
+	for _, m := range x.table.AllMembers() {
+		if ask[m] != nil && m.SupportsTickets.Load() {
+			sendTo(m, &frame{kind: frameAudit, Payload: wamp.Payload{Args: ask[m]}})
+		}
+	}
+	if a.found = found; len(found) > 0 {
+		x.auditLater()
+	}
+}
+
+// onAudit answers with the calls that are over, and repeats the cancellations that wait for an answer.
+func (x *calls) onAudit(from *registry.Member, f *frame) {
+	var over []byte
+	for call := range f.calls {
+		if c, ok := x.open.get(call); !ok {
+			over = binary.BigEndian.AppendUint64(over, call)
+		} else if c.killed {
+			sendTo(from, x.cancelFrame(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
+		}
+	}
+	if over != nil {
+		sendTo(from, &frame{kind: frameOver, Payload: wamp.Payload{Args: over}})
+	}
+}
+
+func (x *calls) onOver(from *registry.Member, f *frame) {
+	over := map[uint64]bool{}
+	for call := range f.calls {
+		over[call] = true
+	}
+	x.pending(func(callee Callee, caller Caller) {
+		if c, ok := caller.(*remoteCaller); ok && c.to == from && over[c.call] {
+			c.abandon(callee)
+		}
+	})
+}
+
+// abandon interrupts the call at its callee, and reports whether the callee had it.
+func (c *remoteCaller) abandon(callee Callee) bool {
+	defer c.forget()
+	return callee.Interrupt(&Interruption{Caller: c, Mode: KillNoWait, Reason: wamp.ErrCanceled})
+}

@@ -1,0 +1,35 @@
+package attachment
+
+import (
+	"context"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+// Swift is the former name of UsualDelay.
+//
+// Deprecated: Use UsualDelay.
+const Swift = UsualDelay
+
+// Finder is the former name of Resolver.
+//
+// Deprecated: Use Resolver.
+type Finder = Resolver
+
+// Find is the former name of Resolve.
+//
+// Deprecated: Use Resolve.
+func (r *Resolver) Find(ctx context.Context, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (Facts, bool, error) {
+	return r.Resolve(ctx, object, key, ref)
+}
+
+// Soon is the former name of DelayStatus.
+//
+// Deprecated: Use DelayStatus.
+func (f Facts) Soon(observed, generation int64, now time.Time) time.Duration {
+	return f.DelayStatus(observed, generation, now)
+}

@@ -1,0 +1,6 @@
+package meta
+
+// Peers is the former name of ConnectedSessions.
+//
+// Deprecated: Use ConnectedSessions.
+type Peers = ConnectedSessions

@@ -24,6 +24,7 @@ var programs = map[string][]string{
 	"wamp-operator": {"apply", "check"},
 	"wamp-router":   nil,
 	"kubectl-wamp":  nil,
+	"wamp":          nil,
 }
 
 // kubectlFlags are flags of kubectl that kubectl-wamp takes and does not list.
@@ -142,7 +143,7 @@ func parseHelp(help string) (subcommands, flags []string) {
 				value = nil // a part of the description
 			}
 		}
-		if value != nil {
+		if value != nil && found[2] != "--parallel" { // its default is the number of processors
 			flag += " = " + value[1]
 		}
 		flags = append(flags, flag)
@@ -156,7 +157,7 @@ var variable = regexp.MustCompile(`^"((WAMP|POD)_[A-Z_]+|GOGC)"$`)
 // environment returns the environment variables that the source of each program names.
 func environment(t *testing.T) []string {
 	found := map[string]bool{}
-	for _, name := range []string{"wamp-operator", "wamp-router"} {
+	for _, name := range []string{"wamp-operator", "wamp-router", "wamp"} {
 		for _, file := range sources(t, "./cmd/"+name) {
 			literals(t, file, func(literal string) {
 				if match := variable.FindStringSubmatch(literal); match != nil {

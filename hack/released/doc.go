@@ -11,11 +11,16 @@
 //	metrics.txt        the metrics with their type and labels
 //	reasons.txt        the condition types, and the reasons of conditions and events
 //	routes.txt         the HTTP routes of a router's ports, with the status that a plain request gets
-//	goapi.txt          the exported Go API of api/v1alpha1 and the packages below it
+//	goapi.txt          the exported Go API of api/v1alpha1 and the packages below it, with JSON names
+//	packages.apidiff.gz every importable package, for apidiff (see the package goapi)
+//	incompatible.txt   changes to those packages that a later release has made permanent
+//
+// The folder is named after the chart's version. Two releases have 0.1.0: v0.1.0 is commit fdbd8fa, and
+// v0.1.0+b61ebd5 is the later one.
 //
 // Whatever stands there has to be there still, unchanged, and nothing that was valid may be refused.
 // Additions are free. The files of a release are never edited. A release adds its own, from the commit
-// that is released:
+// that is released, and then raises the version in Chart.yaml:
 //
-//	go test ./hack/released -run TestInterfaces -args -write v0.2.0
+//	go test ./hack/released/... -run TestInterfaces -args -write v0.3.0
 package released

@@ -35,6 +35,7 @@ spec:
   clusterRef: {name: released}
   realm: realm1
   anonymous: {role: guest}
+  http: {}
   roles:
   - name: guest
     permissions: [{uri: com., match: prefix, allow: [call]}]
@@ -169,12 +170,21 @@ var requests = []struct{ port, method, path, upgrade string }{
 	{port: "client", method: "GET", path: "/any/other/path", upgrade: "wamp.2.json"},
 	{port: "client", method: "POST", path: "/longpoll/open"},
 	{port: "client", method: "OPTIONS", path: "/longpoll/open"},
+	{port: "client", method: "POST", path: "/realm1/call"},
+	{port: "client", method: "POST", path: "/realm1/publish"},
+	{port: "client", method: "GET", path: "/realm1/events"},
 	{port: "admin", method: "GET", path: "/healthz"},
 	{port: "admin", method: "GET", path: "/readyz"},
 	{port: "admin", method: "GET", path: "/metrics"},
 	{port: "admin", method: "GET", path: "/v1/state"},
 	{port: "admin", method: "GET", path: "/v1/links"},
 	{port: "admin", method: "GET", path: "/v1/callees?realm=realm1&uri=com.example.add&match=exact"},
+	{port: "admin", method: "GET", path: "/servingz"},
+	{port: "admin", method: "GET", path: "/v1/load"},
+	{port: "admin", method: "GET", path: "/v1/figures"},
+	{port: "admin", method: "GET", path: "/v1/activity"},
+	{port: "admin", method: "GET", path: "/v1/realms"},
+	{port: "admin", method: "GET", path: "/v1/realm?realm=realm1"},
 	{port: "admin", method: "GET", path: "/debug/pprof/"},
 	{port: "admin", method: "GET", path: "/debug/pprof/cmdline"},
 	{port: "admin", method: "GET", path: "/debug/pprof/symbol"},

@@ -1,0 +1,104 @@
+package goapi
+
+import (
+	"errors"
+	"flag"
+	"go/types"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/exp/apidiff"
+)
+
+var (
+	write  = flag.String("write", "", "record the source as the release of this name")
+	source = flag.String("source", "../../..", "root of the module")
+)
+
+const recordFile = "packages.apidiff.gz"
+
+func TestInterfaces(t *testing.T) {
+	now := loadSource(t, *source)
+	if *write != "" {
+		writeRecord(t, filepath.Join("../testdata", *write, recordFile), now)
+		return
+	}
+	releases, err := filepath.Glob("../testdata/v*")
+	if err != nil || len(releases) == 0 {
+		t.Fatalf("no releases in testdata: %v", err)
+	}
+	for _, release := range releases {
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			found, known := breaks(readRecord(t, filepath.Join(release, recordFile)), now), knownBreaks(t, release)
+			for _, change := range found {
+				if !slices.Contains(known, change) {
+					t.Error(change)
+				}
+			}
+			for _, change := range known {
+				if !slices.Contains(found, change) {
+					t.Errorf("stale line in incompatible.txt: %s", change)
+				}
+			}
+		})
+	}
+}
+
+// breaks returns the incompatible changes, sorted.
+func breaks(released, now []*types.Package) []string {
+	moved, found := findMoves(released, now)
+	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: released}, &apidiff.Module{Path: module, Packages: now})
+	for _, change := range report.Changes {
+		if !change.Compatible && !moved.explains(change.Message) {
+			found = append(found, change.Message)
+		}
+	}
+	for i := range found {
+		found[i] = strings.NewReplacer(module+"/", "", "./", "").Replace(found[i])
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+// knownBreaks returns the changes since a release that a later release has made permanent.
+func knownBreaks(t *testing.T, release string) (known []string) {
+	content, err := os.ReadFile(filepath.Join(release, "incompatible.txt"))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	must(t, err)
+	for line := range strings.Lines(string(content)) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			known = append(known, line)
+		}
+	}
+	return known
+}
+
+func TestBreaksAreFound(t *testing.T) {
+	load := func(packages map[string]string) []*types.Package {
+		dir := t.TempDir()
+		must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
+		for path, code := range packages {
+			must(t, os.MkdirAll(filepath.Join(dir, path), 0o700))
+			must(t, os.WriteFile(filepath.Join(dir, path, "p.go"), []byte(`package p; import _ "errors"; `+code), 0o600))
+		}
+		return loadSource(t, dir)
+	}
+	record := filepath.Join(t.TempDir(), recordFile)
+	writeRecord(t, record, load(map[string]string{
+		"a": "func Gone() {}; func F(int) {}; type I interface{ M() }; type S struct{}", "b": "var V int", "internal/c": "var V int",
+		"m": "type T struct{ Kept, Gone int }; func Same(T) {}",
+	}))
+	got := breaks(readRecord(t, record), load(map[string]string{
+		"a": "func New() {}; func F(string) {}; type I interface{ M(); N() }; type S struct{ New int }",
+		"m": `import n "` + module + `/n"; type T = n.U; func Same(n.U) {}`, "n": "type U struct{ Kept int }",
+	}))
+	want := []string{"a.F: changed from func(int) to func(string)", "a.Gone: removed", "a.I.N: added", "m.T.Gone: removed", "package b: removed"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

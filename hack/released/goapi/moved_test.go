@@ -1,0 +1,104 @@
+package goapi
+
+import (
+	"fmt"
+	"go/types"
+	"regexp"
+	"strings"
+)
+
+// moves maps the full names of types that were moved or renamed to the released names, which are
+// now aliases. apidiff reports every use of such a type as changed, and does not look inside it.
+type moves map[string]string
+
+func fullName(o types.Object) string { return o.Pkg().Path() + "." + o.Name() }
+
+// findMoves returns the moved types, and the incompatible changes inside them.
+func findMoves(released, now []*types.Package) (m moves, changes []string) {
+	m = moves{}
+	current, pairs := map[string]*types.Package{}, map[types.Object]types.Type{}
+	for _, p := range now {
+		current[p.Path()] = p
+	}
+	for _, p := range released {
+		for _, name := range p.Scope().Names() {
+			old, ok := p.Scope().Lookup(name).(*types.TypeName)
+			if !ok || current[p.Path()] == nil {
+				continue
+			}
+			alias, ok := current[p.Path()].Scope().Lookup(name).(*types.TypeName)
+			if !ok || !alias.IsAlias() {
+				continue
+			}
+			target, ok := alias.Type().(*types.Alias).Rhs().(interface{ Obj() *types.TypeName })
+			if !ok || target.Obj().Pkg() == nil {
+				continue
+			}
+			m[fullName(target.Obj())] = fullName(old)
+			if target.Obj().Pkg().Path() != p.Path() { // apidiff looks inside the others
+				pairs[old] = alias.Type()
+			}
+		}
+	}
+	for old, moved := range pairs {
+		members := m.members(moved)
+		for name, was := range m.members(old.Type()) {
+			if is, ok := members[name]; !ok {
+				changes = append(changes, fmt.Sprintf("%s.%s: removed", fullName(old), name))
+			} else if is != was {
+				changes = append(changes, fmt.Sprintf("%s.%s: changed from %s to %s", fullName(old), name, was, is))
+			}
+		}
+		if types.Comparable(old.Type()) && !types.Comparable(moved) {
+			changes = append(changes, fullName(old)+": old is comparable, new is not")
+		}
+	}
+	return m, changes
+}
+
+// members returns the types of the exported fields and methods of t, by name.
+func (m moves) members(t types.Type) map[string]string {
+	all := map[string]string{}
+	add := func(o types.Object) {
+		if o.Exported() {
+			all[o.Name()] = m.undo(parameterName.ReplaceAllString(o.Type().String(), "$1"))
+		}
+	}
+	if s, ok := t.Underlying().(*types.Struct); ok {
+		for f := range s.Fields() {
+			add(f)
+		}
+	} else {
+		all["(underlying)"] = m.undo(t.Underlying().String())
+	}
+	for method := range types.NewMethodSet(types.NewPointer(t)).Methods() {
+		add(method.Obj())
+	}
+	return all
+}
+
+var (
+	parameterName = regexp.MustCompile(`(\(|, )\w+ `)
+	qualifiedName = regexp.MustCompile(regexp.QuoteMeta(module) + `[\w/]*\.\w+`)
+	typeChange    = regexp.MustCompile(`^\.(/[\w/]+\.).*: changed from (.*) to (.*)$`)
+)
+
+// undo writes the moved types in text by their released names.
+func (m moves) undo(text string) string {
+	return qualifiedName.ReplaceAllStringFunc(text, func(name string) string {
+		if old, ok := m[name]; ok {
+			return old
+		}
+		return name
+	})
+}
+
+// explains reports whether a message of apidiff describes nothing but moves.
+func (m moves) explains(message string) bool {
+	match := typeChange.FindStringSubmatch(message)
+	if match == nil {
+		return false
+	}
+	local := func(text string) string { return strings.ReplaceAll(m.undo(text), module+match[1], "") }
+	return local(match[2]) == local(match[3])
+}

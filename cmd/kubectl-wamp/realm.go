@@ -29,7 +29,7 @@ import (
 func realmCommands(p *plugin) []*cobra.Command {
 	e := &entry{p: p}
 	all := verbs.Some("kubectl wamp", &verbs.First{Word: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
-		"call", "register", "publish", "subscribe", "bench")
+		"call", "register", "publish", "subscribe", "switchover", "bench")
 	for _, cmd := range all {
 		cmd.GroupID = realmGroup
 		p.realmFlag(cmd, &e.at.Realm, "realm to join; can be omitted if the cluster has only one")
@@ -39,7 +39,7 @@ func realmCommands(p *plugin) []*cobra.Command {
 It connects to a router through the API server. Without --authid it joins anonymously. With
 --authid it reads the secret from the Secret that the WampRealm refers to, or prompts for it.`
 		switch cmd.Name() {
-		case "call":
+		case "call", "switchover":
 			cmd.ValidArgsFunction = p.completeURIs
 		case "bench":
 			cmd.ValidArgsFunction = p.completeURIs

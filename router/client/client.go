@@ -276,7 +276,9 @@ func (c *Client) Shutdown(ctx context.Context) error {
 
 // Close ends the session and everything in it. What waits for an answer ends with [ErrClosed].
 func (c *Client) Close() {
+	c.mu.Lock() // OnActive adds to running under the lock
 	c.stop()
+	c.mu.Unlock()
 	c.running.Wait()
 	c.mu.Lock()
 	sessions := make([]*session, 0, len(c.sessions))

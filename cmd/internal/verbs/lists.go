@@ -36,6 +36,7 @@ type session struct {
 	AuthID     string `json:"authid"`
 	AuthRole   string `json:"authrole"`
 	AuthMethod string `json:"authmethod"`
+	Instance   string `json:"instance,omitempty"`
 	Transport  any    `json:"transport,omitempty"`
 }
 
@@ -202,11 +203,13 @@ func sessionsCommand(t *tool, name string) *cobra.Command {
 		get:  sessions,
 		head: []string{"SESSION", "AUTHID", "ROLE", "METHOD", "PEER", "NOTE"},
 		row: func(c *client.Client, s session) []string {
-			own := ""
+			note := ""
 			if s.ID == c.Session().ID {
-				own = "this one"
+				note = "this one"
+			} else if s.Instance != "" {
+				note = "instance " + s.Instance
 			}
-			return []string{strconv.FormatUint(s.ID, 10), s.AuthID, s.AuthRole, s.AuthMethod, s.peer(), own}
+			return []string{strconv.FormatUint(s.ID, 10), s.AuthID, s.AuthRole, s.AuthMethod, s.peer(), note}
 		},
 	}.command(t, &cobra.Command{
 		Use:   "sessions",

@@ -132,6 +132,9 @@ func (a *answering) run(procedure string, options client.Options) error {
 		return err
 	}
 	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", clean(procedure), c.Session().Address)
+	if a.t.instance != "" {
+		reportActive(ctx, a.cmd, r, a.t.instance)
+	}
 	select {
 	case <-r.Done():
 		return fmt.Errorf("the registration ended: %w", r.Err())

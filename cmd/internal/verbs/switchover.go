@@ -1,0 +1,122 @@
+package verbs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	switchoverURI = "wamp.registration.switchover"
+	// longestSwitchover is the upper bound of failover.finishWithin.
+	longestSwitchover = 5 * time.Minute
+)
+
+func switchoverCommand(t *tool, name string) *cobra.Command {
+	to, match, force, timeout := "", "", false, time.Duration(0)
+	cmd := &cobra.Command{
+		Use:   "switchover PROCEDURE",
+		Short: "Make a standby the active callee",
+		Long: `Makes a standby the active callee of a procedure with invoke first or last. The active callee
+finishes its calls while new ones wait, and stays as a standby. The other procedures that it is
+active for switch too, if the new callee has registered them.
+
+The role needs permission to call ` + switchoverURI + `.`,
+		Example: `  ` + name + ` switchover com.example.primary
+  ` + name + ` switchover com.example.primary --to billing-1
+  ` + name + ` switchover com.example.primary --timeout 5s --force`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.completeProcedures,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, err := wamp.ParseMatch(match); err != nil {
+				return err
+			}
+			request, wait := client.Kwargs{"match": match, "force": force}, longestSwitchover
+			if to != "" {
+				request["to"] = to
+			} else if cmd.Flags().Changed("to") { // an unset shell variable must not choose some standby
+				return errors.New("--to is empty")
+			}
+			if cmd.Flags().Changed("timeout") {
+				if timeout < time.Millisecond || timeout > longestSwitchover {
+					return fmt.Errorf("--timeout %s: must be between 1ms and 5m", timeout)
+				}
+				request["timeout"], wait = timeout.Milliseconds(), timeout
+			}
+			c, err := t.quiet(cmd)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			// The router enforces the timeout, and its answer says which callee is active.
+			ctx, cancel := context.WithTimeout(cmd.Context(), wait+30*time.Second)
+			defer cancel()
+			var result json.RawMessage
+			err = ask(ctx, c, &result, switchoverURI, args[0], request)
+			switch {
+			case hasURI(err, wamp.ErrNoSuchProcedure):
+				return fmt.Errorf("switchover needs wamp-router 0.3.0 or later: %w", err)
+			case err != nil:
+				return err
+			case t.output == "json":
+				return printJSON(cmd.OutOrStdout(), result)
+			}
+			return printSwitched(cmd, result)
+		},
+	}
+	matchFlag(cmd, &match)
+	f := cmd.Flags()
+	f.StringVar(&to, "to", "", "instance, AUTHID@ADDRESS or session id of the standby; if unset, the next one")
+	f.DurationVar(&timeout, "timeout", 0, "how long the active callee may take to finish; if unset, failover.finishWithin of the WampProcedure")
+	f.BoolVar(&force, "force", false, "switch after the timeout even if calls are still running")
+	return cmd
+}
+
+func printSwitched(cmd *cobra.Command, result json.RawMessage) error {
+	var s struct {
+		From, To struct {
+			Session uint64
+			Name    string
+		}
+		Procedures []string
+	}
+	if err := json.Unmarshal(result, &s); err != nil {
+		return fmt.Errorf("%s: %w", switchoverURI, err)
+	}
+	line := fmt.Sprintf("switched from %s to %s: %s", s.From.Name, s.To.Name, strings.Join(s.Procedures, ", "))
+	if s.From.Session == s.To.Session {
+		line = s.To.Name + " is already active"
+	}
+	return printLine(cmd.OutOrStdout(), clean(line))
+}
+
+// reportActive prints each change between active and standby. Policies that share calls have none.
+func reportActive(ctx context.Context, cmd *cobra.Command, r *client.Registration, instance string) {
+	last := ""
+	err := r.OnActive(ctx, func(a client.Activation) {
+		state := "standby"
+		if a.Active {
+			state = "active"
+		}
+		if state != last && cmd.Context().Err() == nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), clean(instance), "is", state)
+		}
+		last = state
+	})
+	if err != nil && !hasURI(err, wamp.ErrInvalidArgument) {
+		warn(cmd, "cannot show whether this callee is active: %v", err)
+	}
+}
+
+func hasURI(err error, uri string) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && e.URI == uri
+}

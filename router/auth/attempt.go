@@ -2,9 +2,7 @@ package auth
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -77,7 +75,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 					return id, err
 				}
 			}
-			if why := a.missingDetail(method); r.offered[method] && why != "" {
+			if why := a.missingDetail(method); r.offered[method] && why != "" && !r.looksUpKey(method, a) {
 				missing = why
 				continue
 			}
@@ -120,8 +118,9 @@ func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error)
 	case SCRAM, oldSCRAM:
 		ok, id.Extra, err = proveSCRAM(a, p)
 	case Cryptosign:
-		key := a.publicKey()
-		ok, err = proveCryptosign(a, p)
+		var key string
+		key, err = proveCryptosign(a, p)
+		ok = key != ""
 		id.holds = func(p *principal) bool { return p.keys[key] }
 	}
 	switch {
@@ -142,13 +141,7 @@ func (a *Attempt) name() string {
 }
 
 // publicKey returns the public key in HELLO in lower-case hex, or "" when it is invalid.
-func (a *Attempt) publicKey() string {
-	text, _ := a.Extra["pubkey"].(string)
-	if key, err := hex.DecodeString(text); err != nil || len(key) != keySize {
-		return ""
-	}
-	return strings.ToLower(text)
-}
+func (a *Attempt) publicKey() string { return parsePublicKey(a.Extra["pubkey"]) }
 
 // missingDetail returns which part of HELLO a method requires and the client did not send.
 func (a *Attempt) missingDetail(method string) string {

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"sync/atomic"
 	"time"
 
@@ -96,7 +97,7 @@ type verdict struct {
 	role   *Role
 	authID string
 	extra  map[string]any
-	cra    *craKey // nil without a secret
+	storedCredentials
 }
 
 // ask calls the authenticator for a client. The error is for the client; it is Denied when the
@@ -202,13 +203,14 @@ func (by *authenticator) awaitRetry(ctx context.Context, until time.Time) bool {
 // verdict reads an answer: the name of a role, or a dictionary. The error is a *Refusal when the
 // client gets the reason.
 func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*verdict, error) {
-	answer := kwargs
+	answer := map[string]any{}
+	maps.Copy(answer, kwargs)
 	if len(args) > 0 {
 		switch first := args[0].(type) {
 		case string:
-			answer = map[string]any{"role": first}
+			answer["role"] = first
 		case map[string]any:
-			answer = first
+			maps.Copy(answer, first)
 		default:
 			return nil, errors.New("its answer is neither the name of a role nor a dictionary")
 		}
@@ -225,13 +227,12 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 	if realm != r {
 		v.realm = realm.name
 	}
-	v.authID, _ = answer["authid"].(string)
+	if v.authID, err = textField(answer, "authid"); err != nil {
+		return nil, err
+	}
 	v.extra, _ = answer["extra"].(map[string]any)
-	if secret, ok := answer["secret"].(string); ok && secret != "" {
-		v.cra = &craKey{secret: []byte(secret)}
-		if err := v.cra.derivation(answer); err != nil {
-			return nil, err
-		}
+	if v.storedCredentials, err = readCredentials(answer, method); err != nil {
+		return nil, err
 	}
 	return v, checkExtra(v.extra)
 }
@@ -297,6 +298,9 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 		if err != nil {
 			return Identity{}, err
 		}
+		if !v.acceptsTicket(ticket) {
+			return Identity{}, denied()
+		}
 		return v.identity(a, Ticket), nil
 	}
 	p := r.decoy(a.name(), method)
@@ -310,7 +314,10 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 	case errors.As(err, &refusal) && !refusal.Denied:
 		return Identity{}, err
 	case err == nil:
-		p = &principal{authID: p.authID, role: p.role, cra: v.cra, keys: map[string]bool{a.publicKey(): true}}
+		p = &principal{authID: p.authID, role: p.role, cra: v.cra, keys: v.keys}
+		if v.keys == nil && a.publicKey() != "" { // the authenticator has checked the key
+			p.keys = map[string]bool{a.publicKey(): true}
+		}
 		if method == WampCRA && v.cra == nil {
 			cause := fmt.Errorf("%v: its answer has no secret", by)
 			return Identity{}, failed(cause, "the authenticator's answer is invalid")
@@ -324,7 +331,9 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 	if method == WampCRA {
 		ok, err = proveCRA(a, p)
 	} else {
-		ok, err = proveCryptosign(a, p)
+		var key string
+		key, err = proveCryptosign(a, p)
+		ok = key != ""
 	}
 	switch {
 	case err != nil:

@@ -6,14 +6,17 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
 )
 
-// proveCryptosign follows the WAMP advanced profile, "Cryptosign-based Authentication". The
-// signature is checked with the key that the client announced, even when it is not the principal's.
-func proveCryptosign(a *Attempt, p *principal) (bool, error) {
+// proveCryptosign follows the WAMP advanced profile, "Cryptosign-based Authentication". It returns
+// the principal's key with which the client signed, or "".
+func proveCryptosign(a *Attempt, p *principal) (string, error) {
 	binding, data, err := a.binding()
 	if err != nil {
-		return false, err
+		return "", err
 	}
 	challenge := make([]byte, keySize)
 	_, _ = rand.Read(challenge)
@@ -26,15 +29,36 @@ func proveCryptosign(a *Attempt, p *principal) (bool, error) {
 	}
 	answer, _, err := a.Challenge(Cryptosign, extra)
 	if err != nil {
-		return false, err
+		return "", err
 	}
-	name := a.publicKey()
-	key, err := hex.DecodeString(name)
-	if err != nil {
-		return false, denied()
+	candidates := []string{orElse(a.publicKey(), decoyPublicKey)}
+	if a.publicKey() == "" && len(p.keys) > 0 {
+		candidates = slices.Collect(maps.Keys(p.keys))
 	}
-	signed := signs(key, message, answer) // also for other keys, to take the same time
-	return signed && p.keys[name], nil
+	for _, name := range candidates {
+		key, err := hex.DecodeString(name)
+		if err == nil && signs(key, message, answer) && p.keys[name] { // other keys take the same time
+			return name, nil
+		}
+	}
+	return "", nil
+}
+
+// decoyPublicKey is a valid key, the base point of Ed25519.
+var decoyPublicKey = "58" + strings.Repeat("66", keySize-1)
+
+// parsePublicKey returns a public key in lower-case hex, or "" when it is invalid.
+func parsePublicKey(value any) string {
+	text, _ := value.(string)
+	if key, err := hex.DecodeString(text); err != nil || len(key) != keySize {
+		return ""
+	}
+	return strings.ToLower(text)
+}
+
+// looksUpKey reports whether a client that sent its name may leave out its public key, as in Crossbar.io.
+func (r *Realm) looksUpKey(method string, a *Attempt) bool {
+	return method == Cryptosign && a.AuthID != "" && a.Extra["pubkey"] == nil && (r.crossbar || r.authenticators[Cryptosign] != nil)
 }
 
 // signs reports whether an answer, in hex, is a signature of the message, optionally followed by

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Failed authentications are counted by address and claimed name. After some failures the answer to
@@ -171,7 +172,9 @@ func (r *Router) authenticate(ctx context.Context, s *session.Session, hello *se
 	who, counts := r.failedLogins.source(s.Info().Peer, hello.Realm, hello.AuthID)
 	counts = counts && !r.cfg.PromptRefusals
 	if counts {
-		r.failedLogins.pause(ctx, who)
+		if r.failedLogins.pause(ctx, who); errors.Is(ctx.Err(), context.Canceled) {
+			return auth.Identity{}, &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the log-in was interrupted", Temporary: true}
+		}
 	}
 	identity, err := admit()
 	var delay time.Duration
@@ -180,6 +183,8 @@ func (r *Router) authenticate(ctx context.Context, s *session.Session, hello *se
 		delay = r.failedLogins.add(ctx, who, time.Now())
 	}
 	r.loggedIn(s, hello, hello.Realm != "", identity.Method, delay, err)
-	r.failedLogins.delay(ctx, who, delay)
+	// A client that hangs up has learned from the silence that it was wrong. So its failure and its
+	// connection count until the delay is over.
+	r.failedLogins.delay(r.ctx, who, delay)
 	return identity, err
 }

@@ -2,15 +2,21 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/hostguard"
 )
 
 // guarded serves only requests with the token.
 func (s *Server) guarded(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if s.cfg.Page != nil && s.cfg.Token == nil && !hostguard.Allowed(r.Host) {
+			http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
+			return
+		}
 		if err := s.authorized(r); err != nil {
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			http.Error(w, err.Error(), http.StatusUnauthorized)

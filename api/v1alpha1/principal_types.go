@@ -31,7 +31,7 @@ type SecretKeyReference struct {
 // client may offer several methods; the first in its order that is declared here is used. A
 // principal whose Secret, or whose key in it, is not there cannot log in that way; all others
 // can.
-// +kubebuilder:validation:XValidation:rule="has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount)",message="say how the principal proves its name: add at least one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount"
+// +kubebuilder:validation:XValidation:rule="has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount) || has(self.http)",message="say how the principal proves its name: add at least one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount, http"
 type Principal struct {
 	// authid is the name, as clients write it in HELLO.Details.authid. At most 255 characters.
 	// +required
@@ -70,6 +70,10 @@ type Principal struct {
 	// it: upgrade them first.
 	// +optional
 	ServiceAccount *ServiceAccountCredential `json:"serviceAccount,omitempty"`
+	// http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
+	// With them, wampcra of this principal is valid for sessions only.
+	// +optional
+	HTTP *HTTPCredentials `json:"http,omitempty"`
 }
 
 // TicketCredential is a secret that the client sends.

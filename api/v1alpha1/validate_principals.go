@@ -11,7 +11,7 @@ import (
 const (
 	sayAuthID            = "write an authid of 1 to 255 characters without white space, for example alice or sensor-7@example.com"
 	sayPrincipalRole     = "a principal has a role that this realm does not have: add that role to roles, or write the name of one that is there"
-	sayNoProof           = "say how the principal proves its name: add at least one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount"
+	sayNoProof           = "say how the principal proves its name: add at least one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount, http"
 	saySecretName        = "write the name of a Secret"
 	saySecretKey         = "write a key of the Secret's data"
 	sayCRASalt           = "write a salt of 1 to 255 characters, another one for each principal"
@@ -77,8 +77,11 @@ func validatePrincipals(spec *field.Path, realm *WampRealmSpec) (errs field.Erro
 }
 
 func validateCredentials(at *field.Path, p *Principal) (errs field.ErrorList) {
-	if p.Ticket == nil && p.WampCRA == nil && p.SCRAM == nil && p.Cryptosign == nil && p.Certificate == nil && p.ServiceAccount == nil {
+	if p.Ticket == nil && p.WampCRA == nil && p.SCRAM == nil && p.Cryptosign == nil && p.Certificate == nil && p.ServiceAccount == nil && p.HTTP == nil {
 		errs = append(errs, field.Invalid(at, p.AuthID, sayNoProof))
+	}
+	if p.HTTP != nil {
+		errs = append(errs, validateSignatures(at.Child("http", "signatures"), p.HTTP.Signatures)...)
 	}
 	if p.Ticket != nil {
 		errs = append(errs, validateSecretKey(at.Child("ticket", "secretRef"), p.Ticket.SecretRef)...)

@@ -51,6 +51,11 @@ func references(realm *v1alpha1.WampRealm) (refs []reference) {
 		if c := p.WampCRA; c != nil {
 			add(c.SecretRef, "wampcra", false)
 		}
+		if c := p.HTTP; c != nil {
+			for _, s := range c.Signatures {
+				add(s.SecretRef, "http", false)
+			}
+		}
 		if c := p.SCRAM; c != nil {
 			add(c.StoredKeyRef, "scram", true)
 			add(c.ServerKeyRef, "scram", true)

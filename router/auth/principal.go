@@ -17,6 +17,7 @@ type principal struct {
 	cra         *craKey
 	scram       *scramKeys
 	keys        map[string]bool // Ed25519 public keys in lower-case hex
+	signing     []signingKey
 	certificate *certificates
 	subject     string // the claim sub of its ServiceAccount's tokens
 }
@@ -58,6 +59,13 @@ func (r *Realm) add(declared *v1alpha1.Principal, secrets *secrets) {
 		p.cra = &craKey{secret: secret}
 		if s := c.Salted; s != nil {
 			p.cra.salt, p.cra.iterations, p.cra.keyLength = s.Salt, int64(s.Iterations), int64(s.KeyLength)
+		}
+	}
+	if c := declared.HTTP; c != nil {
+		for i := range c.Signatures {
+			secret, err := secrets.value(c.Signatures[i].SecretRef)
+			problem("http", err)
+			p.signing = append(p.signing, newSigningKey(&c.Signatures[i], secret))
 		}
 	}
 	if c := declared.SCRAM; c != nil {

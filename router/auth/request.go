@@ -51,12 +51,5 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 // AdmitProof authenticates a request that was signed with the secret of a principal with WAMP-CRA. Proves reports
 // whether a secret is the right one. It is called for unknown names too.
 func (r *Realm) AdmitProof(authID string, proves func(secret []byte) bool) (Identity, error) {
-	p := r.principals[authID]
-	if p == nil || p.cra == nil {
-		p = &principal{decoy: true, cra: r.decoyCRA(authID, &craKey{})}
-	}
-	if !proves(p.cra.signer()) || p.decoy {
-		return Identity{}, denied()
-	}
-	return Identity{AuthID: p.authID, Method: WampCRA, Provider: static, Role: p.role}, nil
+	return r.AdmitSigned(SignedRequest{AuthID: authID, Proves: proves})
 }

@@ -60,6 +60,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.FailoverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("GossipKeyStatus"):
 		return &apiv1alpha1.GossipKeyStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPCredentials"):
+		return &apiv1alpha1.HTTPCredentialsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HTTPHeader"):
 		return &apiv1alpha1.HTTPHeaderApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HTTPService"):
@@ -102,6 +104,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ServiceAccountCredentialApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ServiceShape"):
 		return &apiv1alpha1.ServiceShapeApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SignatureCredential"):
+		return &apiv1alpha1.SignatureCredentialApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TicketCredential"):
 		return &apiv1alpha1.TicketCredentialApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TokenIssuer"):

@@ -346,6 +346,15 @@ var schemaYAML = typed.YAMLObject(`types:
         elementType:
           namedType: __untyped_deduced_
         elementRelationship: separable
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPCredentials
+  map:
+    fields:
+    - name: signatures
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SignatureCredential
+          elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPFormat
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPHeader
@@ -681,6 +690,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: cryptosign
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CryptosignCredential
+    - name: http
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPCredentials
     - name: role
       type:
         scalar: string
@@ -811,6 +823,23 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.api.core.v1.ServiceType
       default: ClusterIP
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.SignatureCredential
+  map:
+    fields:
+    - name: action
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Action
+    - name: scheme
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SignatureScheme
+    - name: secretRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+    - name: uri
+      type:
+        scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.SignatureScheme
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.TicketCredential
   map:
     fields:

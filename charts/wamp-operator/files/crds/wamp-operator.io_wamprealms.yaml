@@ -391,6 +391,85 @@ spec:
                       required:
                       - publicKeys
                       type: object
+                    http:
+                      description: |-
+                        http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
+                        With them, wampcra of this principal is valid for sessions only.
+                      properties:
+                        signatures:
+                          description: |-
+                            signatures are the kinds of signed requests that the principal sends. List one twice while its
+                            secret is being replaced. From 1 to 4.
+                          items:
+                            description: |-
+                              SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the
+                              principal has to allow the request as well.
+                            properties:
+                              action:
+                                description: 'action of the requests: call or publish.'
+                                enum:
+                                - call
+                                - register
+                                - publish
+                                - subscribe
+                                - disclose
+                                type: string
+                              scheme:
+                                description: scheme of the signature.
+                                enum:
+                                - Crossbar
+                                - GitHub
+                                - GitLab
+                                - Stripe
+                                - StandardWebhooks
+                                type: string
+                              secretRef:
+                                description: secretRef names the secret.
+                                properties:
+                                  key:
+                                    description: key in the Secret's data.
+                                    maxLength: 253
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: write a key of the Secret's data
+                                      rule: self.size() > 0
+                                  name:
+                                    description: name of the Secret.
+                                    maxLength: 253
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: write the name of a Secret
+                                      rule: self.size() > 0
+                                required:
+                                - key
+                                - name
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              uri:
+                                description: |-
+                                  uri is the only procedure or topic for which the secret is valid. It is optional with the scheme
+                                  Crossbar, whose signature covers the URI.
+                                maxLength: 255
+                                pattern: ^[^\s.#]+([.][^\s.#]+)*$
+                                type: string
+                            required:
+                            - action
+                            - scheme
+                            - secretRef
+                            type: object
+                            x-kubernetes-validations:
+                            - message: 'the signature of a webhook does not cover
+                                its URL: write the procedure or topic as uri'
+                              rule: self.scheme == 'Crossbar' || has(self.uri)
+                            - message: write call or publish as the action
+                              rule: self.action == 'call' || self.action == 'publish'
+                          maxItems: 4
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - signatures
+                      type: object
                     role:
                       description: role that the principal gets; one of the realm's
                         roles.
@@ -616,9 +695,11 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - message: 'say how the principal proves its name: add at least
-                      one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount'
+                      one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount,
+                      http'
                     rule: has(self.ticket) || has(self.wampcra) || has(self.scram)
                       || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount)
+                      || has(self.http)
                 maxItems: 512
                 type: array
                 x-kubernetes-list-map-keys:

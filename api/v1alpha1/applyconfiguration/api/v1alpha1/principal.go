@@ -35,6 +35,9 @@ type PrincipalApplyConfiguration struct {
 	// CLUSTER.NAMESPACE.svc of the WampCluster, and no other. Routers that are older than this field refuse
 	// it: upgrade them first.
 	ServiceAccount *ServiceAccountCredentialApplyConfiguration `json:"serviceAccount,omitempty"`
+	// http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
+	// With them, wampcra of this principal is valid for sessions only.
+	HTTP *HTTPCredentialsApplyConfiguration `json:"http,omitempty"`
 }
 
 // PrincipalApplyConfiguration constructs a declarative configuration of the Principal type for use with
@@ -104,5 +107,13 @@ func (b *PrincipalApplyConfiguration) WithCertificate(value *CertificateCredenti
 // If called multiple times, the ServiceAccount field is set to the value of the last call.
 func (b *PrincipalApplyConfiguration) WithServiceAccount(value *ServiceAccountCredentialApplyConfiguration) *PrincipalApplyConfiguration {
 	b.ServiceAccount = value
+	return b
+}
+
+// WithHTTP sets the HTTP field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the HTTP field is set to the value of the last call.
+func (b *PrincipalApplyConfiguration) WithHTTP(value *HTTPCredentialsApplyConfiguration) *PrincipalApplyConfiguration {
+	b.HTTP = value
 	return b
 }

@@ -1,0 +1,71 @@
+package auth
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// SignedRequest is an HTTP request that proves its sender with a shared secret.
+type SignedRequest struct {
+	AuthID string
+	Scheme v1alpha1.SignatureScheme
+	// Action and URI are what the request asks for.
+	Action Action
+	URI    string
+	// Ambiguous is set when the signed text could have been signed for another purpose. A secret that
+	// has several purposes is not valid for it.
+	Ambiguous bool
+	// Proves reports whether the request was signed with a secret. It is called for unknown names too.
+	Proves func(secret []byte) bool
+}
+
+// signingKey is a secret for one kind of request.
+type signingKey struct {
+	scheme v1alpha1.SignatureScheme
+	action Action
+	uri    string // empty for all
+	secret []byte
+}
+
+func newSigningKey(declared *v1alpha1.SignatureCredential, secret []byte) signingKey {
+	key := signingKey{scheme: declared.Scheme, action: Publish, uri: declared.URI, secret: secret}
+	if declared.Action == v1alpha1.ActionCall {
+		key.action = Call
+	}
+	return key
+}
+
+// secretsFor returns the secrets with which the principal may sign a request. A nil principal has none.
+func (p *principal) secretsFor(q *SignedRequest) (secrets [][]byte) {
+	if p == nil {
+		return nil
+	}
+	if p.signing == nil && p.cra != nil && !q.Ambiguous {
+		return [][]byte{p.cra.signer()}
+	}
+	for _, key := range p.signing {
+		if key.scheme == q.Scheme && key.action == q.Action && (key.uri == "" || key.uri == q.URI) {
+			secrets = append(secrets, key.secret)
+		}
+	}
+	return secrets
+}
+
+// AdmitSigned authenticates a signed request. The method of its identity is WampCRA.
+func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
+	p := r.principals[q.AuthID]
+	secrets := p.secretsFor(&q)
+	if len(secrets) == 0 {
+		q.Proves(r.decoySecret(WampCRA, q.AuthID)) // to take the same time
+	}
+	if !slices.ContainsFunc(secrets, q.Proves) {
+		return Identity{}, denied()
+	}
+	q.Proves, q.URI = nil, strings.Clone(q.URI) // they refer to the body
+	return Identity{AuthID: p.authID, Method: WampCRA, Provider: static, Role: p.role, again: func(r *Realm) bool {
+		now := r.principals[q.AuthID]
+		return len(now.secretsFor(&q)) > 0 && now.role.Name == p.role.Name
+	}}, nil
+}

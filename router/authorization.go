@@ -1,199 +1,128 @@
 package router
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"strings"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
 const (
-	// authorizerTime is how long an authorizer may take, and how long a request waits until it is registered.
-	authorizerTime = 5 * time.Second
-	// authorizerRetry is how often such a request tries again.
-	authorizerRetry = 50 * time.Millisecond
-	// maxAuthorized is how many answers are cached for a session.
-	maxAuthorized = 1000
+	// reviewEvery is the shortest time between two reviews of a realm.
+	reviewEvery = 250 * time.Millisecond
+	// reviewFor is how long reviews go on after a change. Requests that were waiting for an authorizer
+	// then take effect later, with an outdated answer.
+	reviewFor = 2 * access.Timeout
+	// reviewers is how many questions of a review are open at once.
+	reviewers = 32
 )
 
-// authorizations is the state of the authorizers, for all realms of this replica.
-type authorizations struct {
-	// cleared counts the events that clear cached answers.
-	cleared atomic.Uint64
-	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for
-	// them again.
-	absent sync.Map // auth.Authorizer: struct{}
-
-	mu      sync.Mutex
-	measure lines.Limit
-}
-
-// authorized are the cached answers for a session. They belong to the goroutine that reads its connection.
-type authorized struct {
-	cleared uint64 // authorizations.cleared when the oldest answer was given
-	answers map[authorizedRequest]authorizerAnswer
-}
-
-type authorizedRequest struct {
-	by     auth.Authorizer
-	action auth.Action
-	match  wamp.Match
-	uri    string
-}
-
-// authorizerAnswer is what an authorizer allows.
-type authorizerAnswer struct {
-	actions auth.Action
-	cache   bool
-	until   time.Time // when the answer is no longer valid; zero if it is valid until the session ends
-}
-
-// authorize returns what the authorizer allows a session. It is session.Session.Authorize.
-func (h *handler) authorize(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string, options wamp.Dict) auth.Action {
-	state := &h.router.authorizations
-	if cleared := state.cleared.Load(); h.authorized.cleared != cleared {
-		h.authorized = authorized{cleared: cleared}
-	}
-	request := authorizedRequest{*by, action, match, uri}
-	if known, ok := h.authorized.answers[request]; ok && (known.until.IsZero() || time.Now().Before(known.until)) {
-		return known.actions
-	}
-	h.session.Via().BeforeWait()
-	answer, err := h.askAuthorizer(by, action, match, uri, options)
-	if err != nil {
-		state.mu.Lock()
-		ok, leftOut := state.measure.Take(time.Now())
-		state.mu.Unlock()
-		if ok {
-			h.router.log.Warn("authorizer gives no answer, the request is refused",
-				"realm", by.Realm, "procedure", by.Procedure, "error", err, "leftOut", leftOut)
-		}
-		return 0
-	}
-	if answer.cache {
-		if h.authorized.answers == nil || len(h.authorized.answers) >= maxAuthorized {
-			h.authorized.answers = map[authorizedRequest]authorizerAnswer{}
-		}
-		request.uri = strings.Clone(uri)
-		h.authorized.answers[request] = answer
-	}
-	return answer.actions
-}
-
-// askAuthorizer calls the authorizer. While it is not registered, as when it restarts, the request
-// waits for it.
-func (h *handler) askAuthorizer(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string, options wamp.Dict) (authorizerAnswer, error) {
-	given, err := options.Decode()
-	if err != nil {
-		return authorizerAnswer{}, fmt.Errorf("reading the options of the request: %w", err)
-	}
-	if given == nil {
-		given = map[string]any{}
-	}
-	if match != wamp.Exact {
-		given["match"] = match.String()
-	}
-	s := h.session
-	about := map[string]any{
-		"realm": h.realm.name, "session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
-		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider,
-	}
-	if s.Identity.ExtraIsPublic() && s.Identity.Extra != nil {
-		about["authextra"] = s.Identity.Extra
-	}
-	ctx, cancel := context.WithTimeout(s.Context(), authorizerTime)
-	defer cancel()
-	absent := &h.router.authorizations.absent
-	for {
-		args, kwargs, err := (*authenticators)(h.router).CallInternal(ctx, by.Realm, by.Procedure, []any{about, uri, action.String(), given}, nil)
-		if err == nil {
-			absent.Delete(*by)
-			return readAuthorizerAnswer(action, args, kwargs)
-		}
-		_, known := absent.Load(*by)
-		if !errors.Is(err, auth.ErrUnreachable) || known {
-			return authorizerAnswer{}, err
-		}
-		select {
-		case <-ctx.Done():
-			absent.Store(*by, struct{}{})
-			return authorizerAnswer{}, err
-		case <-time.After(authorizerRetry):
-		}
-	}
-}
-
-// readAuthorizerAnswer reads a truth value, or a dictionary with allow, disclose and cache.
-func readAuthorizerAnswer(action auth.Action, args []any, kwargs map[string]any) (authorizerAnswer, error) {
-	answer := kwargs
-	if len(args) > 0 {
-		switch first := args[0].(type) {
-		case bool:
-			answer = map[string]any{"allow": first}
-		case map[string]any:
-			answer = first
-		default:
-			return authorizerAnswer{}, errors.New("its answer is neither true, false nor a dictionary")
-		}
-	}
-	allow, ok := answer["allow"].(bool)
-	if !ok {
-		return authorizerAnswer{}, errors.New("its answer has no allow that is true or false")
-	}
-	out := authorizerAnswer{}
-	var seconds float64
-	switch cache := answer["cache"].(type) {
-	case bool:
-		out.cache = cache
-	case int64:
-		seconds = float64(cache)
-	case uint64:
-		seconds = float64(cache)
-	case float64:
-		seconds = cache
-	}
-	if seconds > 0 {
-		out.cache, out.until = true, time.Now().Add(time.Duration(min(seconds, maxCached)*float64(time.Second)))
-	}
-	if !allow {
-		return out, nil
-	}
-	out.actions = action
-	if disclose, _ := answer["disclose"].(bool); disclose {
-		out.actions |= auth.Disclose
-		switch action {
-		case auth.Call:
-			out.actions |= auth.NameCaller
-		case auth.Publish:
-			out.actions |= auth.NamePublisher
-		}
-	}
-	return out, nil
-}
-
-// maxCached is the longest time for which an answer is cached, in seconds.
-const maxCached = 365 * 24 * 3600
-
-// watchAuthorizers makes the brokers report the events that clear cached answers.
-func (r *Router) watchAuthorizers(access map[string]*auth.Realm) {
-	topics := map[string]map[string]bool{}
-	for _, rules := range access {
-		for by := range rules.Authorizers {
+// watchAuthorizers makes the brokers report the events that clear answers, and starts reviews for the
+// new rules.
+func (r *Router) watchAuthorizers(rules map[string]*auth.Realm) {
+	topics, users := map[string]map[string]bool{}, map[string]map[*realm]bool{}
+	for name, compiled := range rules {
+		user := r.realms.get(name)
+		for by := range compiled.Authorizers {
 			if topics[by.Realm] == nil {
-				topics[by.Realm] = map[string]bool{}
+				topics[by.Realm], users[by.Realm] = map[string]bool{}, map[*realm]bool{}
 			}
-			topics[by.Realm][by.ClearTopic()] = true
+			topics[by.Realm][by.ClearTopic()], users[by.Realm][user] = true, true
+			r.startReviews(user)
 		}
 	}
 	for _, found := range r.realms.byName.Range {
 		found := found.(*realm)
-		found.broker.Watch(topics[found.name], func() { r.authorizations.cleared.Add(1) })
+		if !maps.Equal(found.clearTopics, topics[found.name]) { // events on new ones were not noticed so far
+			found.clearTopics = topics[found.name]
+			r.sessions.Authorizers.Clear(found.name)
+		}
+		found.broker.Watch(topics[found.name], func() {
+			r.sessions.Authorizers.Clear(found.name)
+			for user := range users[found.name] {
+				r.startReviews(user)
+			}
+		})
 	}
+}
+
+// reviews is the state of the goroutine that asks authorizers again about the subscriptions and
+// registrations of a realm. Each realm has its own, so that a slow authorizer delays no other.
+type reviews struct {
+	mu      sync.Mutex
+	running bool
+	until   time.Time
+}
+
+// extend reports whether the goroutine has to be started.
+func (v *reviews) extend() (start bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	start, v.running, v.until = !v.running, true, time.Now().Add(reviewFor)
+	return start
+}
+
+// finish reports whether a review that began at this time was the last one.
+func (v *reviews) finish(began time.Time) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.running = began.Before(v.until)
+	return !v.running
+}
+
+// startReviews reviews a realm until all answers are current. It does not block.
+func (r *Router) startReviews(in *realm) {
+	if !in.reviews.extend() {
+		return
+	}
+	go func() {
+		for r.ctx.Err() == nil {
+			began := time.Now()
+			if r.review(in) && in.reviews.finish(began) {
+				return
+			}
+			wait(r.ctx, max(reviewEvery, time.Since(began)))
+		}
+	}()
+}
+
+// review replaces outdated answers, and revokes what is no longer allowed. It reports whether all
+// questions were answered.
+func (r *Router) review(in *realm) bool {
+	var questions sync.WaitGroup
+	open := make(chan struct{}, reviewers)
+	var failed atomic.Bool
+	reconsider := func(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+		for _, g := range grants {
+			last := g.Answer.Load()
+			if !s.Outdated(g.Request, last) {
+				continue
+			}
+			open <- struct{}{}
+			questions.Go(func() {
+				defer func() { <-open }()
+				answer, settled := s.Reconsider(g.Request, last)
+				if !settled {
+					failed.Store(true)
+				} else if g.Answer.CompareAndSwap(last, answer) {
+					recheck(g.Request)
+				}
+			})
+		}
+	}
+	for s, subscriber := range in.http.Streams() {
+		reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
+	}
+	for _, h := range r.realms.all() {
+		if h.realm == in && h.session.Role().HasAuthorizer() {
+			reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+			reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+		}
+	}
+	questions.Wait()
+	return !failed.Load()
 }

@@ -17,13 +17,12 @@ import (
 // handler implements session.Handler: it passes the messages of a session that joined a realm to
 // dealer and broker.
 type handler struct {
-	router     *Router
-	session    *session.Session
-	realm      *realm
-	dealer     *dealer.Client
-	broker     *broker.Client
-	expiry     *time.Timer // of the client's token; nil without one
-	authorized authorized
+	router  *Router
+	session *session.Session
+	realm   *realm
+	dealer  *dealer.Client
+	broker  *broker.Client
+	expiry  *time.Timer // of the client's token; nil without one
 }
 
 var _ interface {
@@ -74,7 +73,6 @@ func (r *realms) enter(router *Router, s *session.Session, in *realm, identity a
 	s.ID = newSessionID(id, func(id wamp.ID) bool { return r.handlers[id] != nil })
 	s.Realm, s.Identity, s.Access = in.name, identity, &in.access
 	h := &handler{router: router, session: s, realm: in, dealer: in.dealer.Join(s), broker: in.broker.Join(s)}
-	s.Authorize = h.authorize
 	r.handlers[s.ID] = h
 	if counted {
 		r.perPrincipal[who]++

@@ -16,7 +16,7 @@ func (r *Router) newHTTP() *httpapi.Server {
 		Realm: r.httpRealm, Admit: r.admitRequest, Sessions: r.sessions,
 		Rate: r.cfg.Limits.MessageRate, Burst: r.cfg.Limits.MessageBurst, Stopping: r.draining.Load,
 		Close:  func(session wamp.ID) { r.node.CloseSession(session) },
-		Memory: r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit,
+		Memory: r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit, MaxBody: r.cfg.Limits.MaxMessage,
 	})
 }
 
@@ -47,7 +47,6 @@ func (r *Router) admitRequest(ctx context.Context, s *session.Session, in *httpa
 		return r.refuse(in.Name, err)
 	}
 	s.Admitted(in.Name, identity, in.Access)
-	s.Authorize = (&handler{router: r, session: s, realm: r.realms.get(in.Name)}).authorize
 	return nil
 }
 

@@ -31,6 +31,9 @@ type realm struct {
 	access atomic.Pointer[auth.Realm]
 	// history is the rules in use. It belongs to the goroutine that applies documents.
 	history []broker.HistoryRule
+	// clearTopics are those of the authorizers that are registered here. It belongs to that goroutine too.
+	clearTopics map[string]bool
+	reviews     reviews
 }
 
 // realms are the realms and the sessions of a replica.
@@ -109,6 +112,7 @@ func (r *realms) serve(access map[string]*auth.Realm, history map[string][]broke
 			found.dealer = dealer.New(name, handle, found.meta, r.limits.dealer)
 			found.dealer.SetTracer(r.tracer)
 			found.http = httpapi.Realm{Name: name, Dealer: found.dealer, Broker: found.broker, Access: &found.access}
+			found.broker.OnEviction(found.http.Evict)
 			found.broker.SetExport(r.exporter(name))
 			found.access.Store(rules)
 			found.remember(history[name])
@@ -133,6 +137,7 @@ func (r *realms) serve(access map[string]*auth.Realm, history map[string][]broke
 		}
 		if changed {
 			r.recheck(found, rules)
+			found.http.Recheck()
 		}
 	}
 	for _, found := range r.byName.Range {
@@ -173,6 +178,7 @@ func (r *realms) remove(gone *realm) {
 	r.mu.Lock()
 	gone.access.Store(nil) // with mu held: no session joins from here on
 	r.mu.Unlock()
+	gone.http.Recheck()
 	gone.history = nil
 	gone.broker.Forget()
 	for _, h := range r.all() {

@@ -21,6 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
@@ -88,13 +89,12 @@ type Router struct {
 
 	clientListener, unixListener, adminListener net.Listener
 
-	realms         realms
-	authorizations authorizations
-	logins         logins
-	silent         silentCallees
-	failedLogins   *failedLogins
-	endings        lines.Limit // of log lines about sessions that the router ended
-	refusals       lines.Limit // of log lines about connections that it refused
+	realms       realms
+	logins       logins
+	silent       silentCallees
+	failedLogins *failedLogins
+	endings      lines.Limit // of log lines about sessions that the router ended
+	refusals     lines.Limit // of log lines about connections that it refused
 	// undecided limits log lines about authentications that the router could not decide.
 	undecided lines.Limit
 	served    atomic.Pointer[v1alpha1.RouterDocumentsState]
@@ -141,7 +141,7 @@ func Start(cfg Config) (*Router, error) {
 	r.served.Store(&v1alpha1.RouterDocumentsState{})
 	r.sessions = session.Config{
 		Agent: "wamp-router/" + cfg.Version, HandshakeTimeout: cfg.HandshakeTimeout, Logger: cfg.Logger,
-		URIs: uriLimits(&cfg.Configuration.Limits), Ended: r.ended,
+		URIs: uriLimits(&cfg.Configuration.Limits), Ended: r.ended, Authorizers: access.NewAuthorizers((*authenticators)(r), r.log),
 	}
 	if err := r.start(); err != nil {
 		r.Close()

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -36,10 +37,38 @@ func (r *Realm) Authorizers(yield func(Authorizer) bool) {
 	}
 }
 
+// HasAuthorizer reports whether the role has an authorizer. A nil Role has none.
+func (r *Role) HasAuthorizer() bool { return r != nil && r.authorizer != nil }
+
 // Asks returns the authorizer that decides on the URIs of a pattern, or nil if permissions do.
 // Permissions for some of the URIs decide on the whole pattern.
 func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
 	if r == nil || r.authorizer == nil || r.decides(match, uri) {
+		return nil
+	}
+	return r.authorizer
+}
+
+// AsksAboutRest returns the authorizer of the role, unless one permission matches all URIs of the
+// pattern. Unlike Asks it does so also where permissions match some of them.
+func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
+	if r == nil || r.authorizer == nil {
+		return nil
+	}
+	head := uri
+	components := strings.Split(uri, ".")
+	if match == wamp.Exact || match == wamp.Wildcard && !slices.Contains(components, "") {
+		return r.Asks(wamp.Exact, uri)
+	}
+	if match == wamp.Wildcard {
+		head = v1alpha1.LiteralHead(uri)
+		for i := range r.wildcard {
+			if _, covers := wildcardsMeet(r.wildcard[i].components, components); covers {
+				return nil
+			}
+		}
+	}
+	if _, covered := r.byPrefix(head); covered {
 		return nil
 	}
 	return r.authorizer

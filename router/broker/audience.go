@@ -17,6 +17,7 @@ type audience struct {
 	excludeAuthID, eligibleAuthID     []string
 	excludeAuthRole, eligibleAuthRole []string
 	attributes                        []attributeList
+	thruway                           bool // it has an option of Thruway
 }
 
 // attributeList is an option exclude_NAME or eligible_NAME, as in nexus. It selects subscribers by
@@ -30,8 +31,40 @@ type attributeList struct {
 // maxAttributes is how many of them a publication may have: each is compared for every subscriber.
 const maxAttributes = 16
 
-// option reads an option that begins with exclude or eligible.
+// Thruway's names for eligible_authid and eligible_authrole.
+const (
+	thruwayAuthIDs   = "_thruway_eligible_authids"
+	thruwayAuthRoles = "_thruway_eligible_authroles"
+)
+
+// narrow reads a list of eligible names. After an earlier list, only names in both are eligible.
+func narrow(earlier []string, key string, value wamp.Value) ([]string, error) {
+	list, err := names(key, value)
+	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !within(earlier, name) }), err
+}
+
+// withStandardNames returns the options with the eligible names under the keys that every router
+// version knows.
+func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
+	lists := map[string]any{}
+	if a.eligibleAuthID != nil {
+		lists["eligible_authid"] = a.eligibleAuthID
+	}
+	if a.eligibleAuthRole != nil {
+		lists["eligible_authrole"] = a.eligibleAuthRole
+	}
+	return extend(wamp.MustDict(given.Format, lists), given.Format, nil, func(w *wamp.DictWriter) {
+		for key, value := range given.All() {
+			if lists[key] == nil {
+				w.Value(key, value)
+			}
+		}
+	})
+}
+
+// option reads an option that selects subscribers.
 func (a *audience) option(key string, value wamp.Value) (err error) {
+	a.thruway = a.thruway || key == thruwayAuthIDs || key == thruwayAuthRoles
 	switch key {
 	case "exclude":
 		a.exclude, err = sessions(key, value)
@@ -39,12 +72,12 @@ func (a *audience) option(key string, value wamp.Value) (err error) {
 		a.eligible, err = sessions(key, value)
 	case "exclude_authid":
 		a.excludeAuthID, err = names(key, value)
-	case "eligible_authid":
-		a.eligibleAuthID, err = names(key, value)
+	case "eligible_authid", thruwayAuthIDs:
+		a.eligibleAuthID, err = narrow(a.eligibleAuthID, key, value)
 	case "exclude_authrole":
 		a.excludeAuthRole, err = names(key, value)
-	case "eligible_authrole":
-		a.eligibleAuthRole, err = names(key, value)
+	case "eligible_authrole", thruwayAuthRoles:
+		a.eligibleAuthRole, err = narrow(a.eligibleAuthRole, key, value)
 	default:
 		err = a.attribute(key, value)
 	}

@@ -53,6 +53,7 @@ type Broker struct {
 	// watched are the topics of Watch.
 	watched  atomic.Pointer[watched]
 	exporter atomic.Pointer[func(*cluster.Event)] // see SetExport
+	evict    func(Eviction)                       // see OnEviction
 	retained retained
 	history  atomic.Pointer[history]
 	memory   *budget.Budget // of retained events and history
@@ -144,6 +145,10 @@ func (c *Client) Leave() {
 // and stores it if it is retained or part of a history. It never blocks. When a subscriber is slow,
 // it returns what the publisher should wait for before its next event.
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
+	if e.Topic == evictionTopic {
+		b.evicted(e)
+		return nil
+	}
 	o, err := parseForwarded(e.Options)
 	if err != nil {
 		return nil // other replicas only forward valid options

@@ -5,8 +5,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/turns"
-	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -23,10 +23,10 @@ type delivery struct {
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT, except for what is in encoded
 
-	// The last result of mayReceive, which is the same for all sessions of a role.
-	rules   *auth.Realm
-	role    string
-	allowed bool
+	// The last decision in mayReceive, which is the same for all sessions of a role.
+	rules    *auth.Realm
+	role     string
+	decision access.Decision
 
 	delivered uint64
 	slow      *subscription  // a subscriber that is slow to read the event, if any
@@ -112,7 +112,7 @@ func (d *delivery) to(t *topic) {
 		d.event.Via.BeforeWait()
 	}
 	for _, s := range subscribers {
-		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s.client.session) {
+		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s) {
 			continue
 		}
 		d.write(s, t.match != wamp.Exact, len(subscribers) > 1)
@@ -157,15 +157,6 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	}
 }
 
-// permitted reports whether the session may still subscribe to its topic. It only compares pointers
-// while the rules are unchanged. Called with mu held.
-func (s *subscription) permitted() bool {
-	if rules := s.client.session.Access.Load(); rules != s.rules {
-		s.rules, s.allowed = rules, mayReceive(s.client.session, s.uri)
-	}
-	return s.allowed
-}
-
 // encodedIn returns the event in a serialization. It is transcoded once.
 func (d *delivery) encodedIn(f wamp.Format) *encodedEvent {
 	s := &d.encoded[f]
@@ -198,15 +189,4 @@ func extend(details wamp.Dict, f wamp.Format, buffer []byte, add func(*wamp.Dict
 	}
 	add(&w)
 	return w.Dict()
-}
-
-// mayReceive reports whether the role of a subscriber to a pattern may subscribe to the topic of
-// the event: a wide pattern must not bypass a narrow permission.
-func (d *delivery) mayReceive(s *session.Session) bool {
-	rules, role := s.Access.Load(), s.Identity.Role.Name
-	if d.rules == nil || d.rules != rules || d.role != role {
-		d.rules, d.role = rules, role
-		d.allowed = mayReceive(s, d.event.Topic)
-	}
-	return d.allowed
 }

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -208,6 +208,10 @@ type Filter struct {
 	FromTime, AfterTime, BeforeTime, UntilTime time.Time
 
 	FromPublication, AfterPublication, BeforePublication, UntilPublication wamp.ID
+
+	// Answer is the authorizer's answer about the topic or pattern. Without it only topics that a
+	// permission allows are selected.
+	Answer *access.Answer
 }
 
 // HistoryID returns the subscription id of a topic or pattern with its own history rule. Its
@@ -253,7 +257,7 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		if len(events) == limit || bytes > b.limits.HistoryReplyBytes {
 			break
 		}
-		if !f.wants(e) || match != wamp.Exact && !mayReceive(to, e.Topic) {
+		if !f.wants(e) || !access.Receives(to.Role(), e.Topic, f.Answer) {
 			continue
 		}
 		if o, err := parseForwarded(e.Options); err != nil || !o.audience.admits(to) {
@@ -325,10 +329,4 @@ func (f *Filter) wants(e *cluster.Event) bool {
 	return (f.Topic == "" || e.Topic == f.Topic) &&
 		(f.FromTime.IsZero() || !at.Before(f.FromTime)) && (f.AfterTime.IsZero() || at.After(f.AfterTime)) &&
 		(f.BeforeTime.IsZero() || at.Before(f.BeforeTime)) && (f.UntilTime.IsZero() || !at.After(f.UntilTime))
-}
-
-// mayReceive reports whether a session may subscribe to a topic that its pattern matches. It may be
-// called from any goroutine.
-func mayReceive(s *session.Session, topic string) bool {
-	return s.Access.Load().Role(s.Identity.Role.Name).Keeps(auth.Subscribe, wamp.Exact, topic)
 }

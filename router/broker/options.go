@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -51,7 +52,8 @@ type options struct {
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
 	publisher wamp.ID
-	from      *Client // the client on this replica that published the event, if any
+	from      *Client        // the client on this replica that published the event, if any
+	answer    *access.Answer // of the authorizer that allowed it, if any
 }
 
 // publisherOption is the option that holds the publisher of a retained event between replicas.
@@ -64,6 +66,9 @@ const amongOption = "among"
 
 // write writes the audience of an event for other replicas.
 func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
+	if a.thruway {
+		given = a.withStandardNames(given)
+	}
 	if !a.choosesAttributes() {
 		copyOptions(w, given, "exclude", "eligible")
 		return
@@ -123,7 +128,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 			o.publisher = wamp.ID(publisher)
 		default:
 			switch {
-			case strings.HasPrefix(key, "exclude"), strings.HasPrefix(key, "eligible"):
+			case strings.HasPrefix(key, "exclude"), strings.HasPrefix(key, "eligible"), key == thruwayAuthIDs, key == thruwayAuthRoles:
 				if o.audience == nil {
 					o.audience = &audience{}
 				}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -28,7 +29,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		s.Abort("PUBLISH with ppt_scheme: the client did not announce HELLO.Details.roles.publisher.features.payload_passthru_mode")
 		return
 	}
-	refusal := c.mayPublish(m.URI, &o)
+	refusal := c.mayPublish(m.URI, &o, m.Dict)
 	if err != nil {
 		refusal = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
 	}
@@ -56,14 +57,17 @@ func (c *Client) Publish(m *wamp.Message) {
 
 // mayPublish returns why a publication is refused, or nil. Where publishers are always disclosed,
 // it sets the option.
-func (c *Client) mayPublish(topic string, o *options) *cluster.Error {
+func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.Error {
 	if err := c.publishURI(topic); err != nil {
 		return &cluster.Error{URI: wamp.ErrInvalidURI, Message: err.Error()}
 	}
-	may := c.session.Actions(auth.Publish, topic)
+	decision, answer := c.session.Decide(access.Request{Action: auth.Publish, URI: topic}, given)
+	may := decision.May
 	if may&auth.Publish == 0 {
-		return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: c.session.Denied(auth.Publish, topic)}
+		uri, text := c.session.Denial(auth.Publish, topic)
+		return &cluster.Error{URI: uri, Message: text}
 	}
+	o.answer = answer
 	o.disclose = o.disclose || may&auth.NamePublisher != 0
 	if o.disclose && may&(auth.Disclose|auth.NamePublisher) == 0 {
 		if c.session.Crossbar() {

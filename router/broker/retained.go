@@ -8,7 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
-	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -177,14 +176,15 @@ func (r *retained) size() (events, bytes int) {
 }
 
 // latest returns the last event of each topic that a subscriber may receive.
-func latest(to *session.Session, events []*cluster.Event) (found []*cluster.Event) {
+func latest(s *subscription, events []*cluster.Event) (found []*cluster.Event) {
+	to := s.client.session
 	topics := make(map[string]bool, len(events))
 	for _, e := range slices.Backward(events) {
 		if topics[e.Topic] {
 			continue
 		}
 		o, err := parseForwarded(e.Options)
-		if err != nil || o.publisher == to.ID || !o.audience.admits(to) || !mayReceive(to, e.Topic) {
+		if err != nil || o.publisher == to.ID || !o.audience.admits(to) || !s.receives(e.Topic) {
 			continue
 		}
 		topics[e.Topic] = true
@@ -198,7 +198,7 @@ func latest(to *session.Session, events []*cluster.Event) (found []*cluster.Even
 // until the connection is full. Called with the lock of the subscription held.
 func (b *Broker) replay(s *subscription, events []*cluster.Event) {
 	to := s.client.session
-	events = latest(to, events)
+	events = latest(s, events)
 	for i, e := range events {
 		if to.Full() {
 			for _, e := range events[i:] {

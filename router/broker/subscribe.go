@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -22,6 +24,9 @@ type subscription struct {
 	match  wamp.Match
 	id     wamp.ID
 
+	answer   atomic.Pointer[access.Answer] // of the authorizer; nil where permissions decided
+	revoking atomic.Bool
+
 	topic *topic // where it is listed; guarded by Broker.mu
 
 	// mu is held while anything is sent for the subscription, so that no event precedes SUBSCRIBED
@@ -33,9 +38,8 @@ type subscription struct {
 	beginning, confirmed bool
 	ready                bool        // SUBSCRIBED was sent, since every replica forwards events
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
-	rules                *auth.Realm // the rules that permitted used last, and its result
-	allowed              bool
-	waiting              []request // to be answered when ready
+	rules                *auth.Realm // the rules by which permitted was last true
+	waiting              []request   // to be answered when ready
 	early                earlyEvents
 	throttle             session.Throttle
 }
@@ -45,6 +49,7 @@ type request struct {
 	id       wamp.ID
 	retained bool             // with retained events,
 	events   []*cluster.Event // these
+	answer   *access.Answer
 }
 
 // Subscribe handles SUBSCRIBE.
@@ -59,12 +64,14 @@ func (c *Client) Subscribe(m *wamp.Message) {
 		s.Refuse(wamp.Subscribe, m.Request, wamp.ErrInvalidURI, err.Error())
 		return
 	}
-	if !s.Allowed(auth.Subscribe, m.URI) {
+	asked := access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}
+	decision, answer := s.Decide(asked, m.Dict)
+	if !decision.Allows(auth.Subscribe) {
 		c.cancelPrepared(cluster.SubscriptionID(c.broker.name, o.match, m.URI))
 		s.NotAuthorized(wamp.Subscribe, m.Request, auth.Subscribe, m.URI)
 		return
 	}
-	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained}); err != nil {
+	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained, answer: answer}); err != nil {
 		if errors.Is(err, budget.ErrFull) {
 			c.broker.counts.full.Add(1)
 		} else {
@@ -147,6 +154,7 @@ func (b *Broker) addRequest(s *subscription, r request) {
 	defer b.retained.mu.RUnlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.answer.Store(r.answer)
 	if r.retained {
 		r.events = b.retained.matching(s.match, s.uri)
 		s.dropAnswered(r.events)
@@ -174,6 +182,9 @@ func (b *Broker) answer(s *subscription) {
 		s.ready = true
 		b.writeEarly(s)
 		s.client.session.EndChange()
+		if s.revoking.Load() { // Revoke has no effect before SUBSCRIBED
+			go s.client.RecheckGrant(s.request())
+		}
 	}
 }
 
@@ -211,23 +222,6 @@ func (c *Client) Revoke(subscription wamp.ID, reason string) bool {
 	return true
 }
 
-// Recheck revokes the subscriptions that the current rules no longer allow. It may be called from
-// any goroutine.
-func (c *Client) Recheck() {
-	role := c.session.Access.Load().Role(c.session.Identity.Role.Name)
-	var lost []wamp.ID
-	c.mu.Lock()
-	for id, s := range c.subscriptions {
-		if !role.Keeps(auth.Subscribe, wamp.Exact, s.uri) {
-			lost = append(lost, id)
-		}
-	}
-	c.mu.Unlock()
-	for _, id := range lost {
-		c.Revoke(id, wamp.ErrNotAuthorized)
-	}
-}
-
 // unsubscribe ends a subscription. One without SUBSCRIBED ends only when always is set.
 func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
 	c.mu.Lock()
@@ -261,7 +255,11 @@ func (b *Broker) end(s *subscription, always bool) bool {
 // here.
 func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	o, err := parseSubscribe(m.Dict)
-	if err != nil || c.session.CheckURI(m.URI, o.match) != nil || c.session.Undecided(m.URI) || !c.session.Allowed(auth.Subscribe, m.URI) {
+	if err != nil || c.session.CheckURI(m.URI, o.match) != nil {
+		return
+	}
+	d := access.Decide(c.session.Role(), access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}, nil)
+	if d.Ask != nil || !d.Allows(auth.Subscribe) {
 		return
 	}
 	id := cluster.SubscriptionID(c.broker.name, o.match, m.URI)

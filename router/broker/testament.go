@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,6 +43,7 @@ type testament struct {
 	scope  Scope
 	bytes  int
 	event  *cluster.Event
+	answer *access.Answer
 }
 
 // firstNumber is the first number of the testaments of a scope. All numbers have the same length,
@@ -58,7 +60,7 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	if o.passthru && !c.session.Has(session.PublisherPPT) {
 		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: ppt_scheme is for publishers that announced payload_passthru_mode"}
 	}
-	if refusal := c.mayPublish(topic, &o); refusal != nil {
+	if refusal := c.mayPublish(topic, &o, given); refusal != nil {
 		return refusal
 	}
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
@@ -78,9 +80,10 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	t.last++
 	t.bytes += size
 	number := firstNumber[scope] + t.last
-	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own})
+	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own, answer: o.answer})
+	content := encodeTestament(own, c.session.Identity.Role.Name, c.broker.clock.next())
 	c.broker.realm.SetTestament(cluster.Testament{
-		Session: c.session.ID, Number: number, Content: encodeTestament(own, c.session.Identity.Role.Name, c.broker.clock.next()),
+		Session: c.session.ID, Number: number, Content: withAuthorizer(content, o.answer),
 	})
 	return nil
 }
@@ -103,9 +106,17 @@ func (c *Client) FlushTestaments(scope Scope) int {
 
 // publishTestaments publishes the testaments of the session.
 func (c *Client) publishTestaments() {
+	reachable := true // the authorizer
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.list {
-			if t.scope != scope || !c.session.Access.Load().Role(c.session.Identity.Role.Name).Allows(auth.Publish, t.event.Topic) {
+			if t.scope != scope {
+				continue
+			}
+			r := access.Request{Action: auth.Publish, URI: t.event.Topic}
+			if reachable && c.session.Outdated(r, t.answer) {
+				t.answer, reachable = c.session.Reconsider(r, t.answer)
+			}
+			if !access.Decide(c.session.Role(), r, t.answer).Allows(auth.Publish) {
 				continue
 			}
 			if o, err := parseForwarded(t.event.Options); err == nil {
@@ -121,7 +132,11 @@ func (c *Client) publishTestaments() {
 // replica. The other replicas do the same.
 func (b *Broker) Testament(content []byte) {
 	e, role, ok := decodeTestament(content)
-	if !ok || b.access == nil || !b.access.Load().Role(role).Allows(auth.Publish, e.Topic) {
+	if !ok || b.access == nil {
+		return
+	}
+	r := access.Request{Action: auth.Publish, URI: e.Topic}
+	if !access.Decide(b.access.Load().Role(role), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
 	if o, err := parseForwarded(e.Options); err == nil {
@@ -189,4 +204,26 @@ func decodeTestament(content []byte) (e *cluster.Event, role string, ok bool) {
 	e.Topic, _ = fields["topic"].(string)
 	role, _ = fields["role"].(string)
 	return e, role, e.Topic != ""
+}
+
+// withAuthorizer adds the authorizer that allowed a testament, if one did, to its encoding.
+func withAuthorizer(content []byte, answer *access.Answer) []byte {
+	if answer == nil {
+		return content
+	}
+	return extend(wamp.Dict{Format: wamp.MessagePack, Raw: content}, wamp.MessagePack, nil, func(w *wamp.DictWriter) {
+		w.Str("authorizer", answer.By.Procedure)
+		w.Str("authorizer_realm", answer.By.Realm)
+	}).Raw
+}
+
+// authorizerOf is the inverse of withAuthorizer.
+func authorizerOf(content []byte) *access.Answer {
+	d := wamp.Dict{Format: wamp.MessagePack, Raw: content}
+	procedure, ok := d.Str("authorizer")
+	if !ok {
+		return nil
+	}
+	realm, _ := d.Str("authorizer_realm")
+	return &access.Answer{By: auth.Authorizer{Realm: realm, Procedure: procedure}, May: auth.Publish}
 }

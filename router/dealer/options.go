@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -90,6 +91,7 @@ type registerOptions struct {
 	forwardTimeout bool
 	force          bool // force_reregister
 	concurrency    uint64
+	answer         *access.Answer // of the authorizer that allowed the REGISTER, if any
 }
 
 // parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification

@@ -70,22 +70,3 @@ func (c *call) endIfForbidden() bool {
 	c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 	return true
 }
-
-// Recheck applies the current rules to a registration of the session. It revokes a registration
-// that is no longer allowed, and hides callers from a callee that may no longer know them. It may
-// be called from any goroutine.
-func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
-	role := cl.session.Access.Load().Role(cl.session.Identity.Role.Name)
-	if role.Asks(match, uri) != nil {
-		return // the authorizer decided when the callee registered
-	}
-	if !role.AllowsPattern(auth.Register, match, uri) {
-		cl.Revoke(registration, wamp.ErrNotAuthorized)
-		return
-	}
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
-		reg.anonymous = !role.AllowsPattern(auth.Disclose, match, uri)
-	}
-}

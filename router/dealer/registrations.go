@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,6 +20,8 @@ import (
 type registration struct {
 	id             wamp.ID
 	uri            string
+	match          wamp.Match
+	answer         atomic.Pointer[access.Answer]
 	confirmed      bool                  // REGISTERED was written
 	requests       int                   // REGISTERs without an answer from the cluster
 	forwardTimeout bool                  // the callee enforces the timeouts of calls
@@ -54,11 +58,12 @@ func (cl *Client) Register(m *wamp.Message) {
 		refuse(wamp.ErrInvalidURI, err.Error())
 		return
 	}
-	if !s.AllowedPattern(auth.Register, options.match, m.URI) {
+	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
+	if options.answer = answer; !decision.Allows(auth.Register) {
 		s.NotAuthorized(wamp.Register, request, auth.Register, m.URI)
 		return
 	}
-	mayKnow := !options.discloseCaller || s.AllowedPattern(auth.Disclose, options.match, m.URI)
+	mayKnow := !options.discloseCaller || decision.Allows(auth.Disclose)
 	if !mayKnow && s.Crossbar() {
 		options.discloseCaller, mayKnow = false, true
 	}
@@ -113,7 +118,7 @@ func (cl *Client) beginRegister(id wamp.ID, uri string, options *registerOptions
 			}
 			return err
 		}
-		reg = &registration{id: id, uri: uri}
+		reg = &registration{id: id, uri: uri, match: options.match}
 		cl.applyOptions(id, reg, options)
 		cl.registrations[id] = reg
 	}
@@ -126,6 +131,7 @@ func (cl *Client) applyOptions(id wamp.ID, r *registration, o *registerOptions) 
 	r.asked = int(min(o.concurrency, math.MaxInt32))
 	r.limit = cl.dealer.concurrencyLimit(id, r.asked)
 	r.measure(cl.dealer, id)
+	r.answer.Store(o.answer)
 	r.forwardTimeout, r.discloseCaller = o.forwardTimeout, o.discloseCaller
 }
 

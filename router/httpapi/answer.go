@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -35,6 +37,7 @@ var statuses = map[string]int{
 	wamp.ErrNoAvailableCallee:          http.StatusServiceUnavailable,
 	wamp.ErrNoEligibleCallee:           http.StatusServiceUnavailable,
 	wamp.ErrAuthenticationFailed:       http.StatusServiceUnavailable,
+	wamp.ErrAuthorizationFailed:        http.StatusServiceUnavailable,
 	wamp.ErrTimeout:                    http.StatusGatewayTimeout,
 }
 
@@ -57,20 +60,33 @@ var bodyErrors = map[int]string{
 	http.StatusServiceUnavailable:    wamp.ErrUnavailable,
 }
 
-// answer writes a JSON text.
-func (q *request) answer(status int, body []byte) {
+// answer writes a JSON text. It has parts, so that a large payload is not copied.
+func (q *request) answer(status int, parts ...[]byte) {
+	parts = append(parts, []byte("\n"))
+	length := 0
+	for _, part := range parts {
+		length += len(part)
+	}
+	ctx := q.ctx
+	if ctx == nil || length <= budget.Small { // it may report why the request has ended
+		ctx = context.Background()
+	}
 	h := q.w.Header()
 	h.Set("Content-Type", "application/json; charset=utf-8")
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Content-Length", strconv.Itoa(len(body)+1))
+	h.Set("Content-Length", strconv.Itoa(length))
 	q.r.LimitAnswer(q.w)
 	q.w.WriteHeader(status)
-	_, _ = q.w.Write(append(body, '\n'))
+	for _, part := range parts {
+		if !q.output.write(ctx, part) {
+			return
+		}
+	}
 }
 
 // refuse answers with an error of the router.
 func (q *request) refuse(status int, uri, text string) {
-	q.answer(status, appendError(nil, uri, wamp.MustPayload(wamp.JSON, []any{strings.ToValidUTF8(text, "?")}, nil)))
+	q.answer(status, errorParts(uri, wamp.MustPayload(wamp.JSON, []any{strings.ToValidUTF8(text, "?")}, nil))...)
 }
 
 // refuseClient answers a client that is not admitted.
@@ -103,36 +119,32 @@ func (q *request) fail(a *answer) {
 			q.retryAfter(time.Second)
 		}
 	}
-	q.answer(status, appendError(nil, a.error, a.payload))
+	q.answer(status, errorParts(a.error, a.payload)...)
 }
 
 func (q *request) retryAfter(d time.Duration) {
 	q.w.Header().Set("Retry-After", strconv.Itoa(int((d+time.Second-1)/time.Second)))
 }
 
-// appendResult writes a result. As from Crossbar.io it has no args when there are only kwargs, and null as its
+// resultParts returns a result. As from Crossbar.io it has no args when there are only kwargs, and null as its
 // argument when there is nothing.
-func appendResult(b []byte, p wamp.Payload) []byte {
-	args, kwargs := !empty(p.Args), !empty(p.Kwargs)
-	switch {
+func resultParts(p wamp.Payload) [][]byte {
+	switch args, kwargs := !empty(p.Args), !empty(p.Kwargs); {
 	case args && kwargs:
-		b = append(append(append(append(b, `{"args":`...), p.Args...), `,"kwargs":`...), p.Kwargs...)
+		return [][]byte{[]byte(`{"args":`), p.Args, []byte(`,"kwargs":`), p.Kwargs, []byte("}")}
 	case args:
-		b = append(append(b, `{"args":`...), p.Args...)
+		return [][]byte{[]byte(`{"args":`), p.Args, []byte("}")}
 	case kwargs:
-		b = append(append(b, `{"kwargs":`...), p.Kwargs...)
-	default:
-		b = append(b, `{"args":[null]`...)
+		return [][]byte{[]byte(`{"kwargs":`), p.Kwargs, []byte("}")}
 	}
-	return append(b, '}')
+	return [][]byte{[]byte(`{"args":[null]}`)}
 }
 
-func appendError(b []byte, uri string, p wamp.Payload) []byte {
-	d := wamp.StartDict(wamp.JSON, b)
+func errorParts(uri string, p wamp.Payload) [][]byte {
+	d := wamp.StartDict(wamp.JSON, nil)
 	d.Str("error", uri)
-	d.Value("args", wamp.Value{Format: wamp.JSON, Raw: orElse(p.Args, "[]")})
-	d.Value("kwargs", wamp.Value{Format: wamp.JSON, Raw: orElse(p.Kwargs, "{}")})
-	return d.Dict().Raw
+	head := bytes.TrimSuffix(d.Dict().Raw, []byte("}"))
+	return [][]byte{head, []byte(`,"args":`), orElse(p.Args, "[]"), []byte(`,"kwargs":`), orElse(p.Kwargs, "{}"), []byte("}")}
 }
 
 // empty reports whether a list or object in JSON is absent or has no elements.

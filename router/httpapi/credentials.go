@@ -5,13 +5,14 @@ import (
 	"crypto/hmac"
 	"encoding/base64"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Credentials identify the sender of a request.
@@ -23,9 +24,12 @@ type Credentials struct {
 	Method string
 
 	ticket string
-	// proves checks a signed request, whose body is set before Check.
+	// proves checks a signed request, whose body, action and URI are set before Check.
 	proves proof
+	scheme v1alpha1.SignatureScheme
 	body   []byte
+	action auth.Action
+	uri    string
 }
 
 // proof reports whether a request was made with a secret.
@@ -37,7 +41,10 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	case auth.Ticket:
 		return rules.AdmitTicket(ctx, a, c.ticket)
 	case auth.WampCRA:
-		return rules.AdmitProof(c.AuthID, func(secret []byte) bool { return c.proves(secret, c.body) })
+		return rules.AdmitSigned(auth.SignedRequest{
+			AuthID: c.AuthID, Scheme: c.scheme, Action: c.action, URI: c.uri, Ambiguous: c.ambiguous(),
+			Proves: func(secret []byte) bool { return c.proves(secret, c.body) },
+		})
 	}
 	a.Methods = []string{auth.Anonymous}
 	if tls := a.Connection.TLS; tls != nil && len(tls.PeerCertificates) > 0 {
@@ -46,18 +53,39 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	return rules.AdmitAnonymous(ctx, a)
 }
 
+// ambiguous reports whether the signature of a webhook could have been made for something else. Its
+// text is chosen by the sender, so it can be a challenge of WAMP-CRA, or the text of a signed request
+// or of another scheme. The latter two are not JSON.
+func (c *Credentials) ambiguous() bool {
+	if c.scheme == v1alpha1.SchemeCrossbar || c.scheme == v1alpha1.SchemeGitLab {
+		return false
+	}
+	value, err := wamp.ParseValue(wamp.JSON, c.body)
+	if err != nil {
+		return true
+	}
+	fields, _ := value.Dict()
+	method, _ := fields.Str("authmethod")
+	_, hasNonce := fields.Get("nonce")
+	return method == auth.WampCRA && hasNonce
+}
+
 // maxClockSkew is how far the timestamp of a signed request may be off, as in Crossbar.io.
 const maxClockSkew = 5 * time.Minute
 
-// credentialsOf reads the credentials of a request, or returns why they are not well-formed.
-func credentialsOf(r *http.Request) (c *Credentials, why string) {
+// credentials reads the credentials of a request, or returns why they are not well-formed.
+func (q *request) credentials() (c *Credentials, why string) {
+	r := q.r.Request
 	if r.URL.RawQuery != "" {
 		query := r.URL.Query()
 		if authID := query.Get(webhookParameter); authID != "" {
+			if q.operation.field == "" {
+				return nil, "the signature of a webhook is valid only for a call or a publication"
+			}
 			return webhookOf(r, authID, time.Now())
 		}
 		if query.Has("key") || query.Has("signature") {
-			return signatureOf(query, time.Now())
+			return signatureOf(query, q.target(query), time.Now())
 		}
 	}
 	header := r.Header.Get("Authorization")
@@ -86,8 +114,20 @@ func credentialsOf(r *http.Request) (c *Credentials, why string) {
 // signatureParameters are the query parameters of a signed request.
 var signatureParameters = []string{"key", "timestamp", "seq", "nonce", "signature"}
 
+// target returns the line that is signed before the body: the path, and the match of a pattern. It is
+// empty in the form of Crossbar.io, whose body has the URI.
+func (q *request) target(query url.Values) string {
+	if q.operation.field != "" && q.uri == "" {
+		return ""
+	}
+	if match := query.Get("match"); match != "" {
+		return q.r.URL.EscapedPath() + "?match=" + match + "\n"
+	}
+	return q.r.URL.EscapedPath() + "\n"
+}
+
 // signatureOf reads the query of a signed request, as Crossbar.io defines it.
-func signatureOf(query url.Values, now time.Time) (c *Credentials, why string) {
+func signatureOf(query url.Values, target string, now time.Time) (c *Credentials, why string) {
 	for _, name := range signatureParameters {
 		if values := query[name]; len(values) != 1 || values[0] == "" {
 			return nil, fmt.Sprintf("a signed request needs the query parameter %s, once", name)
@@ -107,10 +147,10 @@ func signatureOf(query url.Values, now time.Time) (c *Credentials, why string) {
 		}
 	}
 	key := query.Get("key")
-	head := []byte(key + timestamp + query.Get("seq") + query.Get("nonce"))
+	head := []byte(key + timestamp + query.Get("seq") + query.Get("nonce") + target)
 	text := strings.TrimRight(strings.NewReplacer("+", "-", "/", "_").Replace(query.Get("signature")), "=")
 	signature, err := base64.RawURLEncoding.DecodeString(text)
-	return &Credentials{Method: auth.WampCRA, AuthID: key, proves: func(secret, body []byte) bool {
+	return &Credentials{Method: auth.WampCRA, AuthID: key, scheme: v1alpha1.SchemeCrossbar, proves: func(secret, body []byte) bool {
 		return hmac.Equal(signature, sum(secret, head, body)) && err == nil
 	}}, ""
 }

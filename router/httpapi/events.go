@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -87,16 +86,18 @@ func (q *request) events(*input) {
 		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
 		return
 	}
-	subscriber := q.realm.Broker.Join(q.session)
+	if expires := q.session.Identity.Expires; !expires.IsZero() {
+		defer time.AfterFunc(time.Until(expires), func() { q.end(errRevoked) }).Stop()
+	}
 	defer func() {
-		subscriber.EndSubscriptions()
+		q.subscriber.EndSubscriptions()
 		q.server.cfg.Close(q.session.ID)
 		q.stream.close()
+		q.r.LimitAnswer(q.w) // for the end of the body
 	}()
 	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained})
 	m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: s.topic, Dict: options}
-	q.session.Handling(m)
-	subscriber.Subscribe(m)
+	q.subscriber.Subscribe(m)
 	switch a := q.wait(); {
 	case a == nil:
 		return
@@ -113,7 +114,7 @@ func (q *request) events(*input) {
 		return
 	}
 	if known, ok := q.sendMissed(&s); ok {
-		q.sendEvents(&s, known)
+		q.sendEvents(known)
 	}
 }
 
@@ -126,23 +127,24 @@ func (q *request) sendMissed(s *subscription) (known map[wamp.ID]bool, ok bool) 
 	}
 	known[s.last] = true
 	history := func(f broker.Filter) []*cluster.Event {
-		events, _ := q.realm.Broker.History(q.session, s.match, s.topic, f)
+		events, _ := q.subscriber.History(s.match, s.topic, f)
 		return events
 	}
 	last, at := s.last, s.at
 	for events := eventsAfter(history, last, at); len(events) > 0; events = eventsAfter(history, last, at) {
-		var text []byte
-		for _, e := range events {
+		for i, e := range events {
+			events[i] = nil
 			last, at = e.Publication, time.UnixMicro(int64(e.Stamp))
 			details, err := e.Details.In(wamp.JSON)
 			payload, failed := e.Payload.In(wamp.JSON)
 			if err == nil && failed == nil && !known[last] {
-				text = appendEvent(text, last, at, e.Topic, details, payload)
+				text := appendEvent(nil, last, at, e.Topic, details, payload)
+				if !q.unread.take(cap(text)) || !q.write(text) {
+					return nil, false
+				}
+				q.unread.give(cap(text))
 			}
 			known[last] = true
-		}
-		if !q.write(text) {
-			return nil, false
 		}
 	}
 	return known, true
@@ -160,55 +162,40 @@ func eventsAfter(history func(broker.Filter) []*cluster.Event, last wamp.ID, at 
 
 // sendEvents sends events, except for known ones, until the client leaves, may no longer have them, or is to
 // connect elsewhere.
-func (q *request) sendEvents(s *subscription, known map[wamp.ID]bool) {
+func (q *request) sendEvents(known map[wamp.ID]bool) {
 	alive := time.NewTicker(aliveEvery)
 	defer alive.Stop()
-	rules := q.session.Access.Load()
-	for {
-		var text []byte
+	for q.output.flush(q.ctx) {
 		select {
-		case <-q.r.Context().Done():
+		case <-q.ctx.Done():
 			return
 		case <-q.server.leave:
 			return
 		case <-alive.C:
-			text, known = []byte(":\n\n"), nil // the stream is beyond the history by now
+			known = nil // the stream is beyond the history by now
+			if !q.write([]byte(":\n\n")) {
+				return
+			}
 		case <-q.stream.ready:
 			events, ok := q.stream.take()
 			if !ok {
 				return
 			}
-			for _, e := range events {
-				if !known[e.publication] {
-					text = append(text, e.text...)
+			for i, e := range events {
+				if !known[e.publication] && !q.write(e.text) {
+					return
 				}
+				events[i].text = nil
+				q.unread.give(cap(e.text))
 			}
-		}
-		if now := q.session.Access.Load(); now != rules {
-			rules = now
-			if who := q.session.Identity; !now.StillAdmits(who) || !now.Role(who.Role.Name).Keeps(auth.Subscribe, wamp.Exact, s.topic) {
-				return
-			}
-		}
-		if expires := q.session.Identity.Expires; !expires.IsZero() && time.Now().After(expires) {
-			return
-		}
-		if !q.write(text) {
-			return
 		}
 	}
 }
 
-// write sends a part of a stream at once.
+// write writes a part of a stream, without flushing it.
 func (q *request) write(text []byte) bool {
-	if len(text) == 0 {
-		return true
-	}
 	q.r.LimitAnswer(q.w)
-	if _, err := q.w.Write(text); err != nil {
-		return false
-	}
-	return http.NewResponseController(q.w).Flush() == nil
+	return q.output.write(q.ctx, text)
 }
 
 // parseEventID reads the id of an event: that of the publication, and its time in microseconds since 1970 for

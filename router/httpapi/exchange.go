@@ -15,6 +15,7 @@ import (
 type exchange struct {
 	info    *transport.Info
 	via     backlog.Via
+	unread  *account
 	answers chan *answer // has room for one
 }
 
@@ -38,6 +39,9 @@ func (x *exchange) Send(m *wamp.Message) error {
 	case wamp.Abort:
 		text, _ := m.Dict.Str("message")
 		a.error, a.payload = m.URI, wamp.MustPayload(wamp.JSON, []any{text}, nil)
+	}
+	if !x.unread.take(a.payload.Size()) {
+		return transport.ErrOverflow
 	}
 	a.payload = a.payload.Clone()
 	select {

@@ -77,9 +77,9 @@ func (in *input) set(q *request, key string, value wamp.Value) error {
 		in.uri = text
 	case key != "args" && key != "kwargs" && key != "options":
 		if q.uri == "" {
-			return fmt.Errorf(`the body has the unknown field %q: write {"%s": "com.example.name", "args": […], "kwargs": {…}, "options": {…}}`, key, q.operation.field)
+			return fmt.Errorf(`the body has the unknown field %.80q: write {"%s": "com.example.name", "args": […], "kwargs": {…}, "options": {…}}`, key, q.operation.field)
 		}
-		return fmt.Errorf("the body has the unknown field %q: write %s", key, bodyForm)
+		return fmt.Errorf("the body has the unknown field %.80q: write %s", key, bodyForm)
 	case value.IsNull():
 	case key == "args" && !isList:
 		return wrong("a list")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -51,11 +52,11 @@ var components = object{
 
 // openAPI answers with a description of the declared procedures that the client may call.
 func (q *request) openAPI(*input) {
-	role := q.session.Access.Load().Role(q.session.Identity.Role.Name)
+	role := q.session.Role()
 	paths := object{}
 	if procedures := q.realm.procedures.Load(); procedures != nil {
 		for _, p := range *procedures {
-			if !role.Keeps(auth.Call, wamp.Exact, p.URI) {
+			if access.Decide(role, access.Request{Action: auth.Call, URI: p.URI}, nil).Refuses(auth.Call) {
 				continue
 			}
 			post := object{
@@ -76,6 +77,10 @@ func (q *request) openAPI(*input) {
 	})
 	if err != nil {
 		q.refuse(http.StatusInternalServerError, wamp.ErrUnavailable, "the document cannot be written")
+		return
+	}
+	if !q.unread.take(len(text)) {
+		q.refuse(http.StatusServiceUnavailable, wamp.ErrUnavailable, errNoMemory.Error())
 		return
 	}
 	q.answer(http.StatusOK, text)

@@ -2,12 +2,14 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"mime"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -22,9 +24,17 @@ type request struct {
 	uri       string // in the path; empty in the form of Crossbar.io, which has it in the body
 	operation *operation
 
-	exchange *exchange
-	stream   *stream // nil unless the request is for events
-	session  *session.Session
+	exchange   *exchange
+	stream     *stream        // nil unless the request is for events
+	subscriber *broker.Client // likewise
+	session    *session.Session
+
+	// ctx ends when the client leaves, or with the cause that end was given.
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	output   output
+	unread   account
+	releases []func() // of the body
 }
 
 func (q *request) serve() {
@@ -65,39 +75,71 @@ func (q *request) serve() {
 		q.refuse(http.StatusUnsupportedMediaType, wamp.ErrInvalidArgument, why)
 		return
 	}
-	credentials, why := credentialsOf(q.r.Request)
+	credentials, why := q.credentials()
 	if why != "" {
 		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, why)
 		return
 	}
-	q.exchange = &exchange{info: q.r.Info(), answers: make(chan *answer, 1)}
+	q.open()
+	defer q.close()
+	if in := q.read(credentials); in != nil {
+		q.operation.run(q, in)
+	}
+}
+
+// open creates the session of the request.
+func (q *request) open() {
+	q.ctx, q.cancel = context.WithCancelCause(q.r.Context())
+	q.unread = account{of: &q.server.unread, stalled: q.output.stalled, drop: q.end}
+	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
 	var conn session.Conn = q.exchange
 	if q.operation.stream {
-		q.stream = newStream(q.exchange, q.uri, &q.server.cfg)
+		q.stream = newStream(q.exchange, q.uri, &q.server.cfg, q.end)
 		conn = q.stream
 	}
-	q.session = session.NewRequest(q.r.Context(), q.server.cfg.Sessions, conn)
-	if credentials.proves == nil && !q.admit(credentials) { // before a large body is read
-		return
+	q.session = session.NewRequest(q.ctx, q.server.cfg.Sessions, conn)
+	q.session.Announce(session.SubscriberRevocation)
+}
+
+func (q *request) close() {
+	q.realm.admitted.remove(q)
+	q.releaseBody()
+	q.unread.close()
+	q.cancel(nil)
+}
+
+// read authenticates the request and returns its content, or nil when it has answered.
+func (q *request) read(c *Credentials) *input {
+	signed := c.proves != nil
+	if !signed && !q.admit(c) { // before a large body is read
+		return nil
 	}
-	body, release, failed := q.r.ReadBody(q.w)
-	if failed != nil {
-		q.refuse(failed.Status, bodyErrors[failed.Status], failed.Reason)
-		return
-	}
-	defer release()
-	if credentials.proves != nil {
-		credentials.body = body
-		if !q.admit(credentials) {
-			return
-		}
+	body, ok := q.readBody(signed)
+	if !ok {
+		return nil
 	}
 	in, err := q.parse(body)
-	if err != nil {
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
-		return
+	if signed {
+		c.body, c.action, c.uri = body, q.operation.action, q.uri
+		if err == nil {
+			c.uri = in.uri
+		}
+		ok = q.admit(c)
+		c.body, c.uri = nil, ""
 	}
-	q.operation.run(q, in)
+	switch {
+	case !ok:
+	case err != nil:
+		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
+	case errors.Is(context.Cause(q.ctx), errRevoked):
+		q.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, errRevoked.Error())
+	default:
+		if q.operation.field == "" {
+			q.releaseBody()
+		}
+		return in
+	}
+	return nil
 }
 
 // unsupportedType returns why a body is not accepted. curl sends JSON as a form unless it is given
@@ -121,6 +163,7 @@ func unsupportedType(contentType string) string {
 func (q *request) admit(c *Credentials) bool {
 	ctx, cancel := context.WithTimeout(q.r.Context(), q.server.cfg.Sessions.HandshakeTimeout)
 	defer cancel()
+	rules := q.realm.Access.Load()
 	if refusal := q.server.cfg.Admit(ctx, q.session, q.realm, c); refusal != nil {
 		q.refuseClient(refusal)
 		return false
@@ -130,17 +173,27 @@ func (q *request) admit(c *Credentials) bool {
 		q.refuse(http.StatusTooManyRequests, wamp.ErrUnavailable, "too many requests (limits.messagesPerSecond): send the next one later")
 		return false
 	}
+	if q.stream != nil {
+		q.subscriber = q.realm.Broker.Join(q.session)
+	}
+	q.realm.admitted.add(q)
+	if q.realm.Access.Load() != rules || !rules.HTTP() { // Recheck may have missed it
+		q.recheck()
+	}
 	return true
 }
 
 // wait returns the answer to the request. It returns nil when the client has left, or after it has answered
-// because the router stops.
+// because the router stops or ends the request.
 func (q *request) wait() *answer {
 	q.exchange.via.Flush()
 	select {
 	case a := <-q.exchange.answers:
 		return a
-	case <-q.r.Context().Done():
+	case <-q.ctx.Done():
+		if q.r.Context().Err() == nil {
+			q.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(q.ctx).Error())
+		}
 		return nil
 	case <-q.server.stop:
 		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, "the router stopped before the callee answered")
@@ -173,6 +226,11 @@ func (q *request) call(in *input) {
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: in.uri, Dict: withTrace(in.options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
 	caller.Call(m)
+	// The dealer has copied what it needs, and the answer may take long.
+	*in, *m = input{}, wamp.Message{}
+	q.session.Handling(m)
+	caller.Forget()
+	q.releaseBody()
 	a := q.wait()
 	if a == nil {
 		caller.Leave() // interrupts the callee
@@ -185,7 +243,7 @@ func (q *request) call(in *input) {
 		return
 	}
 	q.server.results.Add(1)
-	q.answer(http.StatusOK, appendResult(nil, a.payload))
+	q.answer(http.StatusOK, resultParts(a.payload)...)
 }
 
 func (q *request) publish(in *input) {

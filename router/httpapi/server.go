@@ -25,8 +25,11 @@ type Realm struct {
 	Broker *broker.Broker
 	Access *atomic.Pointer[auth.Realm]
 
-	procedures atomic.Pointer[[]Procedure]
-	open       atomic.Int64
+	procedures  atomic.Pointer[[]Procedure]
+	open        atomic.Int64
+	admitted    admitted
+	uploads     uploads
+	uploadsOnce sync.Once
 }
 
 // Open returns the number of calls without an answer.
@@ -45,19 +48,23 @@ type Config struct {
 	Rate, Burst int
 	// Close removes the subscriptions of a session from the cluster.
 	Close func(session wamp.ID)
-	// Memory is the budget for events that wait for slow clients. Backlog is how many bytes of them make
+	// Memory is the budget for bodies, results and events. Backlog is how many bytes of unread events make
 	// publishers wait, and MaxBacklog how many end a stream.
 	Memory              *budget.Budget
 	Backlog, MaxBacklog int
+	// MaxBody is the size of the largest body that the transport accepts.
+	MaxBody int
 	// Stopping reports whether clients are to send their next request elsewhere.
 	Stopping func() bool
 }
 
 // Server serves the HTTP requests of all realms.
 type Server struct {
-	cfg  Config
-	pace *pace
-	open atomic.Int64
+	cfg     Config
+	pace    *pace
+	uploads uploads
+	unread  unread
+	open    atomic.Int64
 	// leave is closed when streams end, since their clients connect again, and stop when all open
 	// requests must end.
 	leave, stop chan struct{}
@@ -68,7 +75,10 @@ type Server struct {
 
 // New returns a Server.
 func New(cfg Config) *Server {
-	return &Server{cfg: cfg, pace: newPace(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{})}
+	return &Server{
+		cfg: cfg, pace: newPace(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{}),
+		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
+	}
 }
 
 // Answered returns how many calls ended in a result and in an error.
@@ -108,9 +118,9 @@ func (s *Server) awaitNone(ctx context.Context) bool {
 
 // operations are what the second part of a path selects.
 var operations = map[string]*operation{
-	"call":    {methods: "POST, PUT, OPTIONS", field: "procedure", run: (*request).call},
-	"publish": {methods: "POST, PUT, OPTIONS", field: "topic", run: (*request).publish},
-	"events":  {methods: "GET, OPTIONS", stream: true, run: (*request).events},
+	"call":    {methods: "POST, PUT, OPTIONS", action: auth.Call, field: "procedure", run: (*request).call},
+	"publish": {methods: "POST, PUT, OPTIONS", action: auth.Publish, field: "topic", run: (*request).publish},
+	"events":  {methods: "GET, OPTIONS", action: auth.Subscribe, stream: true, run: (*request).events},
 
 	"openapi.json": {methods: "GET, OPTIONS", run: (*request).openAPI},
 }
@@ -118,6 +128,7 @@ var operations = map[string]*operation{
 // operation is what a request can ask for.
 type operation struct {
 	methods string
+	action  auth.Action
 	// field is the field of the body that has the URI when the path does not. It is empty for operations
 	// without a body.
 	field  string
@@ -143,7 +154,7 @@ func (s *Server) Handler(path string) transport.RequestHandler {
 	verb, escaped, _ := strings.Cut(rest, "/")
 	uri, err := url.PathUnescape(escaped)
 	return func(w http.ResponseWriter, r *transport.Request) {
-		q := &request{server: s, realm: realm, w: w, r: r, uri: uri, operation: operations[verb]}
+		q := &request{server: s, realm: realm, w: w, r: r, uri: uri, operation: operations[verb], output: output{w: w}}
 		s.open.Add(1)
 		defer s.open.Add(-1)
 		if err != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -16,7 +15,7 @@ import (
 type stream struct {
 	*exchange
 	topic      string // of events that name none, since they match exactly
-	memory     *budget.Budget
+	endRequest func(cause error)
 	soft, hard int
 	ready      chan struct{} // signals that events wait, or that the stream has ended
 
@@ -32,12 +31,16 @@ type waitingEvent struct {
 	text        []byte
 }
 
-func newStream(x *exchange, topic string, cfg *Config) *stream {
-	return &stream{exchange: x, topic: topic, memory: cfg.Memory, soft: cfg.Backlog, hard: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
+func newStream(x *exchange, topic string, cfg *Config, end func(error)) *stream {
+	return &stream{exchange: x, topic: topic, endRequest: end, soft: cfg.Backlog, hard: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
 }
 
 // Send implements session.Conn.
 func (s *stream) Send(m *wamp.Message) error {
+	if m.Type == wamp.Unsubscribed {
+		s.endRequest(errRevoked)
+		return nil
+	}
 	if m.Type != wamp.Event {
 		return s.exchange.Send(m)
 	}
@@ -51,7 +54,8 @@ func (s *stream) Send(m *wamp.Message) error {
 	if s.ended {
 		return transport.ErrClosed
 	}
-	if s.bytes > 0 && s.bytes+len(text) > s.hard || s.memory.Take(len(text)) != nil {
+	if s.bytes > 0 && s.bytes+len(text) > s.hard || !s.unread.take(cap(text)) {
+		s.endRequest(transport.ErrOverflow)
 		s.end()
 		return transport.ErrOverflow
 	}
@@ -107,7 +111,8 @@ func (s *stream) signal() {
 	}
 }
 
-// take returns the events that wait, or false when the stream has ended.
+// take returns the events that wait, or false when the stream has ended. Their memory counts until
+// they are written.
 func (s *stream) take() (events []waitingEvent, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +123,6 @@ func (s *stream) take() (events []waitingEvent, ok bool) {
 
 // drop forgets what waits. Called with mu held.
 func (s *stream) drop() {
-	s.memory.Give(s.bytes)
 	s.waiting, s.bytes = nil, 0
 	if s.room != nil {
 		close(s.room)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,12 +26,13 @@ const webhookParameter = "webhook"
 // webhookProofs are the headers with which senders of webhooks prove themselves. All but GitLab sign the body.
 var webhookProofs = []struct {
 	header string
+	scheme v1alpha1.SignatureScheme
 	read   func(r *http.Request, value string, now time.Time) (proves proof, why string)
 }{
-	{"X-Hub-Signature-256", gitHubProof},
-	{"X-Gitlab-Token", gitLabProof},
-	{"Stripe-Signature", stripeProof},
-	{"Webhook-Signature", standardProof},
+	{"X-Hub-Signature-256", v1alpha1.SchemeGitHub, gitHubProof},
+	{"X-Gitlab-Token", v1alpha1.SchemeGitLab, gitLabProof},
+	{"Stripe-Signature", v1alpha1.SchemeStripe, stripeProof},
+	{"Webhook-Signature", v1alpha1.SchemeStandardWebhooks, standardProof},
 }
 
 // secretHeaders are not passed on with a webhook.
@@ -40,7 +42,7 @@ var secretHeaders = []string{"Authorization", "Cookie", "X-Gitlab-Token", "X-Hub
 func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
 	for _, p := range webhookProofs {
 		if value := r.Header.Get(p.header); value != "" {
-			c = &Credentials{Method: auth.WampCRA, AuthID: authID}
+			c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
 			c.proves, why = p.read(r, value, now)
 			return c, why
 		}
@@ -144,5 +146,8 @@ func (q *request) webhook(body []byte) (*input, error) {
 	}
 	payload, err := wamp.NewPayload(wamp.JSON, nil, map[string]any{"headers": headers})
 	payload.Args = slices.Concat([]byte("["), value.Raw, []byte("]"))
+	if _, deep := wamp.ParseValue(wamp.JSON, payload.Args); deep != nil {
+		return nil, fmt.Errorf("the payload of the webhook cannot be an argument: %w", deep)
+	}
 	return &input{uri: q.uri, payload: payload}, err
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -24,13 +25,16 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 	} else if match, uri, ok = m.broker.HistoryTopic(id); !ok {
 		return result{}, noSuchSubscription(id)
 	}
-	if !a.caller.Allowed(auth.Subscribe, uri) {
-		return result{}, &cluster.Error{URI: wamp.ErrNotAuthorized, Message: a.caller.Denied(auth.Subscribe, uri)}
+	decision, answer := a.caller.Decide(access.Request{Action: auth.Subscribe, Match: match, URI: uri}, wamp.Dict{})
+	if !decision.Allows(auth.Subscribe) {
+		errorURI, text := a.caller.Denial(auth.Subscribe, uri)
+		return result{}, &cluster.Error{URI: errorURI, Message: text}
 	}
 	filter, err := a.filter()
 	if err != nil {
 		return result{}, err
 	}
+	filter.Answer = answer
 	if m.crossbar() {
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}

@@ -2,7 +2,9 @@ package meta
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,10 +45,31 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 	if id == a.caller.ID {
 		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
 	}
+	if m.evictStream(id) {
+		return result{}, nil
+	}
 	if _, ok := m.realm.Session(id); !ok || !m.realm.SendToSession(id, o.encode()) {
 		return result{}, noSuchSession(id)
 	}
 	return result{}, nil
+}
+
+// evictStream ends an event stream, which is a subscriber without a session. It returns false for
+// any other id.
+func (m *Meta) evictStream(id wamp.ID) bool {
+	if _, listed := m.realm.Session(id); listed {
+		return false
+	}
+	found := false
+	for s := range m.realm.Subscriptions {
+		if found = slices.Contains(s.Sessions, id); found {
+			break
+		}
+	}
+	if found {
+		m.broker.Evict(broker.Eviction{Session: id})
+	}
+	return found
 }
 
 // killMatching ends the sessions that wanted selects, except for the caller's own.
@@ -72,6 +95,9 @@ func (m *Meta) killByAuthID(a *arguments) (result, error) {
 		return result{}, err
 	}
 	killed, err := m.killMatching(a, 1, func(info *cluster.SessionInfo) bool { return info.AuthID == authID })
+	if err == nil && authID != "" {
+		m.broker.Evict(broker.Eviction{AuthID: authID})
+	}
 	return single(killed), err
 }
 
@@ -81,6 +107,9 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 		return result{}, err
 	}
 	killed, err := m.killMatching(a, 1, func(info *cluster.SessionInfo) bool { return info.AuthRole == role })
+	if err == nil && role != "" {
+		m.broker.Evict(broker.Eviction{AuthRole: role})
+	}
 	if m.crossbar() {
 		return single(killed), err
 	}
@@ -89,5 +118,8 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 
 func (m *Meta) killAll(a *arguments) (result, error) {
 	killed, err := m.killMatching(a, 0, func(*cluster.SessionInfo) bool { return true })
+	if err == nil {
+		m.broker.Evict(broker.Eviction{})
+	}
 	return single(len(killed)), err
 }

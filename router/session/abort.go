@@ -2,11 +2,9 @@ package session
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -55,16 +53,6 @@ func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence str
 		refusal.Payload = wamp.Payload{}
 		_ = s.conn.Send(refusal)
 	}
-}
-
-// NotAuthorized answers a request that Allowed does not permit.
-func (s *Session) NotAuthorized(of wamp.MessageType, request wamp.ID, action auth.Action, uri string) {
-	s.Refuse(of, request, wamp.ErrNotAuthorized, s.Denied(action, uri))
-}
-
-// Denied returns the text for an action that Allowed does not permit.
-func (s *Session) Denied(action auth.Action, uri string) string {
-	return fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
 }
 
 // sendClosing sends an ABORT or GOODBYE. Clients on RawSocket announce a maximum message size. When

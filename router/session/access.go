@@ -3,60 +3,9 @@ package session
 import (
 	"crypto/tls"
 
-	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-// Allowed reports whether the session's role may perform action on uri, by the current rules. Only
-// for the goroutine that reads the connection.
-func (s *Session) Allowed(action auth.Action, uri string) bool {
-	return s.Actions(action, uri)&action != 0
-}
-
-// Actions returns what the session's role may do on uri, by the current rules. Where an authorizer
-// decides, that is action alone, and the disclosure that belongs to it; the answer is waited for. Only
-// for the goroutine that reads the connection.
-func (s *Session) Actions(action auth.Action, uri string) auth.Action {
-	role := s.currentRole()
-	if by := role.Asks(wamp.Exact, uri); by != nil {
-		return s.authorize(by, action, wamp.Exact, uri)
-	}
-	return role.Actions(uri)
-}
-
-func (s *Session) currentRole() *auth.Role {
-	if rules := s.Access.Load(); rules != s.rules {
-		s.rules, s.role = rules, rules.Role(s.Identity.Role.Name)
-	}
-	return s.role
-}
-
-// authorize returns the answer of an authorizer. Disclosure is part of the answer on the request.
-func (s *Session) authorize(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string) auth.Action {
-	if s.Authorize == nil {
-		return 0
-	}
-	if action == auth.Disclose {
-		return s.authorized
-	}
-	s.authorized = s.Authorize(by, action, match, uri, s.in.Dict)
-	return s.authorized
-}
-
-// Undecided reports whether an authorizer decides on a URI. Only for the goroutine that reads the
-// connection.
-func (s *Session) Undecided(uri string) bool { return s.currentRole().Asks(wamp.Exact, uri) != nil }
-
-// AllowedPattern reports whether the session's role may perform action on every URI that the
-// pattern matches.
-func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri string) bool {
-	role := s.currentRole()
-	if by := role.Asks(match, uri); by != nil {
-		return s.authorize(by, action, match, uri)&action != 0
-	}
-	return role.AllowsPattern(action, match, uri)
-}
 
 // Crossbar reports whether the client gets the answers of Crossbar.io where these differ from the
 // WAMP specification, by the current rules. It may be called from any goroutine.

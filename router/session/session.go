@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -91,6 +92,8 @@ type Config struct {
 	// Ended, when not nil, is called for clients that the router refuses, aborts or drops. It is
 	// called from any goroutine.
 	Ended func(Ending)
+	// Authorizers decide for roles that have one. Nil refuses their requests.
+	Authorizers *access.Authorizers
 }
 
 func (c Config) withDefaults() Config {
@@ -120,8 +123,8 @@ type Session struct {
 	Identity auth.Identity
 	// Access is the current rules of the realm. It is replaced when they are reloaded.
 	Access *atomic.Pointer[auth.Realm]
-	// Authorize returns what an authorizer allows. It may take some seconds, after it has called
-	// Via().BeforeWait. Options are those of the request.
+	// Authorize replaces Config.Authorizers when it is set. It may take some seconds.
+	// Options are those of the request.
 	Authorize func(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string, options wamp.Dict) auth.Action
 
 	cfg       Config
@@ -152,12 +155,12 @@ type Session struct {
 	in              wamp.Message
 	frame           []byte // the message that in aliases
 	ahead           readAheadQueue
-	challengeMethod string      // the method of the CHALLENGE
-	authorized      auth.Action // the last answer of an authorizer
-	left            bool        // handler.Leave was called
-	reused          bool        // the connection had a session before
-	large           bool        // frame is a large message
+	challengeMethod string // the method of the CHALLENGE
+	left            bool   // handler.Leave was called
+	reused          bool   // the connection had a session before
+	large           bool   // frame is a large message
 	continues       bool
+	accessState
 }
 
 // New returns the session of a connection. ctx ends when the router stops.

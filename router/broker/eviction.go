@@ -1,0 +1,50 @@
+package broker
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Eviction selects event streams that have to end. They are in no list of sessions, so every replica
+// gets it. The zero value selects all.
+type Eviction struct {
+	Session          wamp.ID
+	AuthID, AuthRole string
+}
+
+// Selects reports whether the stream of a session has to end.
+func (v Eviction) Selects(s *session.Session) bool {
+	return (v.Session == 0 || v.Session == s.ID) && (v.AuthID == "" || v.AuthID == s.Identity.AuthID) &&
+		(v.AuthRole == "" || v.AuthRole == s.Identity.Role.Name)
+}
+
+// evictionTopic carries evictions between replicas. Clients cannot publish to it. No subscriber is
+// eligible for its events, so routers that do not know it drop them.
+const evictionTopic = "wamp.router.evict"
+
+// OnEviction sets the function that ends streams. It must not block. Call it before the broker is used.
+func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
+
+// Evict ends event streams on all replicas.
+func (b *Broker) Evict(v Eviction) {
+	e := &cluster.Event{
+		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
+		Options: wamp.MustDict(wamp.CBOR, map[string]any{
+			"eligible": []any{}, "session": uint64(v.Session), "authid": v.AuthID, "authrole": v.AuthRole,
+		}),
+	}
+	b.evicted(e)
+	b.realm.Publish(e)
+}
+
+func (b *Broker) evicted(e *cluster.Event) {
+	if b.evict == nil {
+		return
+	}
+	id, _ := e.Options.Uint("session")
+	v := Eviction{Session: wamp.ID(id)}
+	v.AuthID, _ = e.Options.Str("authid")
+	v.AuthRole, _ = e.Options.Str("authrole")
+	b.evict(v)
+}

@@ -1,0 +1,88 @@
+package broker
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func (s *subscription) request() access.Request {
+	return access.Request{Action: auth.Subscribe, Match: s.match, URI: s.uri}
+}
+
+// forbidden reports whether the subscription has to be revoked.
+func (s *subscription) forbidden() bool {
+	return access.Decide(s.client.session.Role(), s.request(), s.answer.Load()).Refuses(auth.Subscribe)
+}
+
+// receives reports whether the subscriber may get an event on a topic.
+func (s *subscription) receives(topic string) bool {
+	return access.Receives(s.client.session.Role(), topic, s.answer.Load())
+}
+
+// permitted is receives for a subscription to one topic. It only compares pointers while the rules
+// are unchanged. Called with mu held.
+func (s *subscription) permitted() bool {
+	if rules := s.client.session.Access.Load(); rules != s.rules || rules == nil {
+		if !s.receives(s.uri) {
+			return false
+		}
+		s.rules = rules
+	}
+	return true
+}
+
+// mayReceive is receives for a subscription to a pattern. It looks up the permissions once for
+// consecutive subscribers of one role.
+func (d *delivery) mayReceive(s *subscription) bool {
+	to := s.client.session
+	rules, role := to.Access.Load(), to.Identity.Role.Name
+	if d.rules == nil || d.rules != rules || d.role != role {
+		d.rules, d.role = rules, role
+		d.decision = access.Decide(rules.Role(role), access.Request{Action: auth.Subscribe, URI: d.event.Topic}, nil)
+	}
+	return d.decision.With(s.answer.Load()).Allows(auth.Subscribe)
+}
+
+// Grants returns the subscriptions of the session. It may be called from any goroutine.
+func (c *Client) Grants() []access.Grant {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	grants := make([]access.Grant, 0, len(c.subscriptions))
+	for _, s := range c.subscriptions {
+		grants = append(grants, access.Grant{Request: s.request(), Answer: &s.answer})
+	}
+	return grants
+}
+
+// Recheck revokes the subscriptions that are no longer allowed. It may be called from any goroutine.
+func (c *Client) Recheck() {
+	for _, g := range c.Grants() {
+		c.RecheckGrant(g.Request)
+	}
+}
+
+// RecheckGrant is Recheck for one subscription.
+func (c *Client) RecheckGrant(r access.Request) {
+	if s := c.subscriptionTo(r.Match, r.URI); s != nil && s.forbidden() {
+		s.revoking.Store(true)
+		c.Revoke(s.id, wamp.ErrNotAuthorized)
+	}
+}
+
+// History is [Broker.History] for a subscription of the session. It is empty when that has ended.
+func (c *Client) History(match wamp.Match, uri string, f Filter) (events []*cluster.Event, full bool) {
+	s := c.subscriptionTo(match, uri)
+	if s == nil {
+		return nil, false
+	}
+	f.Answer = s.answer.Load()
+	return c.broker.History(c.session, match, uri, f)
+}
+
+func (c *Client) subscriptionTo(match wamp.Match, uri string) *subscription {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.subscriptions[cluster.SubscriptionID(c.broker.name, match, uri)]
+}

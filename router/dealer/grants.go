@@ -1,0 +1,42 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Recheck applies the current rules to a registration of the session. It revokes a registration
+// that is no longer allowed, and hides callers from a callee that may no longer know them. It may
+// be called from any goroutine.
+func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
+	cl.mu.Lock()
+	reg := cl.registrations[registration]
+	if reg == nil {
+		cl.mu.Unlock()
+		return
+	}
+	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.answer.Load())
+	reg.anonymous = !d.Allows(auth.Disclose)
+	cl.mu.Unlock()
+	if d.Refuses(auth.Register) {
+		cl.Revoke(registration, wamp.ErrNotAuthorized)
+	}
+}
+
+// RecheckGrant is Recheck for one of Grants.
+func (cl *Client) RecheckGrant(r access.Request) {
+	cl.Recheck(cluster.RegistrationID(cl.dealer.name, r.Match, r.URI), r.Match, r.URI)
+}
+
+// Grants returns the registrations of the session. It may be called from any goroutine.
+func (cl *Client) Grants() []access.Grant {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	grants := make([]access.Grant, 0, len(cl.registrations))
+	for _, reg := range cl.registrations {
+		grants = append(grants, access.Grant{Request: access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, Answer: &reg.answer})
+	}
+	return grants
+}

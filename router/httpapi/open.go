@@ -1,0 +1,83 @@
+package httpapi
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/session"
+)
+
+// errRevoked is why a request ends whose sender has lost its access.
+var errRevoked = errors.New("the realm no longer admits the sender of this request")
+
+// admitted holds the requests of a realm from their authentication to their end.
+type admitted struct {
+	mu       sync.Mutex
+	requests map[*request]struct{}
+}
+
+func (a *admitted) add(q *request) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.requests == nil {
+		a.requests = map[*request]struct{}{}
+	}
+	a.requests[q] = struct{}{}
+}
+
+func (a *admitted) remove(q *request) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.requests, q)
+}
+
+func (a *admitted) all() []*request {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Keys(a.requests))
+}
+
+// Recheck ends the requests and streams that the current rules no longer allow.
+func (r *Realm) Recheck() {
+	for _, q := range r.admitted.all() {
+		q.recheck()
+	}
+}
+
+func (q *request) recheck() {
+	if rules := q.realm.Access.Load(); !rules.HTTP() || !rules.StillAdmits(q.session.Identity) {
+		q.end(errRevoked)
+	} else if q.subscriber != nil {
+		q.subscriber.Recheck()
+	}
+}
+
+// Evict ends the selected streams.
+func (r *Realm) Evict(v broker.Eviction) {
+	for _, q := range r.admitted.all() {
+		if q.stream != nil && v.Selects(q.session) {
+			q.end(errRevoked)
+		}
+	}
+}
+
+// Streams returns the sessions of the open event streams, with their subscribers.
+func (r *Realm) Streams() map[*session.Session]*broker.Client {
+	streams := map[*session.Session]*broker.Client{}
+	for _, q := range r.admitted.all() {
+		if q.subscriber != nil {
+			streams[q.session] = q.subscriber
+		}
+	}
+	return streams
+}
+
+// end ends a request, even while its client does not read. It does not block, and may be called from
+// any goroutine.
+func (q *request) end(cause error) {
+	q.cancel(cause)
+	q.output.interrupt()
+}

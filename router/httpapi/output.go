@@ -1,0 +1,68 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// writeChunk is how much of an answer is written at once, so that a client's progress is visible.
+	writeChunk = 64 << 10
+	// stallTime is how long a client may take for a chunk before it counts as not reading.
+	stallTime = 250 * time.Millisecond
+	// interruptGrace lets a write to a client that reads finish, so that its stream ends in order.
+	interruptGrace = 20 * time.Millisecond
+)
+
+// output writes an answer. Other goroutines can watch and interrupt it.
+type output struct {
+	w http.ResponseWriter
+
+	mu    sync.Mutex
+	since time.Time // when the current write began; zero between writes
+}
+
+// write writes text until ctx ends, and reports whether all was written.
+func (o *output) write(ctx context.Context, text []byte) bool {
+	for chunk := range slices.Chunk(text, writeChunk) {
+		if !o.watch(ctx, func() error { _, err := o.w.Write(chunk); return err }) {
+			return false
+		}
+	}
+	return true
+}
+
+func (o *output) flush(ctx context.Context) bool {
+	return o.watch(ctx, http.NewResponseController(o.w).Flush)
+}
+
+func (o *output) watch(ctx context.Context, write func() error) bool {
+	o.mark(time.Now())
+	defer o.mark(time.Time{})
+	return ctx.Err() == nil && write() == nil
+}
+
+func (o *output) mark(since time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.since = since
+}
+
+// stalled reports whether the client has stopped reading.
+func (o *output) stalled() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return !o.since.IsZero() && time.Since(o.since) >= stallTime
+}
+
+// interrupt ends a write that is blocked. Cancel its context first.
+func (o *output) interrupt() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.since.IsZero() {
+		_ = http.NewResponseController(o.w).SetWriteDeadline(time.Now().Add(interruptGrace))
+	}
+}

@@ -1,0 +1,111 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+)
+
+// errNoMemory is why a request ends whose answer or events do not fit in the router's memory.
+var errNoMemory = errors.New("the router has no memory left for the answer (limits.memory)")
+
+// unread counts the results and events that HTTP clients have yet to read. They may take three eighths
+// of the router's memory, and one eighth while that is used up. Beyond it clients are dropped, so that
+// those that read are still served. A small amount may always wait for each.
+type unread struct {
+	memory *budget.Budget
+
+	mu    sync.Mutex
+	bytes int64
+	large map[*account]struct{} // those that hold more than budget.Small
+}
+
+// account is the part of one request.
+type account struct {
+	of      *unread
+	stalled func() bool
+	drop    func(cause error) // must not block
+
+	// Guarded by of.mu.
+	bytes  int
+	closed bool
+}
+
+// take counts n bytes. When they do not fit, it drops the request and returns false.
+func (a *account) take(n int) bool {
+	u := a.of
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if a.closed {
+		return false
+	}
+	if a.bytes+n > budget.Small {
+		if !u.fits(n) && !u.makeRoom(a, n) {
+			a.evict()
+			return false
+		}
+		u.large[a] = struct{}{}
+	}
+	a.bytes += n
+	u.bytes += int64(n)
+	u.memory.Force(n)
+	return true
+}
+
+func (u *unread) fits(n int) bool {
+	limit, after := u.memory.Limit(), u.bytes+int64(n)
+	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
+}
+
+// makeRoom drops clients that do not read or that hold twice as much as the taker would, the largest
+// first. It reports whether n bytes fit then.
+func (u *unread) makeRoom(taker *account, n int) bool {
+	var slow []*account
+	for a := range u.large {
+		if a != taker && (a.bytes >= 2*(taker.bytes+n) || a.stalled()) {
+			slow = append(slow, a)
+		}
+	}
+	slices.SortFunc(slow, func(a, b *account) int { return cmp.Compare(b.bytes, a.bytes) })
+	for _, a := range slow {
+		if a.evict(); u.fits(n) {
+			return true
+		}
+	}
+	return false
+}
+
+// give returns bytes that were written.
+func (a *account) give(n int) {
+	a.of.mu.Lock()
+	defer a.of.mu.Unlock()
+	if !a.closed {
+		a.release(n)
+	}
+}
+
+// close returns all bytes. Later calls of take fail.
+func (a *account) close() {
+	a.of.mu.Lock()
+	defer a.of.mu.Unlock()
+	a.closed = true
+	a.release(a.bytes)
+}
+
+// evict closes the account and drops its request. Called with of.mu held, like release.
+func (a *account) evict() {
+	a.closed = true
+	a.release(a.bytes)
+	a.drop(errNoMemory)
+}
+
+func (a *account) release(n int) {
+	a.of.bytes -= int64(n)
+	a.of.memory.Give(n)
+	if a.bytes -= n; a.bytes <= budget.Small {
+		delete(a.of.large, a)
+	}
+}

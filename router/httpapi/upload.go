@@ -1,0 +1,91 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/bits"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+// uploads limits how much of the router's memory large request bodies can take. A body reserves its whole
+// size here before it is read, so bodies never wait for each other when they are half read.
+type uploads struct {
+	verified *budget.Budget // of authenticated senders, including anonymous ones
+	signed   *budget.Budget // of senders that are unknown until the body is complete
+}
+
+// newUploads returns the limits for all realms together.
+func newUploads(memory int64) uploads {
+	all := budget.New(memory/8*3, nil)
+	return uploads{verified: all, signed: budget.New(memory/4, all)}
+}
+
+// part returns the limits of one realm.
+func (u uploads) part() uploads {
+	return uploads{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
+}
+
+// upload is a request body that calls reserve when it turns out to be large.
+type upload struct {
+	io.ReadCloser
+	read    int
+	reserve func() error // nil once it was called
+}
+
+func (u *upload) Read(p []byte) (int, error) {
+	if reserve := u.reserve; reserve != nil && u.read >= budget.Small {
+		u.reserve = nil
+		if err := reserve(); err != nil {
+			return 0, errors.Join(transport.ErrNoMemory, err)
+		}
+	}
+	n, err := u.ReadCloser.Read(p)
+	u.read += n
+	return n, err
+}
+
+// readBody returns the body, which is valid until releaseBody. It returns false when it has answered.
+func (q *request) readBody(signed bool) ([]byte, bool) {
+	if original := q.r.Body; q.r.ContentLength < 0 || q.r.ContentLength > budget.Small {
+		q.r.Body = &upload{ReadCloser: original, reserve: func() error { return q.reserveBody(signed) }}
+		defer func() { q.r.Body = original }()
+	}
+	body, release, failed := q.r.ReadBody(q.w)
+	if failed != nil {
+		q.refuse(failed.Status, bodyErrors[failed.Status], failed.Reason)
+		return nil, false
+	}
+	q.releases = append(q.releases, release)
+	return body, true
+}
+
+func (q *request) reserveBody(signed bool) error {
+	in := q.realm
+	in.uploadsOnce.Do(func() { in.uploads = q.server.uploads.part() })
+	quota := in.uploads.verified
+	if signed {
+		quota = in.uploads.signed
+	}
+	size := q.server.cfg.MaxBody
+	if length := q.r.ContentLength; length > 0 {
+		size = min(size, 1<<bits.Len64(uint64(length))) // the buffer doubles
+	}
+	ctx, cancel := context.WithTimeout(q.ctx, q.server.cfg.Sessions.HandshakeTimeout)
+	defer cancel()
+	if err := quota.Acquire(ctx, size); err != nil {
+		return err
+	}
+	q.releases = append(q.releases, func() { quota.Give(size) })
+	return nil
+}
+
+// releaseBody returns the memory of the body. Nothing may refer to it afterwards.
+func (q *request) releaseBody() {
+	for _, release := range q.releases {
+		release()
+	}
+	q.releases = nil
+}

@@ -1,0 +1,99 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// Timeout is how long an authorizer may take, including the wait until it is registered.
+	Timeout = 5 * time.Second
+	// retryEvery is how often a question for an authorizer that is not registered is sent again.
+	retryEvery = 50 * time.Millisecond
+)
+
+// Authorizers calls the authorizers of all realms. It is safe for concurrent use.
+type Authorizers struct {
+	caller auth.Caller
+	log    *slog.Logger
+	lines  lines.Limit
+
+	cleared sync.Map // the realm of authorizers: *atomic.Uint64
+	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for
+	// them again.
+	absent sync.Map // auth.Authorizer: struct{}
+}
+
+// NewAuthorizers returns the authorizers that caller reaches.
+func NewAuthorizers(caller auth.Caller, log *slog.Logger) *Authorizers {
+	return &Authorizers{caller: caller, log: log}
+}
+
+// Clear outdates all answers of the authorizers that are registered in a realm.
+func (z *Authorizers) Clear(realm string) {
+	count, _ := z.cleared.LoadOrStore(realm, new(atomic.Uint64))
+	count.(*atomic.Uint64).Add(1)
+}
+
+func (z *Authorizers) clears(realm string) uint64 {
+	if count, ok := z.cleared.Load(realm); ok {
+		return count.(*atomic.Uint64).Load()
+	}
+	return 0
+}
+
+// Current reports whether there is an answer, and Clear has not outdated it.
+func (z *Authorizers) Current(a *Answer) bool {
+	return a != nil && (z == nil || a.clears == z.clears(a.By.Realm))
+}
+
+// Ask returns the answer to a question about the described session. It blocks for up to Timeout.
+func (z *Authorizers) Ask(ctx context.Context, session map[string]any, q *Question) *Answer {
+	if q.tooLarge {
+		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
+	}
+	clears := z.clears(q.By.Realm)
+	a, err := z.call(ctx, session, q)
+	a.By, a.Err, a.clears, a.options = q.By, err, clears, q.keptOptions()
+	if err != nil && ctx.Err() == nil {
+		if ok, leftOut := z.lines.Take(time.Now()); ok {
+			z.log.Warn("authorizer gives no answer, the request is refused",
+				"realm", q.By.Realm, "procedure", q.By.Procedure, "error", err, "leftOut", leftOut)
+		}
+	}
+	return &a
+}
+
+// call calls the authorizer. While it is not registered, as when it restarts, call waits for it.
+func (z *Authorizers) call(ctx context.Context, session map[string]any, q *Question) (Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	// The options stay encoded: as Go values they can take 60 times the memory.
+	question := []any{session, q.URI, q.Action.String(), wamp.Value(q.options)}
+	for {
+		args, kwargs, err := z.caller.CallInternal(ctx, q.By.Realm, q.By.Procedure, question, nil)
+		if err == nil {
+			z.absent.Delete(q.By)
+			return readAnswer(q.Action, args, kwargs)
+		}
+		if _, known := z.absent.Load(q.By); known || !errors.Is(err, auth.ErrUnreachable) {
+			return Answer{}, err
+		}
+		select {
+		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				z.absent.Store(q.By, struct{}{})
+			}
+			return Answer{}, err
+		case <-time.After(retryEvery):
+		}
+	}
+}

@@ -1,0 +1,81 @@
+// Package access decides what a client may do. Sessions, HTTP requests, event streams, the history,
+// retained events and testaments all use [Decide], both when a request arrives and when the rules
+// change. What outlives its request keeps the authorizer's [Answer] for that.
+package access
+
+import (
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Request is an action on a URI or a pattern.
+type Request struct {
+	Action auth.Action
+	Match  wamp.Match
+	URI    string
+}
+
+// Decision is the result of Decide.
+type Decision struct {
+	// May is the allowed actions, with those for disclosure.
+	May auth.Action
+	// Ask is the authorizer whose answer is missing. May is then what is allowed without it.
+	Ask *auth.Authorizer
+}
+
+// Allows reports whether the action is allowed.
+func (d Decision) Allows(action auth.Action) bool { return d.May&action != 0 }
+
+// Refuses reports whether the action is forbidden, whatever an authorizer answers.
+func (d Decision) Refuses(action auth.Action) bool { return d.Ask == nil && !d.Allows(action) }
+
+// Decide returns what a role may do. The answer is that of an authorizer to the same request, or nil.
+// It counts only while the role has that authorizer, and never overrides a permission. A nil role may
+// do nothing.
+//
+// The callee of a pattern gets all its calls, so it needs the permission for all URIs. A subscriber
+// needs it for the text of the pattern, and Receives selects its events.
+func Decide(role *auth.Role, r Request, answer *Answer) (d Decision) {
+	switch {
+	case r.Match == wamp.Exact:
+		d = Decision{May: role.Actions(r.URI), Ask: role.Asks(wamp.Exact, r.URI)}
+	case r.Action == auth.Subscribe:
+		if d = Decide(role, Request{Action: r.Action, URI: r.URI}, nil); !d.Refuses(r.Action) {
+			d.Ask = role.AsksAboutRest(r.Match, r.URI)
+		}
+	default:
+		d.Ask = role.Asks(r.Match, r.URI)
+		for _, action := range []auth.Action{r.Action, auth.Disclose} {
+			if role.AllowsPattern(action, r.Match, r.URI) {
+				d.May |= action
+			}
+		}
+	}
+	return d.With(answer)
+}
+
+// With returns the decision after an answer, which may be nil or from another authorizer.
+func (d Decision) With(answer *Answer) Decision {
+	switch {
+	case d.Ask == nil || answer == nil || answer.By != *d.Ask:
+		return d
+	case answer.Err != nil:
+		return Decision{} // a subscription to only the permitted topics would lose events unnoticed
+	}
+	return Decision{May: d.May | answer.May}
+}
+
+// Receives reports whether a subscriber gets the events of a topic. The answer is that to its
+// subscription, which may be to a pattern.
+func Receives(role *auth.Role, topic string, answer *Answer) bool {
+	return Decide(role, Request{Action: auth.Subscribe, URI: topic}, answer).Allows(auth.Subscribe)
+}
+
+// Grant is a request whose effect lasts: a subscription or a registration.
+type Grant struct {
+	Request
+	// Answer holds nil where permissions decided.
+	Answer *atomic.Pointer[Answer]
+}

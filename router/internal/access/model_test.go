@@ -1,0 +1,117 @@
+package access_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+var (
+	actions = []string{"call", "register", "publish", "subscribe"}
+	uris    = []string{"a", "a.a", "a.a.a", "a.a.b", "a.ab", "a.b", "a.b.a", "b", "b.a", "b.a.b"}
+	// patterns are by match. Many have the text of a URI, which is where exact and pattern get confused.
+	patterns = map[string][]string{
+		"exact":    uris,
+		"prefix":   {"a", "a.", "a.a", "a.a.", "a.b", "b", "b.a"},
+		"wildcard": {"a.", ".a", "a..a", ".a.b", "a.a.", "a.b"},
+	}
+	matchKinds = []string{"exact", "prefix", "wildcard"}
+)
+
+// model is a role and its authorizer as docs/authentication.md describes them. It shares no code with
+// the router.
+type model struct {
+	permissions []permission      // with different patterns, and at most one wildcard
+	authorizer  map[question]bool // nil without one
+	cache       bool
+}
+
+type permission struct {
+	match, uri string
+	allow      []string
+}
+
+func newModel(r *rand.Rand) *model {
+	m := &model{cache: r.IntN(2) == 0}
+	for i, match := range matchKinds {
+		for _, k := range r.Perm(len(patterns[match]))[:r.IntN(4-i)] {
+			allow := slices.DeleteFunc(slices.Clone(actions), func(string) bool { return r.IntN(3) == 0 })
+			m.permissions = append(m.permissions, permission{match, patterns[match][k], allow})
+		}
+	}
+	if r.IntN(5) > 0 {
+		m.authorizer = map[question]bool{}
+		for _, action := range actions {
+			for _, q := range questions(action) {
+				m.authorizer[q] = r.IntN(2) == 0
+			}
+		}
+	}
+	return m
+}
+
+func questions(action string) (all []question) {
+	for _, match := range matchKinds {
+		for _, uri := range patterns[match] {
+			all = append(all, question{action, match, uri})
+		}
+	}
+	return all
+}
+
+// role returns the fields of the role in YAML.
+func (m *model) role() string {
+	list := []string{"{uri: wamp.session.add_testament, allow: [call]}", "{uri: wamp.subscription.get_events, allow: [call]}"}
+	for _, p := range m.permissions {
+		list = append(list, fmt.Sprintf("{uri: %q, match: %s, allow: [%s]}", p.uri, p.match, strings.Join(p.allow, ", ")))
+	}
+	role := "permissions: [" + strings.Join(list, ", ") + "]"
+	if m.authorizer != nil {
+		role += ", " + withAuthorizer
+	}
+	return role
+}
+
+func (m *model) answer(q question) any {
+	return map[string]any{"allow": m.authorizer[q], "cache": m.cache}
+}
+
+func matches(match, pattern, uri string) bool {
+	switch match {
+	case "prefix":
+		return strings.HasPrefix(uri, pattern)
+	case "wildcard":
+		return slices.EqualFunc(strings.Split(pattern, "."), strings.Split(uri, "."), func(p, u string) bool { return p == "" || p == u })
+	}
+	return pattern == uri
+}
+
+// allows reports whether a request may affect a URI: by the permissions for the URI, or without any by
+// the authorizer's answer to the request.
+func (m *model) allows(q question, uri string) bool {
+	best := map[string]permission{}
+	for _, p := range m.permissions {
+		if matches(p.match, p.uri, uri) && len(p.uri) > len(best[p.match].uri) {
+			best[p.match] = p
+		}
+	}
+	if p, ok := best["exact"]; ok {
+		return slices.Contains(p.allow, q.action)
+	}
+	for _, p := range best {
+		if !slices.Contains(p.allow, q.action) {
+			return false
+		}
+	}
+	return len(best) > 0 || m.authorizer[q]
+}
+
+func (m *model) admits(q question) bool { return m.allows(q, q.uri) }
+
+// events returns the topics whose events a subscription gets.
+func (m *model) events(q question) []string {
+	return slices.DeleteFunc(slices.Clone(uris), func(topic string) bool {
+		return !m.admits(q) || !matches(q.match, q.uri, topic) || !m.allows(q, topic)
+	})
+}

@@ -1,0 +1,158 @@
+package access_test
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var seeds = flag.Uint64("access.seeds", 12, "how many roles TestEveryWayInAgreesWithTheModel generates")
+
+// Generated roles and authorizers give the decisions of the model by every way in, and again after both
+// were replaced.
+func TestEveryWayInAgreesWithTheModel(t *testing.T) {
+	t.Parallel()
+	for seed := range *seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			first, second := newModel(random), newModel(random)
+			t.Logf("roles:\n%s\n%s", first.role(), second.role())
+			runSite(t, first.role(), func(_ *testing.T, s *site) {
+				s.answer(first.answer)
+				ann := s.ann() // one session, so that its cache has the answers to similar requests
+				s.checkRequests(ann, first)
+				s.checkRegistrations(ann, first)
+				inboxes := s.checkStoredEvents(ann, first)
+				s.checkEvents(inboxes, first)
+
+				s.Declare(documents(`permissions: [{uri: "", match: prefix, allow: [register, subscribe]}]`))
+				s.answer(second.answer) // unused for now, so that no mixture of the two models revokes anything
+				time.Sleep(settle)
+				s.Declare(documents(second.role()))
+				time.Sleep(settle)
+				s.checkEvents(inboxes, second)
+				s.checkRemainder(ann, first, second)
+			})
+		})
+	}
+}
+
+func (s *site) compare(way string, q question, got, want any) {
+	s.t.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		s.t.Errorf("%v by %s: got %v, want %v", q, way, got, want)
+	}
+}
+
+func allowed(_ any, err error) bool { return wamptest.URI(err) != wamp.ErrNotAuthorized }
+
+func (s *site) checkRequests(ann *wamptest.Client, m *model) {
+	for _, uri := range uris {
+		call, publish := question{"call", "exact", uri}, question{"publish", "exact", uri}
+		s.compare("session", call, allowed(ann.Call(uri)), m.admits(call))
+		s.compare("session", publish, allowed(ann.Publish(uri, nil, uri)), m.admits(publish))
+		s.compare("testament", publish, allowed(ann.Call("wamp.session.add_testament", uri, []any{uri}, map[string]any{})), m.admits(publish))
+		for _, q := range []question{call, publish} {
+			s.compare("HTTP", q, s.status(http.MethodPost, q.action+"/"+uri, `["`+uri+`"]`, asAnn) != http.StatusForbidden, m.admits(q))
+		}
+	}
+}
+
+func (s *site) checkRegistrations(ann *wamptest.Client, m *model) {
+	for _, q := range questions("register") {
+		registered := allowed(ann.Register(q.uri, map[string]any{"match": q.match}, nil))
+		s.checkRegistration(q, registered, m.admits(q), m)
+	}
+}
+
+// checkRegistration compares an exact registration with want. A pattern must match no forbidden URI.
+func (s *site) checkRegistration(q question, registered, want bool, m *model) {
+	if q.match == "exact" {
+		s.compare("session", q, registered, want)
+	}
+	for _, uri := range uris {
+		if registered && matches(q.match, q.uri, uri) && !m.allows(q, uri) {
+			s.t.Errorf("%v gets the calls of %s", q, uri)
+		}
+	}
+}
+
+func (s *site) publishAll() {
+	for _, uri := range uris {
+		s.must(s.backend.Publish(uri, map[string]any{"retain": true}, uri))
+	}
+	time.Sleep(settle)
+}
+
+// checkStoredEvents subscribes in every way, and returns the inboxes by request and way.
+func (s *site) checkStoredEvents(ann *wamptest.Client, m *model) map[question]map[string]*inbox {
+	s.publishAll()
+	inboxes := map[question]map[string]*inbox{}
+	for _, q := range questions("subscribe") {
+		inboxes[q] = map[string]*inbox{
+			"session":        subscribe(ann, q.uri, map[string]any{"match": q.match, "get_retained": true}),
+			"stream":         s.stream(q.uri + "?get_retained=true&match=" + q.match),
+			"resumed stream": s.stream(q.uri+"?match="+q.match, "Last-Event-ID: 1-1"),
+			"get_events":     s.history(ann, q),
+		}
+	}
+	time.Sleep(settle)
+	for q, ways := range inboxes {
+		for way, in := range ways {
+			s.compare(way, q, in.admitted, m.admits(q))
+			s.compare(way+", stored events", q, in.take(), m.events(q))
+		}
+		maps.DeleteFunc(ways, func(way string, in *inbox) bool { return way == "get_events" || !in.admitted })
+	}
+	return inboxes
+}
+
+func (s *site) history(ann *wamptest.Client, q question) *inbox {
+	id, err := s.backend.SubscribeWith(q.uri, map[string]any{"match": q.match}, func(*wamptest.Message) {})
+	s.must(id, err)
+	result, err := ann.Call("wamp.subscription.get_events", id)
+	in := &inbox{admitted: err == nil}
+	if in.admitted {
+		for _, event := range result.Args {
+			in.add(event.(map[string]any)["args"].([]any)[0])
+		}
+	}
+	return in
+}
+
+func (s *site) checkEvents(inboxes map[question]map[string]*inbox, m *model) {
+	s.publishAll()
+	for q, ways := range inboxes {
+		for way, in := range ways {
+			s.compare(way+", new events", q, in.take(), m.events(q))
+			if way != "session" {
+				s.compare(way+", ended", q, in.ended.Load(), !m.admits(q))
+			}
+		}
+	}
+}
+
+// checkRemainder checks which registrations and testaments from the first rules remain under the second.
+func (s *site) checkRemainder(ann *wamptest.Client, first, second *model) {
+	for _, q := range questions("register") {
+		found, err := s.backend.Call("wamp.registration.lookup", q.uri, map[string]any{"match": q.match})
+		s.must(found, err)
+		s.checkRegistration(q, found.Args[0] != nil, first.admits(q) && second.admits(q), second)
+	}
+	all := subscribe(s.backend, "", map[string]any{"match": "prefix"})
+	ann.Kill()
+	time.Sleep(settle)
+	published := all.take()
+	for _, uri := range uris {
+		q := question{"publish", "exact", uri}
+		s.compare("testament, published", q, slices.Contains(published, uri), first.admits(q) && second.admits(q))
+	}
+}

@@ -1,0 +1,140 @@
+package access_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+)
+
+const mayListen = "permissions: [{uri: a.news, allow: [subscribe]}]"
+
+func TestStreamsEndWithTheirAccess(t *testing.T) {
+	t.Parallel()
+	edit := func(from, to string) func(*site) {
+		return func(s *site) { s.Declare(strings.ReplaceAll(documents(mayListen), from, to)) }
+	}
+	call := func(procedure string, args ...any) func(*site) {
+		return func(s *site) { s.must(s.backend.Call(procedure, args...)) }
+	}
+	subscriber := func(s *site) (subscription, id any) {
+		found, err := s.backend.Call("wamp.subscription.lookup", "a.news")
+		s.must(found, err)
+		list, err := s.backend.Call("wamp.subscription.list_subscribers", found.Args[0])
+		s.must(list, err)
+		return found.Args[0], list.Args[0].([]any)[0]
+	}
+	for name, c := range map[string]struct {
+		role   string
+		change func(*site)
+		ends   bool
+	}{
+		"permission removed":    {mayListen, edit("a.news", "a.other"), true},
+		"http removed":          {mayListen, edit("  http: {}\n", ""), true},
+		"principal removed":     {mayListen, edit("authid: ann", "authid: bob"), true},
+		"realm removed":         {mayListen, edit("realm1", "realm2"), true},
+		"unrelated change":      {mayListen, edit("a.push", "a.pull"), false},
+		"authorizer takes over": {mayListen, edit(mayListen, withAuthorizer), false},
+		"authorizer refuses":    {withAuthorizer, func(s *site) { s.answer(func(question) any { return false }) }, true},
+		"authorizer confirms":   {withAuthorizer, func(s *site) { s.answer(func(question) any { return true }) }, false},
+		"authorizer fails":      {withAuthorizer, func(s *site) { s.answer(func(question) any { return 7 }) }, false},
+		"authorizer refuses after failing": {withAuthorizer, func(s *site) {
+			s.answer(func(question) any { return 7 })
+			time.Sleep(3 * access.Timeout)
+			refuse := func(question) any { return false }
+			s.decide.Store(&refuse)
+		}, true},
+		"kill_by_authid":   {mayListen, call("wamp.session.kill_by_authid", "ann"), true},
+		"another authid":   {mayListen, call("wamp.session.kill_by_authid", "bob"), false},
+		"kill_by_authrole": {mayListen, call("wamp.session.kill_by_authrole", "user"), true},
+		"kill_all":         {mayListen, call("wamp.session.kill_all"), true},
+		"kill": {mayListen, func(s *site) {
+			_, id := subscriber(s)
+			call("wamp.session.kill", id)(s)
+		}, true},
+		"remove_subscriber": {mayListen, func(s *site) {
+			subscription, id := subscriber(s)
+			call("wamp.subscription.remove_subscriber", subscription, id)(s)
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runSite(t, c.role, func(t *testing.T, s *site) {
+				in := s.stream("a.news")
+				c.change(s)
+				time.Sleep(settle)
+				if !in.admitted || in.ended.Load() != c.ends {
+					t.Fatalf("admitted: %t, ended: %t", in.admitted, in.ended.Load())
+				}
+				if !c.ends {
+					s.must(s.backend.Publish("a.news", nil, "more"))
+					s.Eventually("the next event arrives", func() bool { return len(in.take()) == 1 })
+				}
+			})
+		})
+	}
+}
+
+func TestCallOfRemovedPrincipalEnds(t *testing.T) {
+	t.Parallel()
+	runSite(t, withAuthorizer, func(t *testing.T, s *site) {
+		s.must(s.backend.Register("a.slow", nil, func(*wamptest.Message) {
+			s.Declare(strings.Replace(documents(withAuthorizer), "authid: ann", "authid: bob", 1))
+		}))
+		if got := s.status(http.MethodPost, "call/a.slow", "", asAnn); got != http.StatusBadGateway {
+			t.Errorf("status %d", got)
+		}
+	})
+}
+
+func TestAuthorizedTestamentOutlivesItsReplica(t *testing.T) {
+	t.Parallel()
+	runSite(t, withAuthorizer, func(_ *testing.T, s *site) {
+		in := subscribe(s.backend, "a.gone", nil)
+		s.must(s.ann().Call("wamp.session.add_testament", "a.gone", []any{1}, map[string]any{}))
+		time.Sleep(settle)
+		s.Kill(1)
+		s.Eventually("the testament is published", func() bool { return len(in.take()) == 1 })
+	})
+}
+
+func TestOptionsForAuthorizersAreBounded(t *testing.T) {
+	t.Parallel()
+	runSite(t, withAuthorizer, func(t *testing.T, s *site) {
+		for size, want := range map[int]int{200 << 10: http.StatusOK, 300 << 10: http.StatusRequestEntityTooLarge} {
+			if got := s.status(http.MethodPost, "publish/a", `{"options": {"x": "`+strings.Repeat("x", size)+`"}}`, asAnn); got != want {
+				t.Errorf("%d bytes: status %d, want %d", size, got, want)
+			}
+		}
+	})
+}
+
+func TestEligibleOptionsOfThruway(t *testing.T) {
+	t.Parallel()
+	runSite(t, mayListen, func(t *testing.T, s *site) {
+		ann, stream, other := subscribe(s.ann(), "a.news", nil), s.stream("a.news"), subscribe(s.Join(0), "a.news", nil)
+		for name, options := range map[string]map[string]any{
+			"her name": {"_thruway_eligible_authids": []any{"ann"}},
+			"her role": {"_thruway_eligible_authroles": []any{"user"}},
+			"bob":      {"_thruway_eligible_authids": []any{"bob"}},
+			"empty":    {"_thruway_eligible_authroles": []any{}},
+			"disjoint": {"_thruway_eligible_authids": []any{"ann"}, "eligible_authid": []any{"bob"}},
+			"reversed": {"_thruway_eligible_authids": []any{"bob"}, "eligible_authid": []any{"ann"}},
+		} {
+			s.must(s.backend.Publish("a.news", options, name))
+		}
+		time.Sleep(settle)
+		for _, in := range []*inbox{ann, stream, s.history(s.Join(1), question{match: "exact", uri: "a.news"}), other} {
+			var want []string
+			if in == ann || in == stream {
+				want = []string{"her name", "her role"}
+			}
+			if got := in.take(); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
+}

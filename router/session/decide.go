@@ -1,0 +1,196 @@
+package session
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// accessState is the part of a session for access decisions. Except for the cache it belongs to the
+// goroutine that reads the connection.
+type accessState struct {
+	cache access.Cache
+	// prefetched is the answer for the message that is handled next, or nil. It is used once.
+	prefetched *reply
+	// lastAnswer is the authorizer's part in the last decision, or nil.
+	lastAnswer *access.Answer
+}
+
+// reply is a question with its answer.
+type reply struct {
+	question *access.Question
+	answer   *access.Answer
+}
+
+// Decide returns what the session may do by the current rules, and the authorizer's answer if one was
+// needed. It waits for that answer. Only for the goroutine that reads the connection.
+func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, *access.Answer) {
+	d := access.Decide(s.currentRole(), r, nil)
+	early := s.prefetched
+	s.prefetched, s.lastAnswer = nil, nil
+	if d.Ask == nil {
+		return d, nil
+	}
+	if early != nil && early.question.By == *d.Ask && early.question.Request == r {
+		s.lastAnswer = early.answer
+	} else if s.lastAnswer = s.cached(*d.Ask, r); s.lastAnswer == nil {
+		s.Via().BeforeWait()
+		s.lastAnswer = s.answerTo(*d.Ask, r, options)
+	}
+	return access.Decide(s.currentRole(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
+}
+
+// Outdated reports whether an authorizer has to decide again on an earlier request: the rules have
+// changed, or its answers were cleared. It may be called from any goroutine.
+func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
+	if !s.cfg.Authorizers.Current(last) {
+		last = nil
+	}
+	return access.Decide(s.Role(), r, last).Ask != nil
+}
+
+// Reconsider asks the authorizer about an earlier request. If the authorizer of the last answer fails,
+// that answer stays and settled is false. It may be called from any goroutine.
+func (s *Session) Reconsider(r access.Request, last *access.Answer) (answer *access.Answer, settled bool) {
+	by := access.Decide(s.Role(), r, nil).Ask
+	if by == nil {
+		return last, true
+	}
+	if answer = s.answerTo(*by, r, last.Options()); answer.Err != nil && last != nil && last.By == *by {
+		return last, false
+	}
+	return answer, true
+}
+
+func (s *Session) cached(by auth.Authorizer, r access.Request) *access.Answer {
+	if a := s.cache.Get(by, r); s.cfg.Authorizers.Current(a) {
+		return a
+	}
+	return nil
+}
+
+func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Dict) *access.Answer {
+	switch {
+	case s.Authorize != nil:
+		return &access.Answer{By: by, May: s.Authorize(&by, r.Action, r.Match, r.URI, options)}
+	case s.cfg.Authorizers == nil:
+		return &access.Answer{By: by}
+	}
+	return s.ask(access.NewQuestion(by, r, options)).answer
+}
+
+// question returns what an authorizer has to answer before a message can be handled, or nil. Only for
+// the goroutine that reads the connection.
+func (s *Session) question(m *wamp.Message) *access.Question {
+	role := s.currentRole()
+	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
+		return nil
+	}
+	r := access.Request{Action: requestActions[m.Type], URI: m.URI}
+	var err error
+	if m.Type == wamp.Subscribe || m.Type == wamp.Register {
+		name, _ := m.Dict.Str("match")
+		r.Match, err = wamp.ParseMatch(name)
+	}
+	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil {
+		return nil
+	}
+	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {
+		return access.NewQuestion(*by, r, m.Dict)
+	}
+	return nil
+}
+
+var requestActions = map[wamp.MessageType]auth.Action{
+	wamp.Call: auth.Call, wamp.Register: auth.Register, wamp.Publish: auth.Publish, wamp.Subscribe: auth.Subscribe,
+}
+
+// ask waits for the answer to a question. It may be called from any goroutine.
+func (s *Session) ask(q *access.Question) *reply {
+	who := &s.Identity
+	about := map[string]any{
+		"realm": s.Realm, "session": uint64(s.ID), "authid": who.AuthID, "authrole": who.Role.Name,
+		"authmethod": who.Method, "authprovider": who.Provider, "transport": s.Transport(),
+	}
+	if who.ExtraIsPublic() && who.Extra != nil {
+		about["authextra"] = who.Extra
+	}
+	answer := s.cfg.Authorizers.Ask(s.ctx, about, q)
+	s.cache.Put(q, answer)
+	return &reply{q, answer}
+}
+
+// Role returns the session's role in the current rules, or nil. It may be called from any goroutine.
+func (s *Session) Role() *auth.Role { return s.Access.Load().Role(s.Identity.Role.Name) }
+
+// currentRole is a faster Role for the goroutine that reads the connection.
+func (s *Session) currentRole() *auth.Role {
+	if rules := s.Access.Load(); rules != s.rules {
+		s.rules, s.role = rules, rules.Role(s.Identity.Role.Name)
+	}
+	return s.role
+}
+
+// Actions is Decide for a URI and the options of the message that is being handled.
+func (s *Session) Actions(action auth.Action, uri string) auth.Action {
+	return s.actions(access.Request{Action: action, URI: uri})
+}
+
+// Allowed reports whether Actions includes the action.
+func (s *Session) Allowed(action auth.Action, uri string) bool {
+	return s.Actions(action, uri)&action != 0
+}
+
+// AllowedPattern is Allowed for every URI that a pattern matches.
+func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri string) bool {
+	if role := s.currentRole(); role.Asks(match, uri) == nil {
+		return role.AllowsPattern(action, match, uri)
+	}
+	return s.actions(access.Request{Action: action, Match: match, URI: uri})&action != 0
+}
+
+func (s *Session) actions(r access.Request) auth.Action {
+	if r.Action == auth.Disclose { // part of the answer to the request itself
+		return access.Decide(s.currentRole(), r, s.lastAnswer).May
+	}
+	d, _ := s.Decide(r, s.in.Dict)
+	return d.May
+}
+
+// Undecided reports whether an authorizer decides on a URI. Only for the goroutine that reads the
+// connection.
+func (s *Session) Undecided(uri string) bool { return s.currentRole().Asks(wamp.Exact, uri) != nil }
+
+// NotAuthorized answers a request that the last decision did not allow.
+func (s *Session) NotAuthorized(of wamp.MessageType, request wamp.ID, action auth.Action, uri string) {
+	errorURI, text := s.Denial(action, uri)
+	s.Refuse(of, request, errorURI, text)
+}
+
+// Denial returns the error for a request that the last decision did not allow. Only for the goroutine
+// that reads the connection.
+func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string) {
+	text = s.Denied(action, uri)
+	switch a := s.lastAnswer; {
+	case a == nil || a.Err == nil:
+		return wamp.ErrNotAuthorized, text
+	case errors.Is(a.Err, access.ErrOptionsTooLarge):
+		return wamp.ErrPayloadSizeExceeded, a.Err.Error()
+	case s.Crossbar():
+		errorURI = wamp.ErrAuthorizationFailed
+	}
+	return cmp.Or(errorURI, wamp.ErrNotAuthorized), text + ": the authorizer failed"
+}
+
+// AuthorizerFailed reports whether the last decision was a refusal for lack of an answer, so that the
+// request may succeed later. Only for the goroutine that reads the connection.
+func (s *Session) AuthorizerFailed() bool { return s.lastAnswer != nil && s.lastAnswer.Err != nil }
+
+// Denied returns the text for an action that is not allowed.
+func (s *Session) Denied(action auth.Action, uri string) string {
+	return fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
+}

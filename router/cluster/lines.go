@@ -22,6 +22,8 @@ const (
 	// lookInterval is how often lines and gates look for changes that cause no event, such as a member
 	// that has become silent.
 	lookInterval = 50 * time.Millisecond
+	// undelivered, in the order of a call, puts it behind those that a callee already had.
+	undelivered = 1 << 63
 	// maxRoutePause is the longest pause between two attempts to reach an owner.
 	maxRoutePause = 250 * time.Millisecond
 )
@@ -170,6 +172,9 @@ func (w *waitingRoom) enter(r *routing) {
 	if r.place == nil {
 		r.place = &place{room: w, order: r.order, timeout: r.timeout}
 		r.place.Order, r.place.Since = cmp.Or(r.number, w.x.last.Add(1)), w.now
+		if r.lost == 0 && len(r.skip.Tried) == 0 {
+			r.place.Order |= undelivered
+		}
 	}
 	r.place.Value, r.place.Size = r, r.size()
 	r.order, r.number, r.behind, r.role, r.lacks = r.place.order, 0, "", nil, nil

@@ -7,6 +7,9 @@ import (
 // copyOverhead is the size that a copy of a call counts in addition to its payload and details.
 const copyOverhead = 256
 
+// placeOverhead is the size of the routing and the place of a waiting call, beyond copyOverhead.
+const placeOverhead = 768
+
 // size returns the size that a copy of the call counts.
 func (r *routing) size() int {
 	return copyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
@@ -18,13 +21,17 @@ func (r *routing) own() Waiter {
 	if r.owned {
 		return nil
 	}
-	if !r.shareCopy() {
-		if memory := r.caller.Memory(); r.must {
-			memory.Force(r.size())
-		} else if full := memory.Take(r.size()); full != nil {
-			return full
-		}
-		r.memory, r.payload = r.size(), r.payload.Clone()
+	size, shared := placeOverhead, r.shareCopy()
+	if !shared {
+		size += r.size()
+	}
+	if memory := r.caller.Memory(); r.must {
+		memory.Force(size)
+	} else if full := memory.Take(size); full != nil {
+		return full
+	}
+	if r.memory = size; !shared {
+		r.payload = r.payload.Clone()
 	}
 	r.owned, r.must, r.details, r.uri = true, true, r.details.Clone(), strings.Clone(r.uri)
 	if r.describe != nil { // its results are stored again
@@ -44,7 +51,10 @@ func (r *routing) shareCopy() bool {
 	payload, ok := c.Copy()
 	if ok {
 		r.payload = payload
-		r.freeMemory()
+		if r.memory > placeOverhead {
+			r.caller.Memory().Give(r.memory - placeOverhead)
+			r.memory = placeOverhead
+		}
 	}
 	return ok
 }

@@ -111,6 +111,8 @@ type Client struct {
 	throttle       session.Throttle
 	skipCallWait   bool // the last wait for a call to end timed out
 	skipMemoryWait bool // the last wait for memory timed out
+	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
+	lacked backlog.Moment
 	// memory is the budget for copies of calls. Above memoryLimit the next call waits.
 	memory      *budget.Budget
 	memoryLimit int64

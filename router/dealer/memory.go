@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -103,20 +104,25 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 		}
 		return true
 	}
-	if room.Of(cl.memory) {
-		cl.call.Must = !cl.memoryExhausted()
-	} else {
+	if room.Of(cl.memory) && !cl.memoryExhausted() { // it may exceed its own limit, and not that of the router
+		size := copyHead + cl.call.Payload.Size()
+		if room = cl.dealer.limits.Calls.Take(size); room == nil {
+			cl.dealer.limits.Calls.Give(size)
+			cl.call.Must = true
+			return true
+		}
+	}
+	if !room.Of(cl.memory) && (cl.lacked == 0 || time.Duration(backlog.Now()-cl.lacked) > callEndWait) {
 		short, cancel := context.WithTimeout(ctx, callEndWait)
 		defer cancel()
 		if room.WaitRoom(short) == nil {
 			return true
 		}
 	}
-	if !cl.call.Must {
-		cl.dealer.counts.refusedMemory.Add(1)
-		c.Answer(failure(wamp.ErrUnavailable, cl.noMemoryText(room)+": "+awaitAnswers))
-	}
-	return cl.call.Must
+	cl.lacked = backlog.Now()
+	cl.dealer.counts.refusedMemory.Add(1)
+	c.Answer(failure(wamp.ErrUnavailable, cl.noMemoryText(room)+": "+awaitAnswers))
+	return false
 }
 
 const awaitAnswers = "wait for answers before calling again"

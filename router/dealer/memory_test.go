@@ -223,7 +223,7 @@ func TestCallsWaitForMemory(t *testing.T) {
 				register()
 			}
 			for range 12 {
-				caller.todo <- func() { caller.start(uri, 2000, nil) }
+				caller.todo <- func() { caller.start(uri, map[string]int{"x.held": 1500, "x.again": 2000}[uri], nil) }
 			}
 			time.Sleep(time.Second)
 			if open, _ := caller.OpenCalls(); open != 4 || caller.memory.Used() > 8<<10 {
@@ -376,6 +376,44 @@ func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 				t.Errorf("with %d bytes: after %v %+v", test.kept, took, sent)
 			}
 			c.memory.Give(test.kept)
+		}
+		close(c.todo)
+		<-c.over
+	})
+}
+
+// When the router's memory is used up, a session with invocations waits once, and not for each call.
+func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newMemoryWorld(t, 1, 8<<10, 32<<10)
+		c := w.join("callee.call_reroute")
+		c.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: "x.queued", Dict: c.options(map[string]any{"concurrency": 1})})
+		time.Sleep(100 * time.Millisecond)
+		began := time.Now()
+		for range 100 {
+			c.start("x.queued", 2000, nil)
+		}
+		if _, failures := c.Answered(); time.Since(began) != callEndWait || w.router.Used() > 33<<10 || failures < 80 {
+			t.Errorf("after %v, %d calls were refused and %d bytes are kept", time.Since(began), failures, w.router.Used())
+		}
+		close(c.todo)
+		<-c.over
+	})
+}
+
+// The copy of an idempotent call is also the one that waits, even if the call was held first.
+func TestWaitingIdempotentCallIsKeptOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newMemoryWorld(t, 1, 0, 0)
+		c := w.join("callee.call_reroute")
+		for i := range 6 {
+			if c.start("x.both", 100_000, nil); i == 2 {
+				c.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: "x.both", Dict: c.options(map[string]any{"invoke": "first", "concurrency": 1})})
+				time.Sleep(100 * time.Millisecond)
+			}
+		}
+		if used := w.router.Used(); used/100_000 != 6 {
+			t.Errorf("6 calls of 100 kB take %d bytes", used)
 		}
 		close(c.todo)
 		<-c.over

@@ -16,9 +16,9 @@ const pacePoll = 10 * time.Millisecond
 // the callee has sent since the caller last had room.
 //
 // WAMP has no flow control for one call, so the only means is not to read the callee. That would delay
-// its other calls. While it has any, the stream may run ahead by half of limits.messageSize. A caller that
-// has no room for a second is not waited for again until it has. Then the limits
-// of the caller's connection apply, which drop it.
+// its other calls, unless these have slow callers too. For their sake the stream may run ahead by half
+// of limits.messageSize. After a wait in vain there is no other until the caller has room. Then the
+// limits of its connection apply, which drop it.
 func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	room := caller.Room()
 	if room == nil && ahead == 0 {
@@ -26,6 +26,9 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	}
 	most := int(cmp.Or(cl.dealer.limits.MessageSize, largestMessage) / 2)
 	last, until := ahead+size >= most, time.Now().Add(callerWait)
+	if !last {
+		until = until.Add(time.Duration(ahead>>20) * callerWait) // it has more to read
+	}
 	for ; room != nil && ahead < most && cl.mayPace(id, last); room = caller.Room() {
 		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), pacePoll)
@@ -51,5 +54,10 @@ func (cl *Client) mayPace(id wamp.ID, despiteOthers bool) bool {
 	if inv == nil || !inv.caller.Open() || cl.session.Context().Err() != nil {
 		return false
 	}
-	return despiteOthers || cl.invocations.Len() == 1
+	for other, inv := range cl.invocations.All() {
+		if other != id && inv.ahead == 0 {
+			return despiteOthers
+		}
+	}
+	return despiteOthers || cl.callsOpen.Load() == 0
 }

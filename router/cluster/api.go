@@ -190,10 +190,12 @@ type Delivery struct {
 	// must delay this one until Release.
 	Early bool
 
-	called string // the procedure that was called, even if it is not a pattern
-	lost   int    // how often the call was lost with a callee
-	key    uint64 // see Call.Key
-	place  *place // its place if it has waited
+	calls     *calls
+	procedure *registry.Procedure
+	called    string // the procedure that was called, even if it is not a pattern
+	lost      int    // how often the call was lost with a callee
+	key       uint64 // see Call.Key
+	place     *place // its place if it has waited
 }
 
 // Procedure returns the URI that was called.

@@ -198,6 +198,10 @@ func (x *calls) attempt(r *routing) verdict {
 	if !r.pattern {
 		r.procedureURI = p.Key.URI
 	}
+	if v.Exclusive && x.table.InMinority.Load() {
+		x.refuseInMinority(r)
+		return verdict{}
+	}
 	if v.Flags != 0 && r.describe != nil {
 		c := r.describe
 		details, room := c.Describe(c, v.Flags)
@@ -318,7 +322,7 @@ func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *rou
 	*d = Delivery{
 		Via: r.via, Registration: p.ID, Caller: caller, Details: r.details, Payload: r.payload, Flags: r.flags,
 		Timeout: r.timeout, Stamp: stamp, Tried: r.skip.Tried, Must: r.must, Role: r.role, called: p.Key.URI,
-		lost: r.lost, place: r.place, key: r.skip.Key,
+		lost: r.lost, place: r.place, key: r.skip.Key, calls: x, procedure: p,
 	}
 	v := p.Callees()
 	d.Reports, d.Watched = r.reports || v.Selection == registry.LeastBusy, v.DetectsOutliers

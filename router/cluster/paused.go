@@ -1,6 +1,10 @@
 package cluster
 
-import "github.com/wamp-operator/wamp-operator/router/cluster/registry"
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 // paused reports whether calls for a callee must wait: it is away, finishing its calls, or has no term.
 func (x *calls) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
@@ -9,4 +13,32 @@ func (x *calls) paused(p *registry.Procedure, v *registry.CalleeList, e *registr
 	}
 	_, ok := x.table.Admits(p, e.Stamp, x.clock.Now)
 	return !ok
+}
+
+// finishing reports whether a callee is still registered and holds its procedure, but gets no new calls.
+func finishing(e *registry.Entry) bool { return !e.Left() && e.Standing().Phase == standing.Finishing }
+
+// Admitted reports whether the callee may get the call now, and returns its term if the procedure is
+// exclusive. The callee must ask under the lock with which it counts its invocations, so that none begins after
+// it was found to have finished. It takes no lock.
+func (d *Delivery) Admitted() (term uint64, ok bool) {
+	if d.procedure == nil || !d.procedure.Callees().Guarded {
+		return 0, true
+	}
+	return d.calls.table.Admits(d.procedure, d.Stamp, d.calls.clock.Now)
+}
+
+// Finishing reports whether a session here is finishing its calls of a registration before a handover. term
+// is as for Admitted.
+func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok bool) {
+	p, ok := d.calls.table.Procedures.Get(registration)
+	if !ok {
+		return 0, false
+	}
+	v := p.Callees()
+	e := v.Find(func(e *registry.Entry) bool { return e.Handle != nil && e.Session == session })
+	if e == nil || !finishing(e) {
+		return 0, false
+	}
+	return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 }

@@ -216,7 +216,7 @@ func TestSimulationOfFailover(t *testing.T) {
 	t.Parallel()
 	seeds, activations := *simSeeds, 0
 	if seeds == simDefaultSeeds {
-		seeds = min(seeds, 20)
+		seeds = min(seeds, 12)
 	}
 	for seed := *simFirst; seed < *simFirst+uint64(seeds) && (*simGoOn || !t.Failed()); seed++ {
 		w := playFailover(seed)

@@ -91,6 +91,12 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Payload) error {
 	id := cl.last%wamp.MaxID + 1
 	inv := invocation{caller: d.Caller, registration: reg, period: reg.health.Period()}
+	term, ok := d.Admitted()
+	if !ok {
+		if term, inv.nested = cl.admitNested(d); !inv.nested {
+			return waiting.ErrPaused
+		}
+	}
 	if reg.served != nil {
 		inv.since = d.Via.Now()
 	}
@@ -101,6 +107,9 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 		}
 	}
 	details := cl.invocationDetails(d, reg)
+	if term != 0 {
+		details = cl.withTerm(details, term)
+	}
 	if cl.dealer.tracer != nil {
 		details = cl.traceInvocation(&inv, d, details)
 	}

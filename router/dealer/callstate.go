@@ -97,6 +97,7 @@ type invocation struct {
 	progress     bool   // the caller accepts progressive results
 	pinned       bool   // its caller would not send it to another callee, see GiveUpCalls
 	overdue      bool   // the call has timed out, and the callee still has it
+	nested       bool   // see admitNested
 	killed       bool   // the callee got INTERRUPT with mode kill
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth

@@ -289,6 +289,21 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDet
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
+metadata: {name: default-failover}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, failover: {}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: last, failover: {unreachableAfter: 2s, unresponsiveAfter: 1s, maxAttempts: 1, returnWithin: 5m, prefer: [a, b@c], failbackAfter: 0s, finishWithin: 100ms, exclusive: true}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: key-waits}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: Key, whenBusy: Wait}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
 metadata: {name: local-callee}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LocalFirst}}
 ---

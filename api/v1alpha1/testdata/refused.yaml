@@ -784,6 +784,51 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDet
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
+metadata: {name: failover-unreachableafter, annotations: {says: "spec.failover.unreachableAfter|from 2s to 1h"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {unreachableAfter: 1s}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-unresponsiveafter, annotations: {says: "spec.failover.unresponsiveAfter|from 1s to 1h"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {unresponsiveAfter: 2h}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-maxattempts, annotations: {says: "spec.failover.maxAttempts|from 1 to 16"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {maxAttempts: 17}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-returnwithin, annotations: {says: "spec.failover.returnWithin|from 0s to 5m"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {returnWithin: 6m}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-failbackafter, annotations: {says: "spec.failover.failbackAfter|from 0s to 720h"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {failbackAfter: 721h}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-finishwithin, annotations: {says: "spec.failover.finishWithin|from 100ms to 5m"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {finishWithin: 0s}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-prefer, annotations: {says: "spec.failover.prefer|prefer needs invoke: first or last"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {prefer: [a]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: failover-exclusive, annotations: {says: "spec.failover.exclusive|exclusive needs invoke: single, first or last"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {exclusive: true}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: when-busy-without-key, annotations: {says: "spec.selection.whenBusy|whenBusy needs by: Key"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LeastBusy, whenBusy: Wait}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
 metadata: {name: short-ejection, annotations: {says: "spec.outlierDetection.baseEjectionTime|write a duration from 1s to 1h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDetection: {baseEjectionTime: 10ms}}
 ---

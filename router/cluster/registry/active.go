@@ -216,11 +216,17 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 	if !v.Guarded {
 		return 0, true
 	}
-	switch e := v.FindLocal(stamp); {
-	case e == nil || v.Paused(e):
+	e := v.FindLocal(stamp)
+	if e == nil || v.Paused(e) {
 		return 0, false
-	case v.Exclusive:
-		return e.state.Term, t.Backed(e.state.votes, now())
 	}
-	return 0, true
+	return t.TermOf(v, e, now)
+}
+
+// TermOf returns the term of a holder here if the procedure is exclusive, and reports whether it is valid.
+func (t *Table) TermOf(v *CalleeList, e *Entry, now func() time.Time) (term uint64, ok bool) {
+	if !v.Exclusive {
+		return 0, true
+	}
+	return e.state.Term, t.Backed(e.state.votes, now())
 }

@@ -75,8 +75,11 @@ func (s *standbyService) start(replica int, instance string) *wamptest.Client {
 
 // register answers each call with the instance, after as many milliseconds as the first argument has. A second
 // argument names a procedure to call before the answer.
-func (s *standbyService) register(callee *wamptest.Client, instance string) error {
-	for _, uri := range s.uris {
+func (s *standbyService) register(callee *wamptest.Client, instance string, uris ...string) error {
+	if len(uris) == 0 {
+		uris = s.uris
+	}
+	for _, uri := range uris {
 		if _, err := callee.Register(uri, map[string]any{"invoke": s.invoke}, func(m *wamptest.Message) {
 			s.begin(instance, wholeNumber(wamptest.Details(m)["_term"]))
 			time.AfterFunc(time.Duration(wholeNumber(m.Args[0]))*time.Millisecond, func() {

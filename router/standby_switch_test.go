@@ -3,6 +3,7 @@ package router_test
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -139,7 +140,13 @@ func TestFailback(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		s.worked("x", "a", "b")
 		preferred.Kill()
-		s.start(0, "a")
+		slow := s.join(0, "a") // its procedures fail back together, however slowly it registers them
+		for _, uri := range s.uris {
+			if err := s.register(slow, "a", uri); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(500 * time.Millisecond)
+		}
 		time.Sleep(3 * time.Second)
 		stop()
 		s.worked("x", "a", "b", "a")
@@ -199,6 +206,8 @@ func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, tc.invoke, tc.fields, majorityOfThree, func(t *testing.T, s *standbyService) {
 				old := s.start(0, "a")
+				var revoked atomic.Bool
+				old.On(wamp.Unregistered, func(*wamptest.Message) { revoked.Store(true) })
 				s.answers(2, "a")
 				s.c.Split(0)
 				time.Sleep(time.Second)
@@ -217,6 +226,9 @@ func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
 				s.answers(0, "b")
 				stop()
 				s.worked("a", "b")
+				if revoked.Load() != (tc.invoke == "single") {
+					t.Errorf("the minority's callee is revoked: %v", revoked.Load())
+				}
 				if exclusive && (len(s.terms) != 2 || s.terms[0] == 0 || !slices.IsSorted(s.terms)) {
 					t.Errorf("terms: %v", s.terms)
 				}

@@ -160,7 +160,7 @@ func (m *Machine) reconcileFailover() {
 	}
 	for round := 0; len(f.dirty) > 0 && round < maxRounds; round++ {
 		ids := slices.Sorted(maps.Keys(f.dirty))
-		clear(f.dirty)
+		f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
 		working := map[wamp.ID]bool{}
 		for _, id := range ids {
 			if w := f.watches[id]; w != nil {
@@ -187,7 +187,9 @@ func (m *Machine) reconcile(w *watch, working map[wamp.ID]bool) {
 		return
 	}
 	m.observe(w, v)
-	if (len(v.Entries) < 2 || v.Open()) && !v.Guarded && !m.declaresActive(w.key) {
+	// Most procedures have only ever had one callee. Their state follows from the list.
+	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
+	if plain && !v.Guarded && !m.declaresActive(w.key) {
 		delete(m.failover.watches, w.id)
 	}
 }

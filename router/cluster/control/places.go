@@ -31,11 +31,28 @@ func (m *Machine) derivePlace(c *callee) {
 		return
 	}
 	if c.healthySince.IsZero() {
-		c.healthySince = m.Now
+		c.healthySince = m.healthySince(c.entry.Session)
 	}
 	if s.Settled = s.Settled || m.Now.Sub(c.healthySince) >= d.FailbackAfter; !s.Settled {
 		m.again(c)
 	}
+}
+
+// healthySince returns when failbackAfter began for a registration of a session that is still waiting for it, or
+// the present. So the procedures of one service fail back together.
+func (m *Machine) healthySince(session wamp.ID) time.Time {
+	if of := m.Own.sessions[session]; of != nil {
+		for id := range of.registrations {
+			p, ok := m.Table.Procedures.Get(id)
+			if w := m.failover.watches[id]; ok && w != nil {
+				e := entryOf(p, m.Self, session)
+				if s := w.seats[e.Stamp]; s != nil && !s.healthySince.IsZero() && !e.Standing().Settled {
+					return s.healthySince
+				}
+			}
+		}
+	}
+	return m.Now
 }
 
 // deriveName sets identity and rank. A name belongs to the oldest callee that has it.

@@ -153,8 +153,12 @@ func (v *CalleeList) Predecessor(e *Entry) *Entry {
 // Next returns the callee that should claim a procedure without a holder, or nil: the successor of the last
 // holder, else a holder that has only lost its term, else the best one.
 func (v *CalleeList) Next() *Entry {
-	if e := v.Best(func(e *Entry) bool { return v.Predecessor(e) != nil }); e != nil {
-		return e
+	for i := range v.Entries {
+		if successor := v.Entries[i].Standing().Successor; successor != 0 {
+			if e := v.Best(func(e *Entry) bool { return e.Stamp == successor }); e != nil {
+				return e
+			}
+		}
 	}
 	if e := v.Best(func(e *Entry) bool {
 		return e.Standing().Cause == standing.Recovered && e.Standing().Phase == standing.Claiming

@@ -76,6 +76,7 @@ func (r *Router) Drain(ctx context.Context) {
 	}
 	r.awaitEmpty()
 	r.drainOutgoing(ctx)
+	r.node.AwaitReturns(ctx)
 	r.settle()
 }
 
@@ -154,7 +155,7 @@ func (d *drainState) quiesce() {
 	n := min(d.wave, len(d.waiting))
 	for _, h := range d.waiting[:n] {
 		h.dealer.Quiesce()
-		h.router.node.UnregisterAll(h.session.ID)
+		h.router.node.SendAway(h.session.ID)
 	}
 	d.quiescing = append(d.quiescing, d.waiting[:n]...)
 	d.waiting = d.waiting[n:]

@@ -37,7 +37,7 @@ func (h *handler) endAt(expires time.Time) {
 // expire ends the session when it has no open calls, and at the latest when the token expires.
 func (h *handler) expire(end time.Time) {
 	h.dealer.Quiesce()
-	h.router.node.UnregisterAll(h.session.ID)
+	h.router.node.SendAway(h.session.ID)
 	ctx, cancel := context.WithDeadline(h.session.Context(), end)
 	defer cancel()
 	look := time.NewTicker(pollEvery)

@@ -88,6 +88,9 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeExclusive)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
+	if s.flaw != registry.FlawNone { // these show during the faults
+		return w
+	}
 	w.calm()
 	s.run(quiet)
 	w.judgeQuiet()
@@ -240,7 +243,7 @@ func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(200) {
-				w := playFailover(seed, majority(simTrouble{split: 2 * time.Second, crash: 2 * time.Second, oneWay: time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				w := playFailover(seed, majority(simTrouble{split: 3 * time.Second, pause: 3 * time.Second}), func(w *simWorld) { w.net.flaw = flaw })
 				if err := w.net.failed; err != nil && strings.Contains(err.Error(), "both get calls") {
 					t.Logf("seed %d: %v", seed, err)
 					return

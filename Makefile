@@ -53,7 +53,7 @@ FIRST ?= 1
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	go test ./router/cluster -count=1 -v -timeout 0 -run 'TestSimulation$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+	go test ./router/cluster -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 .PHONY: starts
 starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/x448/float16"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 )
 
 // cborSyntax reads and writes CBOR (RFC 8949). The state of enter and step is the number of
@@ -186,7 +188,14 @@ func cborChunks(b []byte, i int, major byte) (s string, next int, why string) {
 	return string(joined), end, ""
 }
 
-func (cborSyntax) skip(b []byte, i, depth int) (int, string) { return cborSkip(b, i, depth) }
+func (cborSyntax) skip(b []byte, i, depth int) (int, string) {
+	if depth >= scan.MaxDepth {
+		if next := scan.CBOR(b, i); next != scan.Unsure {
+			return next, ""
+		}
+	}
+	return cborSkip(b, i, depth)
+}
 
 func cborSkip(b []byte, i, depth int) (int, string) {
 	major, n, next, open, why := cborHead(b, i)

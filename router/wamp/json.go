@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 )
 
 // jsonSyntax reads and writes JSON (RFC 8259). The state of enter and step says which bracket
@@ -181,7 +183,7 @@ func jsonString(b []byte, i int) (next int, escaped bool, why string) {
 			return i + 1, escaped, ""
 		case c == '\\':
 			escaped = true
-			n := jsonEscape(b[i:])
+			n := scan.Escape(b[i:])
 			if n == 0 {
 				return i, false, "a string has an escape that JSON does not know"
 			}
@@ -195,29 +197,17 @@ func jsonString(b []byte, i int) (next int, escaped bool, why string) {
 	}
 }
 
-// jsonEscape is the length of the escape that b starts with, 0 when it is none.
-func jsonEscape(b []byte) int {
-	if len(b) < 2 {
-		return 0
-	}
-	switch b[1] {
-	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
-		return 2
-	case 'u':
-		if len(b) < 6 {
-			return 0
+func (s jsonSyntax) skip(b []byte, i, depth int) (int, string) {
+	if depth >= scan.MaxDepth && i < len(b) && (b[i] == '[' || b[i] == '{') {
+		if next := scan.JSON(b, i); next != scan.Unsure {
+			return next, ""
 		}
-		for _, c := range b[2:6] {
-			if (c < '0' || c > '9') && (c < 'a' || c > 'f') && (c < 'A' || c > 'F') {
-				return 0
-			}
-		}
-		return 6
 	}
-	return 0
+	return s.parse(b, i, depth)
 }
 
-func (s jsonSyntax) skip(b []byte, i, depth int) (int, string) {
+// parse is skip for any input. It is slower than package scan, and names the fault.
+func (s jsonSyntax) parse(b []byte, i, depth int) (int, string) {
 	if i >= len(b) {
 		return i, whyShort
 	}
@@ -264,7 +254,7 @@ func (s jsonSyntax) skipContainer(b []byte, i, depth int) (int, string) {
 				return i, why
 			}
 		}
-		if i, why = s.skip(b, i, depth-1); why != "" {
+		if i, why = s.parse(b, i, depth-1); why != "" {
 			return i, why
 		}
 	}

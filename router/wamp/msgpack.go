@@ -7,6 +7,8 @@ import (
 	"unsafe"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 )
 
 // msgpackSyntax reads and writes MessagePack (github.com/msgpack/msgpack, spec.md). The
@@ -206,7 +208,14 @@ func mpRaw(b []byte, i int) (start, next int, why string) {
 	return start, start + n, ""
 }
 
-func (msgpackSyntax) skip(b []byte, i, depth int) (int, string) { return mpSkip(b, i, depth) }
+func (msgpackSyntax) skip(b []byte, i, depth int) (int, string) {
+	if depth >= scan.MaxDepth {
+		if next := scan.MessagePack(b, i); next != scan.Unsure {
+			return next, ""
+		}
+	}
+	return mpSkip(b, i, depth)
+}
 
 func mpSkip(b []byte, i, depth int) (int, string) {
 	if i >= len(b) {

@@ -89,6 +89,9 @@ func (f Format) syntax() syntax {
 // skipMap steps over a map whose own keys are strings, as WAMP asks of options, details and
 // ArgumentsKw. Maps inside it are the application's and are only checked to be well-formed.
 func skipMap(s syntax, b []byte, i, depth int) (int, string) {
+	if _, json := s.(jsonSyntax); json && i < len(b) && b[i] == '{' { // JSON has no other keys
+		return s.skip(b, i, depth)
+	}
 	i, state, why := s.enter(b, i, kindMap)
 	for why == "" {
 		var more bool

@@ -1,0 +1,153 @@
+//go:build !purego
+
+package scan
+
+import (
+	"bytes"
+	"math/bits"
+	"unicode/utf8"
+
+	"golang.org/x/sys/cpu"
+)
+
+// With AVX2, JSON is checked 64 bytes at a time. classify makes a mask for each class of bytes, and
+// checkBlocks does arithmetic on the masks: adding a bit to a run of ones moves it behind the run, which skips
+// white space, a string or digits. Only brackets, escapes, literals and less common numbers are visited one
+// by one. An atom is a number or a literal.
+
+var hasVectors = cpu.X86.HasAVX2 && cpu.X86.HasPCLMULQDQ && cpu.X86.HasBMI1 && cpu.X86.HasBMI2
+
+// minVectorSize is the input size from which vector instructions pay.
+const minVectorSize = 160
+
+// JSON checks the list or dictionary that begins at b[at].
+func JSON(b []byte, at int) int {
+	if hasVectors && len(b)-at >= minVectorSize && b[at+1]|0x20 != '}' { // not [] or {}
+		return jsonByBlocks(b, at)
+	}
+	return PortableJSON(b, at)
+}
+
+// block describes 64 bytes. Bit i of each field stands for byte i.
+//
+//nolint:unused // assembly uses the fields
+type block struct {
+	quote, comma, colon, bracket, opening, digit, nonZero, dot, space, backslash uint64
+
+	control   uint64 // not allowed in a string
+	quoted    uint64 // from each odd quote up to the byte before the next one
+	atomStart uint64
+	unchecked uint64 // where restOfAtom has to continue
+}
+
+// grammar is the state between two blocks.
+//
+//nolint:unused // assembly uses the fields
+type grammar struct {
+	open     uint64 // see PortableJSON
+	inString uint64 // all ones or 0
+
+	atom, dict, comma, colon, opening, key, keyEnd, whole, fraction bool // carries
+}
+
+// classify fills n > 0 blocks from 64*n bytes. It reports whether there are backslashes, control
+// characters or bytes beyond ASCII.
+//
+//go:noescape
+func classify(dst *block, src *byte, n int) (unusual bool)
+
+// checkBlocks checks n > 0 blocks, and sets their atomStart and unchecked. It returns the offset behind
+// the value, Unsure, or 0 if the value goes on.
+//
+//go:noescape
+func checkBlocks(state *grammar, blocks *block, src *byte, n int) (end int)
+
+func jsonByBlocks(b []byte, at int) int {
+	state := grammar{open: 1, colon: true}
+	var blocks [8]block
+	var padded [64]byte
+	var escaped uint64
+	ascii := true
+	for i := at; i < len(b); {
+		src, n := &b[i], min((len(b)-i)/64, len(blocks))
+		if n == 0 {
+			padded = blanks
+			copy(padded[:], b[i:])
+			src, n = &padded[0], 1
+		}
+		if classify(&blocks[0], src, n) || escaped != 0 {
+			ascii = false
+			for k := range blocks[:n] {
+				escaped = blocks[k].unescape(b[i+64*k:], escaped)
+			}
+		}
+		end := checkBlocks(&state, &blocks[0], src, n)
+		if end == Unsure {
+			return Unsure
+		}
+		if end > 0 {
+			n, end = (end+63)/64, i+end
+		}
+		for k := range blocks[:n] {
+			m := &blocks[k]
+			for rest := m.unchecked; rest != 0; rest &= rest - 1 {
+				if !restOfAtom(b, uint(i+bits.TrailingZeros64(rest)), rest&-rest&m.atomStart != 0) {
+					return Unsure
+				}
+			}
+			i += 64
+		}
+		if end > 0 {
+			if !ascii && !utf8.Valid(b[at:end]) {
+				return Unsure
+			}
+			return end
+		}
+	}
+	return Unsure
+}
+
+var blanks = [64]byte(bytes.Repeat([]byte{' '}, 64))
+
+// unescape removes escaped quotes from the block that b begins with, and adds malformed escapes to its control
+// characters. escaped is 1 if the first byte is escaped. The result is that of the next block.
+func (m *block) unescape(b []byte, escaped uint64) (next uint64) {
+	for rest := m.backslash &^ escaped; rest != 0; {
+		bit := rest & -rest
+		if Escape(b[bits.TrailingZeros64(rest):]) == 0 {
+			m.control |= bit
+		}
+		escaped, next = escaped|bit<<1, bit>>63
+		rest &^= bit | bit<<1
+	}
+	for rest := m.quote & escaped; rest != 0; rest &= rest - 1 {
+		m.quoted ^= rest | -rest
+	}
+	m.quote &^= escaped
+	return next
+}
+
+// restOfAtom reports whether an atom is well-formed from b[i] on: from its start, or else from behind digits.
+func restOfAtom(b []byte, i uint, start bool) bool {
+	n := uint(len(b))
+	switch {
+	case i+1 >= n:
+		return false
+	case !start:
+		i = restOfNumber(b, i)
+	case n-i > 4 && (string(b[i:i+4]) == "true" || string(b[i:i+4]) == "null"):
+		i += 4
+	case n-i > 5 && string(b[i:i+5]) == "false":
+		i += 5
+	default:
+		if b[i] == '-' {
+			i++
+		}
+		end := digits(b, i)
+		if end == i || end > i+1 && b[i] == '0' {
+			return false
+		}
+		i = restOfNumber(b, end)
+	}
+	return i < n && (b[i] == ',' || b[i]|0x20 == '}' || isSpace(b[i]))
+}

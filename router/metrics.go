@@ -57,6 +57,7 @@ var (
 	descDropped       = describe("connections_dropped_total", "Connections closed by the router: overflow (limits.outboundHard), stall (the client read nothing), silence (no answer to pings, or no poll), oversize (a message above the limit), memory (a large message that stopped arriving while limits.memory was used up).", "reason")
 	descRefused       = describe("connections_refused_total", "Connections refused before a session, by reason: full, address (too many from one address), origin, timeout (handshake too slow), other (no valid handshake).", "reason")
 	descPauses        = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
+	descLoopStalls    = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
 	descRegistrations = describe("procedures", "Procedures that have a callee anywhere in the cluster, by realm.", "realm")
 	descCallees       = describe("callees", "Registrations anywhere in the cluster, by realm.", "realm")
 	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this replica went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
@@ -74,7 +75,7 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
-		descBuild, descCertEnds, descCertOK,
+		descBuild, descCertEnds, descCertOK, descLoopStalls,
 	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descOutgoing)...) {
 		out <- d
 	}
@@ -117,6 +118,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	counter(descRefused, max(stats.Refused.Load(), named)-named, "other")
 	counter(descUnreachable, r.silent.unreachable.Load())
 	counter(descPauses, stats.Pauses.Load())
+	counter(descLoopStalls, stats.LoopStalls.Load())
 	r.collectMemory(gauge, counter)
 	r.collectRPC(gauge, counter)
 	r.collectPubSub(gauge, counter)

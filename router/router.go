@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"reflect"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
@@ -165,7 +165,7 @@ func (r *Router) start() error {
 		Source: r, Gatherer: r.registry, Token: token, Pprof: r.cfg.Pprof, Logger: r.log, Page: r.cfg.Page,
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
-	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, runtime.GOMAXPROCS(0))
+	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.http = r.newHTTP()
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.refused}
 	if c.TLS != nil {

@@ -46,7 +46,8 @@ func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 // maxLoopProcessors is the largest number of processors with which the event loop is the default.
 const maxLoopProcessors = 4
 
-// EventLoop reports whether a router that may use this many processors reads its clients in an event loop.
+// EventLoop reports whether a router that was assigned this many processors reads its clients in an event
+// loop. 0 stands for a router without a CPU limit.
 func EventLoop(mode v1alpha1.EventLoopMode, processors int) bool {
 	return mode == v1alpha1.EventLoopEnabled || mode != v1alpha1.EventLoopDisabled && processors <= maxLoopProcessors
 }

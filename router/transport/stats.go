@@ -27,6 +27,9 @@ type Stats struct {
 	// MessageRate.
 	Pauses atomic.Uint64
 
+	// LoopStalls counts how often the event loop made no progress for 10 ms while it had work.
+	LoopStalls atomic.Uint64
+
 	// MemoryWaits counts how often a connection was not read for a while because Memory was used
 	// up. MemoryRefused counts what ended because of it: connections whose large message stalled or
 	// that read too little of their backlog, and long-poll requests.

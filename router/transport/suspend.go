@@ -123,7 +123,7 @@ func (s *Server) startLoop() {
 		return
 	}
 	var err error
-	if s.loop, err = eventloop.New(); err != nil {
+	if s.loop, err = eventloop.New(&s.Stats.LoopStalls); err != nil {
 		s.Log.Warn("cannot start the event loop, each connection gets a goroutine", "error", err)
 		return
 	}

@@ -36,6 +36,7 @@ const stallCheck = 10 * time.Millisecond
 type Loop struct {
 	poller      *poller
 	watchdog    *time.Timer
+	stalls      *atomic.Uint64
 	calm, solos atomic.Int32 // see solo.go
 	floods      floods
 
@@ -54,13 +55,14 @@ type Loop struct {
 	ended    bool
 }
 
-// New starts a loop. It returns errors.ErrUnsupported on other systems than Linux.
-func New() (*Loop, error) {
+// New starts a loop. It returns errors.ErrUnsupported on other systems than Linux. The loop adds to
+// stalls each time that it makes no progress for stallCheck.
+func New(stalls *atomic.Uint64) (*Loop, error) {
 	p, err := newPoller()
 	if err != nil {
 		return nil, err
 	}
-	l := &Loop{poller: p, conns: map[uint64]*Conn{}, watched: true}
+	l := &Loop{poller: p, stalls: stalls, conns: map[uint64]*Conn{}, watched: true}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.watchdog = time.AfterFunc(stallCheck, l.checkStall)
@@ -158,6 +160,7 @@ func (l *Loop) checkStall() {
 		return
 	}
 	if still {
+		l.stalls.Add(1)
 		l.addRunner()
 	}
 	l.checked = l.progress

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -40,9 +41,11 @@ func eventually(t *testing.T, what string, condition func() bool) {
 	}
 }
 
+var stalls atomic.Uint64 // of all loops
+
 func newLoop(t *testing.T) *eventloop.Loop {
 	t.Helper()
-	l, err := eventloop.New()
+	l, err := eventloop.New(&stalls)
 	must(t, err)
 	t.Cleanup(l.Close)
 	return l
@@ -155,6 +158,7 @@ func TestInputAndEndBeforeAdopt(t *testing.T) {
 func TestStepThatWaits(t *testing.T) {
 	for _, announced := range []bool{true, false} {
 		l := newLoop(t)
+		before := stalls.Load()
 		waits, release := make(chan struct{}), make(chan struct{})
 		slow, slowPeer := connect(t, l)
 		startEcho(slow, func(via *backlog.Via) {
@@ -171,6 +175,7 @@ func TestStepThatWaits(t *testing.T) {
 		send(t, peer, "other")
 		expect(t, peer, "other")
 		if !announced {
+			eventually(t, "the stall is counted", func() bool { return stalls.Load() > before })
 			eventually(t, "the wait is reported", func() bool {
 				return strings.Contains(strings.Join(looptest.TakeWaits(), ""), "TestStepThatWaits")
 			})

@@ -109,7 +109,7 @@ func (d *delivery) to(t *topic) {
 	d.m.ID = t.id
 	subscribers := t.list()
 	if len(subscribers)*(1+d.event.Payload.Size()>>10) > manySubscribers {
-		d.event.Via.BeforeWait()
+		d.event.Via.BeforeLongWork()
 	}
 	for _, s := range subscribers {
 		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s) {
@@ -139,10 +139,10 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 			d.fill(said, pattern)
 			said.frame = wamp.Append(said.frame, to.Format(), &d.m)
 		}
-		err = to.SendEncoded(said.frame)
+		err = to.SendEncodedVia(d.event.Via, said.frame)
 	default:
 		d.fill(said, pattern)
-		err = to.Send(&d.m)
+		err = to.SendVia(d.event.Via, &d.m)
 	}
 	s.mu.Unlock()
 	if err != nil {

@@ -48,7 +48,7 @@ func (c *Client) Publish(m *wamp.Message) {
 	}
 	slow := c.broker.publish(&c.event, &o, except)
 	if o.acknowledge {
-		_ = s.Send(&wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
+		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
 	if slow != nil {
 		slow.throttle.Wait(s.Context(), s.Via(), slow.client.session, subscriberWait)

@@ -75,13 +75,13 @@ func (n *Node) sendKept(w control.KeptRequest) {
 
 func (e *Event) frame(kind frameKind, realm string) frame {
 	return frame{
-		kind: kind, call: uint64(e.Publication), stamp: e.Stamp, realm: realm, text: e.Topic,
+		via: e.Via, kind: kind, call: uint64(e.Publication), stamp: e.Stamp, realm: realm, text: e.Topic,
 		details: e.Details, options: e.Options, Payload: e.Payload,
 	}
 }
 
 func (f *frame) event() *Event {
 	return &Event{
-		Topic: f.text, Publication: wamp.ID(f.call), Stamp: f.stamp, Details: f.details, Options: f.options, Payload: f.Payload,
+		Via: f.via, Topic: f.text, Publication: wamp.ID(f.call), Stamp: f.stamp, Details: f.details, Options: f.options, Payload: f.Payload,
 	}
 }

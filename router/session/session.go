@@ -394,6 +394,14 @@ func (s *Session) Via() *backlog.Via { return s.conn.Via() }
 // SendEncoded is Send for a message that is already encoded in Format.
 func (s *Session) SendEncoded(message []byte) error { return s.conn.SendEncoded(message) }
 
+// SendEncodedVia is SendEncoded for a message that results from one received through via.
+func (s *Session) SendEncodedVia(via *backlog.Via, message []byte) error {
+	if c, ok := s.conn.(backlog.EncodedSender); ok {
+		return c.SendEncodedVia(via, message)
+	}
+	return s.conn.SendEncoded(message)
+}
+
 // Format returns the client's serialization.
 func (s *Session) Format() wamp.Format { return s.format }
 

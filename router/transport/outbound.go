@@ -45,16 +45,19 @@ func (p *conn) sendForeign(via *backlog.Via, m *wamp.Message) error {
 }
 
 // SendEncoded implements Conn.
-func (p *conn) SendEncoded(message []byte) error {
+func (p *conn) SendEncoded(message []byte) error { return p.SendEncodedVia(nil, message) }
+
+// SendEncodedVia implements backlog.EncodedSender.
+func (p *conn) SendEncodedVia(via *backlog.Via, message []byte) error {
 	if p.packing != nil {
-		return p.sendPacked(nil, nil, message)
+		return p.sendPacked(via, nil, message)
 	}
 	p.out.mu.Lock()
 	start, head, err := p.begin(len(message))
 	if err == nil {
 		p.out.buf.Last = append(p.out.buf.Last, message...)
 	}
-	return p.finish(nil, frameData, start, head, err)
+	return p.finish(via, frameData, start, head, err)
 }
 
 // zeros are appended to reserve space for a header.

@@ -37,7 +37,8 @@ type converter struct {
 	b, dst   []byte
 	entries  []entry // of the maps that are being written, the innermost last
 	it       item
-	inKey    bool // a list or map that is a key is being written
+	scratch  [9]byte // for the head of a list or map
+	inKey    bool    // a list or map that is a key is being written
 }
 
 // entry is where an entry of a map stands in dst.
@@ -204,8 +205,7 @@ func (c *converter) end(k kind, start, body, n int) {
 		c.dst = append(c.dst, "]}"[k-kindArray])
 		return
 	}
-	var buffer [9]byte
-	head := c.head(buffer[:0], k, n)
+	head := c.head(c.scratch[:0], k, n)
 	if longer := len(head) - (body - start); longer != 0 {
 		size := len(c.dst)
 		if longer > 0 {

@@ -12,6 +12,11 @@ type Flusher interface {
 	Flush(now bool)
 }
 
+// EncodedSender is a connection that can leave the write of an encoded message to a Via.
+type EncodedSender interface {
+	SendEncodedVia(via *Via, message []byte) error
+}
+
 // Via batches the messages that a reading goroutine sends. It is passed along with each message
 // that results from a received one. A connection whose writer is asleep need not wake it, because
 // the reader flushes the connection before it reads again or waits. After one received message the
@@ -103,6 +108,18 @@ func (v *Via) BeforeWait() {
 		v.loop = nil
 		loop.HandOver()
 	}
+}
+
+// BeforeLongWork must be called before the goroutine sends to many connections. It hands an event loop
+// over. The next Flush wakes the writers, so that they share the system calls. A nil Via does nothing.
+func (v *Via) BeforeLongWork() {
+	if v == nil {
+		return
+	}
+	if v.loop != nil {
+		v.BeforeWait()
+	}
+	v.Busy()
 }
 
 // InLoop reports whether the goroutine runs an event loop.

@@ -9,10 +9,6 @@ import (
 )
 
 var (
-	one    = Work{1, 1, 1, 16}
-	many   = Work{8, 16, 4, 16}
-	crowd  = Work{64, 1, 4, 16}
-	large  = Work{8, 16, 4, 64 << 10}
 	plain  = Entry{NoLoop, wire.Raw, 1}
 	raw    = Entry{Ours, wire.Raw, 1}
 	web    = Entry{Ours, wire.Web, 1}
@@ -34,8 +30,18 @@ func printAims(out io.Writer, results Results) {
 			aim(v <= limit, "%s, %v: %.2f, at most %.2f", what, w, v, limit)
 		}
 	}
-	compare(many, raw, nats, cost, 0.36, "CPU per call of that of nats-server")
-	compare(crowd, raw, nats, cost, 0.4, "CPU per call of that of nats-server")
+	for _, w := range Works {
+		if e := w.entries()[0]; w.aim > 0 {
+			compare(w.Work, e, rival(e, NATS), cost, w.aim, "CPU of that of nats-server")
+		}
+	}
+	for _, w := range Works {
+		for _, e := range w.entries() {
+			if e.Server == Ours {
+				compare(w.Work, e, rival(e, Baseline), cost, 1.05, fmt.Sprintf("CPU of that of the baseline, %d replicas", e.Replicas))
+			}
+		}
+	}
 	compare(one, raw, plain, cost, 1, "CPU per call of that without the event loop")
 	compare(large, raw, plain, cost, 1, "CPU per call of that without the event loop")
 	compare(many, raw, nexus, cost, 0.1, "CPU per call of that of nexus")

@@ -2,6 +2,7 @@ package contest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,55 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
-	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
-
-// Work is what is to be done by each server.
-type Work struct {
-	Callers, InFlight, Callees int
-	Size                       int // bytes of a payload
-}
-
-func (w Work) String() string {
-	size := fmt.Sprintf("%d B", w.Size)
-	if w.Size >= 1<<10 {
-		size = fmt.Sprintf("%d KiB", w.Size>>10)
-	}
-	return fmt.Sprintf("%dx%d %s", w.Callers, w.InFlight, size)
-}
-
-// Works are all.
-var Works = []Work{
-	{1, 1, 1, 16}, {1, 1, 1, 1 << 10}, {1, 1, 1, 64 << 10},
-	{8, 16, 4, 16}, {8, 16, 4, 1 << 10}, {8, 16, 4, 64 << 10},
-	{8, 64, 8, 16}, {64, 1, 4, 16},
-}
-
-// Entry is one who does the work: a server, the protocol of its clients, and whether callers and
-// callees are on the same replica.
-type Entry struct {
-	Server   string
-	Protocol wire.Protocol
-	Replicas int
-}
-
-func (e Entry) String() string {
-	name := e.Server
-	if e.Protocol != wire.NATS && e.Server != Relay {
-		name += " " + string(e.Protocol)
-	}
-	if e.Replicas > 1 {
-		name += fmt.Sprintf(", %d replicas", e.Replicas)
-	}
-	return name
-}
-
-// Entries are all, in the order in which they take turns. nexus has no cluster.
-var Entries = []Entry{
-	{Ours, wire.Raw, 1}, {NoLoop, wire.Raw, 1}, {Ours, wire.Web, 1}, {NATS, wire.NATS, 1}, {Nexus, wire.Raw, 1}, {Nexus, wire.Web, 1},
-	{Ours, wire.Raw, 2}, {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, {NATS, wire.NATS, 2},
-	{Relay, wire.Raw, 1},
-}
 
 // Config is how to run.
 type Config struct {
@@ -73,6 +26,9 @@ type Config struct {
 	Entries          *regexp.Regexp
 	Policy           string
 	Profile          string // folder for CPU profiles of wamp-router, if any
+	Baseline         string // folder with another build of wamp-router that takes part, if any
+	Summary          bool   // only the works and entries of the summary
+	Chart            string // file for the chart of the summary, if any
 	Idle             int    // sessions of the work idle
 	HostileShare     float64
 	HostileKinds     []string // none: all
@@ -91,8 +47,9 @@ type Results struct {
 // Run has the chosen works done, prints a table for each, and what became of the aims.
 func Run(ctx context.Context, cfg Config) error {
 	results := Results{Works: map[Work]map[Entry][]*load.Report{}}
-	for _, w := range Works {
-		if !cfg.Only.MatchString(w.String()) {
+	for _, listed := range Works {
+		w := listed.Work
+		if !cfg.Only.MatchString(w.String()) || cfg.Summary && !listed.summary {
 			continue
 		}
 		reports, err := cfg.work(ctx, w)
@@ -101,6 +58,13 @@ func Run(ctx context.Context, cfg Config) error {
 		}
 		results.Works[w] = reports
 		printTable(cfg.Out, w, reports)
+	}
+	if err := cfg.summarize(results); err != nil {
+		return err
+	}
+	if cfg.Summary {
+		printAims(cfg.Out, results)
+		return nil
 	}
 	if cfg.Only.MatchString("idle") {
 		var err error
@@ -136,6 +100,7 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+	cfg.Policy = cmp.Or(w.Policy, cfg.Policy)
 	type group struct {
 		server   string
 		replicas int
@@ -143,8 +108,8 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 	sets := map[group]*set{}
 	reports := map[Entry][]*load.Report{}
 	for round := range cfg.Rounds {
-		for _, e := range Entries {
-			if !cfg.Entries.MatchString(e.String()) {
+		for _, e := range w.entries() {
+			if !cfg.Entries.MatchString(e.String()) || e.Server == Baseline && cfg.Baseline == "" || cfg.Summary && !inSummary(w, e) {
 				continue
 			}
 			g := group{e.Server, e.Replicas}
@@ -173,8 +138,11 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile st
 	spec := load.Spec{
 		Protocol: e.Protocol, Policy: cfg.Policy,
 		CallerAddress: addresses[0], CalleeAddress: addresses[len(addresses)-1],
-		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size,
+		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size, Records: w.Records, Events: w.Events,
 		Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
+	}
+	if e.Replicas > 2 {
+		spec.Spread = addresses
 	}
 	if profile != "" {
 		for i, admin := range s.admin {

@@ -19,14 +19,15 @@ import (
 
 // The names of what is compared, as the table has them.
 const (
-	Ours   = "wamp-router"
-	NoLoop = "no event loop" // wamp-router with eventLoop: Disabled
-	Nexus  = "nexus"
-	NATS   = "nats-server"
-	Relay  = "bare relay"
+	Ours     = "wamp-router"
+	NoLoop   = "no event loop" // wamp-router with eventLoop: Disabled
+	Baseline = "baseline"      // another build of wamp-router
+	Nexus    = "nexus"
+	NATS     = "nats-server"
+	Relay    = "bare relay"
 )
 
-// set is one or two processes that serve as one.
+// set is the processes that serve as one.
 type set struct {
 	servers []*process.Server
 	pids    []int
@@ -52,10 +53,16 @@ func (s *set) stop() {
 // starter starts replicas of one kind of server. dir is for files, bin has the programs.
 type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
 
-var starters = map[string]starter{Ours: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
+var starters = map[string]starter{Ours: startOurs, Baseline: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
 	s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
+	if name == Baseline {
+		cfg.Bin, dir = cfg.Baseline, filepath.Join(dir, name)
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return nil, err
+		}
+	}
 	if err := starters[name](ctx, cfg.Bin, dir, replicas, s); err != nil {
 		s.stop()
 		return nil, err
@@ -142,7 +149,7 @@ drainTimeout: 1s
 			return err
 		}
 		s.admin = append(s.admin, admin)
-		for _, p := range []wire.Protocol{wire.Raw, wire.Web} {
+		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web} {
 			s.address[p] = append(s.address[p], client)
 		}
 	}

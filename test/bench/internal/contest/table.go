@@ -64,14 +64,21 @@ func rival(e Entry, server string) Entry {
 	if server == NATS {
 		return Entry{NATS, wire.NATS, e.Replicas}
 	}
+	if server == Baseline {
+		return Entry{Baseline, e.Protocol, e.Replicas}
+	}
 	return Entry{server, e.Protocol, 1}
 }
 
 func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {
-	fmt.Fprintf(out, "\n%v: %d callers with %d calls in flight each, %d callees\n\n", w, w.Callers, w.InFlight, w.Callees)
+	if w.Events {
+		fmt.Fprintf(out, "\n%v: bursts of %d; each delivery counts as a call\n\n", w, w.InFlight)
+	} else {
+		fmt.Fprintf(out, "\n%v: %d callers with %d calls in flight each, %d callees\n\n", w, w.Callers, w.InFlight, w.Callees)
+	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\tcalls/s\tp50\tp99\tp99.9\tCPU/call\tmin..max\tof NATS's\tof nexus's\twrites/call\terrors\tgenerator\tbusy\t")
-	for _, e := range Entries {
+	for _, e := range w.entries() {
 		r := reports[e]
 		if len(r) == 0 {
 			continue
@@ -83,7 +90,7 @@ func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {
 			times(r, reports[rival(e, NATS)]), times(r, reports[rival(e, Nexus)]), median(of(r, writes)), failures(r), median(of(r, generator)), median(of(r, busy)))
 	}
 	_ = t.Flush()
-	for _, e := range Entries {
+	for _, e := range w.entries() {
 		for _, line := range reasons(reports[e]) {
 			fmt.Fprintf(out, "  %v: %s\n", e, line)
 		}

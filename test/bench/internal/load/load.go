@@ -21,6 +21,12 @@ type Spec struct {
 	CallerAddress, CalleeAddress string
 	Callers, InFlight, Callees   int
 	Size                         int // bytes of a payload
+	Records                      int // of a payload, in place of Size
+	// Spread, if set, are the addresses that callers and callees take in turn.
+	Spread []string
+	// Events makes the callees subscribers. One publisher sends bursts of InFlight events, and each delivery
+	// counts as a call.
+	Events bool
 	// Rate is how many calls a second each caller makes, whether they are answered or not; 0: each
 	// keeps InFlight calls in flight.
 	Rate             int
@@ -49,10 +55,11 @@ const drain = 2 * time.Second
 const propagation = 10 * time.Second
 
 type generator struct {
-	spec    Spec
-	loop    *loop.Loop
-	callers []*caller
-	began   time.Time
+	spec      Spec
+	loop      *loop.Loop
+	callers   []*caller
+	publisher *publisher // nil unless the load is events
+	began     time.Time
 	// measuring and sending are the phases; a call that is answered while measuring counts.
 	measuring, sending bool
 	calls              uint64
@@ -72,7 +79,9 @@ func Run(spec Spec) (*Report, error) {
 		return nil, err
 	}
 	g.sending = true
-	if spec.Rate == 0 {
+	if spec.Events {
+		g.publisher.burst()
+	} else if spec.Rate == 0 {
 		for _, c := range g.callers {
 			for range spec.InFlight {
 				c.call(c.conn, g.now())
@@ -126,6 +135,9 @@ func (g *generator) work(d time.Duration) error {
 func (g *generator) end() error {
 	g.sending = false
 	missing := func() (n uint64) {
+		if g.publisher != nil {
+			return uint64(g.publisher.missing)
+		}
 		for _, c := range g.callers {
 			n += uint64(c.open)
 		}
@@ -143,6 +155,9 @@ func (g *generator) end() error {
 }
 
 func (g *generator) connect() error {
+	if g.spec.Events {
+		return g.connectForEvents()
+	}
 	for i := range g.spec.Callees {
 		conn, err := g.dial(i, g.spec.CalleeAddress)
 		if err != nil {
@@ -173,11 +188,18 @@ func (g *generator) connect() error {
 }
 
 func (g *generator) dial(n int, address string) (*wire.Conn, error) {
-	codec, err := wire.NewCodec(g.spec.Protocol, n, g.spec.Size, g.spec.Policy)
+	protocol, receivers := g.spec.Protocol.Sides()
+	if n < g.spec.Callees {
+		protocol = receivers
+	}
+	if spread := g.spec.Spread; len(spread) > 0 {
+		address = spread[n%len(spread)]
+	}
+	codec, err := wire.NewCodec(protocol, n, wire.Payload{Size: g.spec.Size, Records: g.spec.Records}, g.spec.Policy)
 	if err != nil {
 		return nil, err
 	}
-	return wire.Dial(address, g.spec.Protocol, codec)
+	return wire.Dial(address, protocol, codec)
 }
 
 func (g *generator) add(conn *wire.Conn, h loop.Handler) (*loop.Conn, error) {

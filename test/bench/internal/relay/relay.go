@@ -40,7 +40,7 @@ func Serve(address string) error {
 	if err != nil {
 		return err
 	}
-	codec, err := wire.NewCodec(wire.Raw, 0, 0, "")
+	codec, err := wire.NewCodec(wire.Raw, 0, wire.Payload{}, "")
 	if err != nil {
 		return err
 	}

@@ -40,15 +40,16 @@ func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 // greet is the handshake of the transport.
 func (c *Conn) greet(address string, p Protocol) error {
 	switch p {
-	case Raw:
+	case Raw, RawJSON:
+		serializer := map[Protocol]byte{RawJSON: 1, Raw: 2}[p]
 		var answer [4]byte
-		if _, err := c.nc.Write([]byte{0x7f, 0xf2, 0, 0}); err != nil {
+		if _, err := c.nc.Write([]byte{0x7f, 0xf0 | serializer, 0, 0}); err != nil {
 			return err
 		}
 		if _, err := io.ReadFull(c.nc, answer[:]); err != nil {
 			return err
 		}
-		if answer[0] != 0x7f || answer[1]&0x0f != 2 {
+		if answer[0] != 0x7f || answer[1]&0x0f != serializer {
 			return fmt.Errorf("RawSocket handshake answered with %x", answer)
 		}
 	case Web:

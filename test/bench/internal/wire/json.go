@@ -72,15 +72,18 @@ func skipObject(b []byte, at int) int {
 }
 
 func (jsonText) hello(realm string) []byte {
-	return []byte(`[1,"` + realm + `",{"roles":{"caller":{},"callee":{}}}]`)
+	return []byte(`[1,"` + realm + `",{"roles":{"caller":{},"callee":{},"publisher":{},"subscriber":{}}}]`)
 }
 
 func (jsonText) register(uri, policy string) []byte {
 	return []byte(`[64,1,{"invoke":"` + policy + `"},"` + uri + `"]`)
 }
 
-func (jsonText) call(uri, s string) (before, after, ending []byte) {
-	return []byte(`[48,`), []byte(`,{},"` + uri + `",["` + s + `"]]`), []byte(s + `"]]`)
+func (jsonText) subscribe(uri string) []byte { return []byte(`[32,1,{},"` + uri + `"]`) }
+
+func (jsonText) request(kind byte, uri string, arguments []byte) request {
+	ending := string(arguments) + "]"
+	return request{[]byte("[" + strconv.Itoa(int(kind)) + ","), []byte(`,{},"` + uri + `",` + ending), []byte(ending)}
 }
 
 func (jsonText) id(dst []byte, id uint64) []byte { return strconv.AppendUint(dst, id, 10) }

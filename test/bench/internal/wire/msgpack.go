@@ -121,7 +121,9 @@ func appendText(dst []byte, s string) []byte {
 func (msgpack) hello(realm string) []byte {
 	b := appendText([]byte{0x93, wampHello}, realm)
 	b = appendText(append(b, 0x81), "roles")
-	b = append(b, 0x82)
+	b = append(b, 0x84)
+	b = append(appendText(b, "publisher"), 0x80)
+	b = append(appendText(b, "subscriber"), 0x80)
 	b = append(appendText(b, "caller"), 0x80)
 	return append(appendText(b, "callee"), 0x80)
 }
@@ -132,10 +134,12 @@ func (msgpack) register(uri, policy string) []byte {
 	return appendText(appendText(b, policy), uri)
 }
 
-func (msgpack) call(uri, s string) (before, after, ending []byte) {
-	after = appendText([]byte{0x80}, uri)
-	after = appendText(append(after, 0x91), s)
-	return []byte{0x95, wampCall}, after, []byte(s)
+func (msgpack) subscribe(uri string) []byte {
+	return appendText([]byte{0x94, wampSubscribe, 1, 0x80}, uri)
+}
+
+func (msgpack) request(kind byte, uri string, arguments []byte) request {
+	return request{[]byte{0x95, kind}, append(appendText([]byte{0x80}, uri), arguments...), arguments}
 }
 
 func (msgpack) id(dst []byte, id uint64) []byte {

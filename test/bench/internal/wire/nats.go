@@ -45,6 +45,14 @@ func (c *natsCodec) Call(dst []byte, id uint64) []byte {
 	return append(dst, c.after...)
 }
 
+func (c *natsCodec) Subscribe(dst []byte) []byte {
+	return append(dst, "SUB "+Topic+" 3\r\nPING\r\n"...)
+}
+
+func (c *natsCodec) Publish(dst []byte, _ uint64) []byte {
+	return append(append(dst, "PUB "+Topic...), c.after...)
+}
+
 func (c *natsCodec) Answer(dst []byte, m *Message) []byte {
 	dst = append(append(dst, "PUB "...), m.Reply...)
 	dst = strconv.AppendInt(append(dst, ' '), int64(len(m.Rest)), 10)
@@ -93,6 +101,10 @@ func (c *natsCodec) parseMessage(b []byte, line int) (m Message, used int, err e
 		return m, 0, nil
 	}
 	m.Rest = b[line : line+int(size)]
+	if string(words[1]) == Topic && bytes.Equal(m.Rest, c.text) {
+		m.Kind = Event
+		return m, used, nil
+	}
 	if !bytes.HasPrefix(words[1], c.inbox) {
 		m.Kind, m.Reply = Invocation, words[3]
 		return m, used, nil

@@ -12,6 +12,10 @@ const (
 	wampAbort      = 3
 	wampGoodbye    = 6
 	wampError      = 8
+	wampPublish    = 16
+	wampSubscribe  = 32
+	wampSubscribed = 33
+	wampEvent      = 36
 	wampCall       = 48
 	wampResult     = 50
 	wampRegister   = 64
@@ -26,25 +30,29 @@ type serialization interface {
 	parse(body []byte) (Message, error)
 	hello(realm string) []byte
 	register(uri, policy string) []byte
-	// call returns what stands before and after the id in a CALL, and what a RESULT ends in.
-	call(uri, text string) (before, after, ending []byte)
+	subscribe(uri string) []byte
+	request(kind byte, uri string, arguments []byte) request
 	id(dst []byte, id uint64) []byte
 	// yield is a YIELD up to its arguments, which m.Rest has.
 	yield(dst []byte, m *Message) []byte
 }
 
+// request is what stands before and after the id in a CALL or PUBLISH, and what its RESULT or EVENT ends in.
+type request struct{ before, after, ending []byte }
+
 type wampCodec struct {
 	framing
-	s                     serialization
-	policy                string
-	before, after, ending []byte
-	scratch               []byte
+	s             serialization
+	policy        string
+	call, publish request
+	scratch       []byte
 }
 
-func newWAMP(f framing, s serialization, text, policy string) *wampCodec {
-	c := &wampCodec{framing: f, s: s, policy: policy, scratch: make([]byte, 0, 64)}
-	c.before, c.after, c.ending = s.call(Procedure, text)
-	return c
+func newWAMP(f framing, s serialization, arguments []byte, policy string) *wampCodec {
+	return &wampCodec{
+		framing: f, s: s, policy: policy, scratch: make([]byte, 0, 64),
+		call: s.request(wampCall, Procedure, arguments), publish: s.request(wampPublish, Topic, arguments),
+	}
 }
 
 func (c *wampCodec) Parse(b []byte) (m Message, used int, err error) {
@@ -55,7 +63,7 @@ func (c *wampCodec) Parse(b []byte) (m Message, used int, err error) {
 	if m, err = c.s.parse(body); err != nil {
 		return m, used, fmt.Errorf("%w: %.200q", err, body)
 	}
-	if m.Kind == Result && !bytes.HasSuffix(body, c.ending) {
+	if (m.Kind == Result || m.Kind == Event) && !bytes.HasSuffix(body, c.call.ending) {
 		m.Kind, m.Reason = Failure, "another result than was asked for"
 	}
 	return m, used, nil
@@ -71,13 +79,19 @@ func (c *wampCodec) Serve(dst []byte) []byte {
 	return c.frame(dst, c.s.register(Procedure, c.policy))
 }
 
-func (c *wampCodec) Call(dst []byte, id uint64) []byte {
+func (c *wampCodec) Subscribe(dst []byte) []byte { return c.frame(dst, c.s.subscribe(Topic)) }
+
+func (c *wampCodec) Call(dst []byte, id uint64) []byte { return c.send(dst, &c.call, id) }
+
+func (c *wampCodec) Publish(dst []byte, id uint64) []byte { return c.send(dst, &c.publish, id) }
+
+func (c *wampCodec) send(dst []byte, r *request, id uint64) []byte {
 	c.scratch = c.s.id(c.scratch[:0], id)
-	n := len(c.before) + len(c.scratch) + len(c.after)
+	n := len(r.before) + len(c.scratch) + len(r.after)
 	dst = c.begin(dst, n)
-	dst = append(dst, c.before...)
+	dst = append(dst, r.before...)
 	dst = append(dst, c.scratch...)
-	dst = append(dst, c.after...)
+	dst = append(dst, r.after...)
 	return c.end(dst, n)
 }
 
@@ -95,8 +109,10 @@ func (c *wampCodec) Pong(dst []byte, m *Message) []byte { return c.pong(dst, m.R
 // kindOf is what a message of WAMP means to whom it reaches.
 func kindOf(code uint64) (Kind, error) {
 	switch code {
-	case wampWelcome, wampRegistered:
+	case wampWelcome, wampRegistered, wampSubscribed:
 		return Done, nil
+	case wampEvent:
+		return Event, nil
 	case wampInvocation:
 		return Invocation, nil
 	case wampResult:

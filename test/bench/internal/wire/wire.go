@@ -1,11 +1,12 @@
 // Package wire speaks, as a client, the protocols that the benchmark compares: WAMP over
-// RawSocket with MessagePack, WAMP over WebSocket with JSON, and NATS. It knows just the
-// messages of a call and makes them without allocating, so that clients cost alike and little.
+// RawSocket, WAMP over WebSocket with JSON, and NATS. It knows just the
+// messages of calls and events and makes them without allocating, so that clients cost alike and little.
 package wire
 
 import (
 	"fmt"
-	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Protocol is what clients and server speak.
@@ -15,7 +16,19 @@ const (
 	Raw  Protocol = "rawsocket/msgpack"
 	Web  Protocol = "websocket/json"
 	NATS Protocol = "nats"
+
+	RawJSON Protocol = "rawsocket/json"
+	// Converted is RawJSON for publishers and Raw for subscribers.
+	Converted Protocol = "rawsocket/json to msgpack"
 )
+
+// Sides returns the protocols of callers or publishers, and of callees or subscribers.
+func (p Protocol) Sides() (senders, receivers Protocol) {
+	if p == Converted {
+		return RawJSON, Raw
+	}
+	return p, p
+}
 
 // Kind is the kind of a message, as its receiver sees it.
 type Kind uint8
@@ -27,7 +40,8 @@ const (
 	Result                 // the answer that a call wants
 	Failure                // any other answer
 	Ping                   // to be answered with a pong
-	Call                   // the rest only reach a server
+	Event
+	Call // the rest only reach a server
 	Yield
 	Hello
 	Register
@@ -51,6 +65,8 @@ type Codec interface {
 	Serve(dst []byte) []byte
 	Call(dst []byte, id uint64) []byte
 	Answer(dst []byte, m *Message) []byte
+	Subscribe(dst []byte) []byte
+	Publish(dst []byte, id uint64) []byte
 	Pong(dst []byte, m *Message) []byte
 }
 
@@ -59,21 +75,24 @@ const (
 	Realm = "realm1"
 	// Procedure is what is called; for NATS it is a subject.
 	Procedure = "com.example.echo"
+	// Topic is what events are published to.
+	Topic = "com.example.readings"
 	// group is the queue group of NATS.
 	group = "callees"
 )
 
-// NewCodec makes the codec of connection number n, whose calls carry a text of size bytes.
-// Callees are called by the policy (WAMP only; a queue group is always random).
-func NewCodec(p Protocol, n, size int, policy string) (Codec, error) {
-	text := strings.Repeat("sixteen letters.", (size+15)/16)[:size]
+// NewCodec makes the codec of connection number n. Callees are called by the policy (WAMP only; a
+// queue group is always random).
+func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) {
 	switch p {
 	case Raw:
-		return newWAMP(framing{}, msgpack{}, text, policy), nil
+		return newWAMP(framing{}, msgpack{}, payload.arguments(wamp.MessagePack), policy), nil
+	case RawJSON:
+		return newWAMP(framing{}, jsonText{}, payload.arguments(wamp.JSON), policy), nil
 	case Web:
-		return newWAMP(newWebSocket(n), jsonText{}, text, policy), nil
+		return newWAMP(newWebSocket(n), jsonText{}, payload.arguments(wamp.JSON), policy), nil
 	case NATS:
-		return newNATS(n, text), nil
+		return newNATS(n, payload.text()), nil
 	}
 	return nil, fmt.Errorf("unknown protocol %q", p)
 }

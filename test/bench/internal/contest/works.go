@@ -1,0 +1,103 @@
+package contest
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
+)
+
+// Work is what is to be done by each server. See load.Spec for its fields.
+type Work struct {
+	Callers, InFlight, Callees int
+	wire.Payload
+	Events bool
+	Policy string // empty for that of the Config
+	// Only, if set, is the one entry of wamp-router that does the work.
+	Only Entry
+}
+
+func (w Work) String() string {
+	if w.Events {
+		name := fmt.Sprintf("events of %v to %d", w.Payload, w.Callees)
+		if w.Only.Protocol == wire.Converted {
+			name += ", converted"
+		}
+		return name
+	}
+	name := fmt.Sprintf("%dx%d %v", w.Callers, w.InFlight, w.Payload)
+	if w.Policy != "" {
+		name += " " + w.Policy
+	}
+	return name
+}
+
+func calls(callers, inFlight, callees, size int) Work {
+	return Work{Callers: callers, InFlight: inFlight, Callees: callees, Payload: wire.Payload{Size: size}}
+}
+
+func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Work {
+	return Work{
+		Callers: callers, InFlight: inFlight, Callees: 4, Payload: wire.Payload{Records: records},
+		Policy: "roundrobin", Only: Entry{Ours, p, replicas},
+	}
+}
+
+func events(burst, subscribers, records int, p wire.Protocol) Work {
+	return Work{Events: true, InFlight: burst, Callees: subscribers, Payload: wire.Payload{Records: records}, Only: Entry{Ours, p, 1}}
+}
+
+var (
+	one   = calls(1, 1, 1, 16)
+	many  = calls(8, 16, 4, 16)
+	crowd = calls(64, 1, 4, 16)
+	large = calls(8, 16, 4, 64<<10)
+)
+
+// Works are all. aim is the CPU time of the first entry, as a share of nats-server's; 0 if there is none.
+var Works = []struct {
+	Work
+	aim     float64
+	summary bool // it is a row of the summary
+}{
+	{one, 0, true}, {calls(1, 1, 1, 1<<10), 0, false}, {calls(1, 1, 1, 64<<10), 0, false},
+	{many, 0.36, true}, {calls(8, 16, 4, 1<<10), 0, false}, {large, 0, true},
+	{calls(8, 64, 8, 16), 0, false}, {crowd, 0.4, true},
+	{rotation(8, 16, 1, wire.RawJSON, 1), 0.36, true},
+	{rotation(64, 1, 1, wire.RawJSON, 3), 0.4, true},
+	{rotation(8, 16, 45, wire.Web, 1), 1, true},
+	{events(256, 1, 1, wire.RawJSON), 1, true},
+	{events(64, 1, 45, wire.RawJSON), 1.5, true},
+	{events(16, 100, 1, wire.RawJSON), 0.5, true},
+	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
+	{events(64, 1, 45, wire.Converted), 0, true},
+}
+
+// Entry is one who does the work: a server, the protocol of its clients, and its replicas. With two,
+// callers are at one and callees at the other. With more, both are spread evenly.
+type Entry struct {
+	Server   string
+	Protocol wire.Protocol
+	Replicas int
+}
+
+func (e Entry) String() string {
+	name := e.Server
+	if e.Protocol != wire.NATS && e.Server != Relay {
+		name += " " + string(e.Protocol)
+	}
+	if e.Replicas > 1 {
+		name += fmt.Sprintf(", %d replicas", e.Replicas)
+	}
+	return name
+}
+
+// entries returns those that do the work, in the order in which they take turns. nexus has no cluster.
+func (w Work) entries() []Entry {
+	if e := w.Only; e != (Entry{}) {
+		return []Entry{e, rival(e, Baseline), rival(e, NATS)}
+	}
+	return []Entry{
+		raw, rival(raw, Baseline), plain, web, nats, nexus, rival(web, Nexus),
+		raw2, rival(raw2, Baseline), {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, rival(raw2, NATS), bare,
+	}
+}

@@ -55,7 +55,6 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 		says   []string
 		code   transport.CloseCode
 		quiet  bool // a WebSocket gets the code and its reason, and no message
-		slow   bool // it takes a while, in which others run
 	}
 	joined := func(more func(s *spoken) string) func(s *spoken) string {
 		return func(s *spoken) string { return s.message(helloInJSON) + more(s) }
@@ -92,7 +91,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 		},
 		{
 			name: "no HELLO", limits: v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 3 * time.Second}},
-			send: nothing, says: []string{wamp.ErrTimeout, "no HELLO within 3s"}, code: transport.CloseNormal, slow: true,
+			send: nothing, says: []string{wamp.ErrTimeout, "no HELLO within 3s"}, code: transport.CloseNormal,
 		},
 		{
 			name: "no answer to pings", limits: v1alpha1.RouterLimits{KeepAlive: &metav1.Duration{Duration: 50 * time.Millisecond}},
@@ -126,7 +125,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 					_, _ = io.WriteString(other, hello+"\x00\xff\xff\xff"+strings.Repeat("x", 1<<20))
 				}
 			},
-			says: []string{wamp.ErrUnavailable, "no memory left for large messages"}, code: transport.CloseTryLater, quiet: true, slow: true,
+			says: []string{wamp.ErrUnavailable, "no memory left for large messages"}, code: transport.CloseTryLater, quiet: true,
 		},
 		{
 			name: "client that reads too slowly", limits: v1alpha1.RouterLimits{
@@ -153,9 +152,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 	} {
 		for _, s := range spokenWays {
 			t.Run(e.name+", "+s.name, func(t *testing.T) {
-				if e.slow {
-					t.Parallel()
-				}
+				t.Parallel()
 				r := limited(t, e.limits).Routers[0]
 				nc, err := net.Dial("tcp", r.Address())
 				if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -91,6 +92,9 @@ func websocket(r *router.Router) string { return "ws://" + r.Address() + "/ws" }
 // join gives a client on replica i modulo the number of replicas.
 func join(t testing.TB, dev *router.Dev, i int) *wamptest.Client {
 	t.Helper()
+	if c, ok := virtualClusters.Load(dev); ok {
+		return c.(*routertest.Cluster).Join(i)
+	}
 	return wamptest.Join(t, rawsocket(dev.Routers[i%len(dev.Routers)]), "realm1", wamp.MessagePack)
 }
 

@@ -86,7 +86,7 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 			if c.selection != "" {
 				spec = append(spec, c.selection)
 			}
-			declared(t, declaration(spec...), func(t *testing.T, dev *router.Dev, _ func(string)) {
+			declaredVirtually(t, declaration(spec...), func(t *testing.T, dev *router.Dev, _ func(string)) {
 				var callees []*unsteady
 				for i := range 3 {
 					callees = append(callees, newUnsteady(t, dev, i, c.invoke))

@@ -220,7 +220,7 @@ func TestCancelOfNothing(t *testing.T) {
 // A call ends when its time is over, and its callee is told.
 func TestCallTimeout(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	apartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
 		began := time.Now()
@@ -252,7 +252,7 @@ func TestCallTimeout(t *testing.T) {
 // little later.
 func TestForwardedTimeout(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	apartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, map[string]any{"forward_timeout": true})
 		began := time.Now()

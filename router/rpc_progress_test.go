@@ -75,7 +75,7 @@ func TestProgressThatNobodyAskedFor(t *testing.T) {
 // The timeout of a call with progressive results is for each gap between them.
 func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	apartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := join(t, dev, calleeAt), join(t, dev, callerAt)
 		uri, invocations, interrupts := silent(t, callee, nil)
 		progress := newInbox()

@@ -34,7 +34,7 @@ func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]
 // a shorter one; a change holds from the next call on.
 func TestDeclaredTimeout(t *testing.T) {
 	t.Parallel()
-	declared(t, declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
+	declaredVirtually(t, declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		callee := join(t, dev, 0)
 		other, _, interrupts := silent(t, callee, nil)
 		invocations := newInbox()
@@ -54,9 +54,9 @@ func TestDeclaredTimeout(t *testing.T) {
 		unbound := caller.StartCall(other)
 
 		before := caller.StartCall(uri)
+		invocations.next(t)
 		rewrite(declaration("timeout: 24h"))
 		fails(t, caller, before, wamp.ErrTimeout)
-		invocations.next(t)
 		interrupts.next(t)
 		long := caller.StartCall(uri)
 		invocation := invocations.next(t)
@@ -74,7 +74,7 @@ func TestDeclaredTimeout(t *testing.T) {
 // With progressive results a declared timeout is the time for each gap.
 func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 	t.Parallel()
-	declared(t, declaration("timeout: 1s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+	declaredVirtually(t, declaration("timeout: 1s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee, caller := join(t, dev, 1), join(t, dev, 0)
 		invocations, interrupts, progress := newInbox(), newInbox(), newInbox()
 		callee.On(wamp.Interrupt, interrupts.put)
@@ -102,7 +102,7 @@ func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 func TestDeclaredTimeoutOfAPattern(t *testing.T) {
 	t.Parallel()
 	pattern := strings.NewReplacer("com.example.whoami", "com.example.", "match: exact", "match: prefix")
-	declared(t, pattern.Replace(declaration("match: exact", "timeout: 100ms", "hold: 1m")), func(t *testing.T, dev *router.Dev, _ func(string)) {
+	declaredVirtually(t, pattern.Replace(declaration("match: exact", "timeout: 100ms", "hold: 1m")), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee, caller := join(t, dev, 1), join(t, dev, 2)
 		began := time.Now()
 		fails(t, caller, caller.StartCall("com.example.held"), wamp.ErrTimeout)

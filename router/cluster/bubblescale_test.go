@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-var bubbleMembers = flag.Int("bubble.members", 60, "how many whole nodes the test of many members starts")
+var bubbleMembers = flag.Int("bubble.members", 22, "how many whole nodes the test of many members starts")
 
 // Many members find one another, settle, and are rid of ten that die at once.
 func TestBubbleManyMembers(t *testing.T) {

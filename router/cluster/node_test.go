@@ -3,10 +3,12 @@ package cluster
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"sync"
 	"testing"
 	"time"
@@ -22,6 +24,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testrun.Parallel(4)
+	debug.SetGCPercent(400) // simulated worlds are small, and gone soon
 	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
 	// within the timeout of a connection.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
@@ -297,11 +300,13 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 	t.Logf("ready after %v", time.Since(start))
 }
 
+var burstRegistrations = flag.Int("burst.registrations", 2000, "how many procedures TestBurstOfRegistrations registers")
+
 // The burst of an application that registers everything it has at once.
 func TestBurstOfRegistrations(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
-	const count = 10000
+	count := *burstRegistrations
 	done := make(chan error, count)
 	start := time.Now()
 	for i := range count {

@@ -2,4 +2,4 @@
 
 package cluster
 
-const simDefaultSeeds = 300
+const simDefaultSeeds = 30

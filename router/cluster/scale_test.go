@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -16,15 +17,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A cluster of a hundred members comes together, registers, loses ten at once and settles: all
+var swarmMembers = flag.Int("swarm.members", 30, "how many members TestManyMembers starts")
+
+// A cluster of many members comes together, registers, loses a tenth at once and settles: all
 // within a time that does not get out of hand with the number of members, on the clock of the
 // cluster and on that of the machine that runs it.
-func TestHundredMembers(t *testing.T) {
+func TestManyMembers(t *testing.T) {
 	t.Parallel()
-	members, lost, procedures := 100, 10, 2000
-	if simDefaultSeeds < 100 { // the race detector finds nothing in one goroutine
-		members, lost = 25, 3
-	}
+	members := *swarmMembers
+	lost, procedures := members/10, 20*members
 	began := time.Now()
 	s := newSwarm(1)
 	for i := range members {

@@ -209,7 +209,7 @@ func runBuild(what, src string, args []string) error {
 	// A killed kube-up takes its compiler along. The signal is tied to the thread that started it.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGINT}
+	cmd.SysProcAttr = interruptedWithParent()
 	if err := cmd.Start(); err != nil {
 		return err
 	}

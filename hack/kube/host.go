@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,13 +21,17 @@ var hostPrograms = []struct{ program, pkg string }{
 	{"mount", "mount"},
 }
 
+// errUnfitHost ends the program with status 3, by which `make demo` knows that no cluster is to be had.
+var errUnfitHost = errors.New("this machine cannot run the development cluster")
+
 // prepareHost checks that this machine can run a cluster, and installs what is missing.
-func prepareHost() error {
-	if runtime.GOOS != "linux" {
-		return errors.New("the development cluster runs on Linux only")
+func prepareHost(l layout) error {
+	if err := trySandbox(); err != nil {
+		return err
 	}
-	if os.Geteuid() != 0 {
-		return errors.New("the development cluster makes namespaces and mounts: run this as root, or point KUBECONFIG to a cluster that you already have")
+	// Paths of unix sockets end at 107 bytes, and kubelet makes longer ones below its root.
+	if n := len(l.Run()); n > 60 {
+		return fmt.Errorf("run directory %s has %d characters; sockets below it need it to have at most 60: set WAMP_CACHE to a shorter directory", l.Run(), n)
 	}
 	var packages []string
 	for _, p := range hostPrograms {
@@ -39,18 +42,10 @@ func prepareHost() error {
 	if len(packages) == 0 {
 		return nil
 	}
-	names := strings.Join(packages, " ")
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("missing on this machine: %s; install them with your package manager", names)
-	}
-	say("installing %s with apt-get", names)
-	install := append([]string{"apt-get", "install", "-y", "--no-install-recommends"}, packages...)
-	for _, argv := range [][]string{{"apt-get", "update"}, install} {
-		cmd := exec.Command(argv[0], argv[1:]...)
-		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w\n%s", strings.Join(argv, " "), err, out)
-		}
+	install := exec.Command(filepath.Join(l.Repo, "hack/apt-install"), packages...)
+	install.Stdout, install.Stderr = progress, os.Stderr
+	if err := install.Run(); err != nil {
+		return fmt.Errorf("installing %s: %w", strings.Join(packages, " "), err)
 	}
 	return nil
 }

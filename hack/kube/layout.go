@@ -62,10 +62,6 @@ func findLayout() (layout, error) {
 		return layout{}, err
 	}
 	l := layout{Cache: cache}
-	// Paths of unix sockets end at 107 bytes, and kubelet makes longer ones below its root.
-	if n := len(l.Run()); n > 60 {
-		return l, fmt.Errorf("run directory %s has %d characters; sockets below it need it to have at most 60: set WAMP_CACHE to a shorter directory", l.Run(), n)
-	}
 	dir, err := os.Getwd()
 	if err != nil {
 		return l, err

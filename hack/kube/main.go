@@ -36,6 +36,9 @@ const usage = `usage: kube COMMAND
 func main() {
 	if err := command(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "kube:", err)
+		if errors.Is(err, errUnfitHost) {
+			os.Exit(3)
+		}
 		os.Exit(1)
 	}
 }

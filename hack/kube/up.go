@@ -25,8 +25,8 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 	if ipv6 && !kernelHasIPv6() {
 		return errors.New("this kernel has no IPv6: leave out -ipv6")
 	}
-	if err := prepareHost(); err != nil {
-		return err
+	if err := prepareHost(l); err != nil {
+		return fmt.Errorf("%w: %w", errUnfitHost, err)
 	}
 	unlock, err := lockFile(filepath.Join(l.Cache, "cluster.lock"), "another kube-up or kube-down to finish")
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -26,9 +27,10 @@ func main() {
 	repo := flag.String("repo", "ghcr.io/wamp-operator", "prefix of the image names")
 	tags := flag.String("tag", "dev", "tag of the image names; several with commas between them")
 	version := flag.String("version", "", "version that the programs tell (main.version); what Go knows of the source when empty")
+	arch := flag.String("arch", runtime.GOARCH, "architecture of the images, as in GOARCH")
 	flag.Parse()
 	if *out == "" || flag.NArg() == 0 {
-		fmt.Fprintln(os.Stderr, "usage: images -out DIR [-repo PREFIX] [-tag TAG[,TAG...]] [-version VERSION] NAME=SOURCE[,SOURCE...]...")
+		fmt.Fprintln(os.Stderr, "usage: images -out DIR [-repo PREFIX] [-tag TAG[,TAG...]] [-version VERSION] [-arch ARCH] NAME=SOURCE[,SOURCE...]...")
 		os.Exit(2)
 	}
 	if err := os.MkdirAll(*out, 0o755); err != nil {
@@ -36,14 +38,14 @@ func main() {
 		os.Exit(1)
 	}
 	for _, arg := range flag.Args() {
-		if err := build(*out, *repo, *tags, *version, arg); err != nil {
+		if err := build(*out, *repo, *tags, *version, *arch, arg); err != nil {
 			fmt.Fprintln(os.Stderr, "images:", err)
 			os.Exit(1)
 		}
 	}
 }
 
-func build(out, repo, tags, version, arg string) error {
+func build(out, repo, tags, version, arch, arg string) error {
 	name, sources, ok := strings.Cut(arg, "=")
 	if !ok || name == "" || sources == "" {
 		return fmt.Errorf("argument %q: write NAME=SOURCE, such as wamp-router=./cmd/wamp-router", arg)
@@ -54,9 +56,9 @@ func build(out, repo, tags, version, arg string) error {
 			refs = append(refs, ref)
 		}
 	}
-	img := archive.Image{Ref: refs[0], Aliases: refs[1:], Files: map[string]string{}}
+	img := archive.Image{Ref: refs[0], Aliases: refs[1:], Arch: arch, Files: map[string]string{}}
 	for _, src := range strings.Split(sources, ",") {
-		bin, err := binary(filepath.Join(out, "bin"), src, version)
+		bin, err := binary(filepath.Join(out, "bin"), src, version, arch)
 		if err != nil {
 			return fmt.Errorf("image %s: %w", name, err)
 		}
@@ -91,7 +93,7 @@ func build(out, repo, tags, version, arg string) error {
 }
 
 // binary returns the path of a static binary for source, compiling it when source is a directory.
-func binary(binDir, source, version string) (string, error) {
+func binary(binDir, source, version, arch string) (string, error) {
 	info, err := os.Stat(source)
 	if err != nil {
 		return "", err
@@ -109,7 +111,7 @@ func binary(binDir, source, version string) (string, error) {
 	}
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+strings.TrimSpace("-s -w "+stamp(version)), "-o", bin, ".")
 	cmd.Dir = abs
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("building %s: %w", source, err)

@@ -46,6 +46,9 @@ func (d *Demo) Prepare(ctx context.Context) error {
 	if err := d.nodes(ctx); err != nil {
 		return err
 	}
+	if err := d.chooseArch(ctx); err != nil {
+		return err
+	}
 	if err := d.build(ctx); err != nil {
 		return err
 	}
@@ -69,12 +72,12 @@ func (d *Demo) prepareLocal(ctx context.Context) error {
 }
 
 func (d *Demo) build(ctx context.Context) error {
-	d.Step("Three images, built without Docker")
-	d.Say("%s", d.paint(dim, "compiling the operator, the router and the WAMP application"))
+	d.Step("Images, built without Docker")
+	d.Say("%s", d.paint(dim, "compiling "+strings.Join(d.Images.names(), ", ")))
 	if err := d.Images.Build(ctx, d.Cluster, d.lines()); err != nil {
 		return err
 	}
-	for _, name := range imageNames {
+	for _, name := range d.Images.names() {
 		d.Say("%s", d.Images.ref(name))
 	}
 	return nil

@@ -7,9 +7,9 @@ import (
 
 // Welcome says what is going to happen.
 func (d *Demo) Welcome() {
-	fmt.Fprintln(d.out, d.paint(bold, "One dealer from three pods"))
+	fmt.Fprintln(d.out, d.paint(bold, "One dealer from three routers"))
 	if d.Cluster.Local() {
-		d.Say("Starts a Kubernetes on this machine, installs the operator, and shows three routers that\nact as one WAMP dealer.")
+		d.Say("Shows three routers that act as one WAMP dealer: first in this process, then, as root on Linux,\nas pods of a Kubernetes on this machine.")
 		return
 	}
 	d.Say("Installs the operator into the cluster of %s\nand shows three routers that act as one WAMP dealer. It needs:", d.Cluster.Kubeconfig)

@@ -42,7 +42,7 @@ func (d *Demo) mayInstall(ctx context.Context) error {
 // Push uploads the images to the registry that their names begin with, with the credentials that
 // `docker login` keeps (~/.docker/config.json) when there are any.
 func (i *Images) Push(ctx context.Context) error {
-	for _, image := range imageNames {
+	for _, image := range i.names() {
 		ref, err := name.NewTag(i.ref(image))
 		if err != nil {
 			return fmt.Errorf("IMAGE_REGISTRY=%s: %w; write a host and a path, such as registry.example.com/wamp", i.Repository, err)
@@ -70,8 +70,15 @@ func (d *Demo) provide(ctx context.Context) error {
 	if err := d.Images.Push(ctx); err != nil {
 		return err
 	}
-	d.Good("pushed three images to %s", d.Images.Repository)
+	d.Good("pushed the images to %s", d.Images.Repository)
 	return nil
+}
+
+// kindCluster returns kind's name for the cluster of a context, and whether images can be loaded into it.
+func kindCluster(current string) (string, bool) {
+	cluster, ok := strings.CutPrefix(current, "kind-")
+	_, err := exec.LookPath("kind")
+	return cluster, ok && err == nil
 }
 
 // loadKind loads the images into the nodes of a cluster that kind has made; false: it is another one, or
@@ -81,18 +88,18 @@ func (d *Demo) loadKind(ctx context.Context) (loaded bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	cluster, ok := strings.CutPrefix(strings.TrimSpace(current), "kind-")
-	if _, err := exec.LookPath("kind"); !ok || err != nil {
+	cluster, ok := kindCluster(strings.TrimSpace(current))
+	if !ok {
 		return false, nil
 	}
 	args := []string{"load", "image-archive", "--name", cluster}
-	for _, name := range imageNames {
+	for _, name := range d.Images.names() {
 		args = append(args, d.Images.archive(name))
 	}
 	if _, err := d.Cluster.run(d.Cluster.Command(ctx, "kind", args...)); err != nil {
 		return false, err
 	}
-	d.Good("loaded three images into the nodes of the kind cluster %s", cluster)
+	d.Good("loaded the images into the nodes of the kind cluster %s", cluster)
 	return true, nil
 }
 

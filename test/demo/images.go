@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 )
 
 // Images are the three images of the demonstration: operator, routers, and the WAMP application.
@@ -18,8 +20,11 @@ type Images struct {
 	// Dir is where the archives are written.
 	Dir string
 
-	tag    string
-	digest string // of all archives: changes when a program did
+	// deployed images lack the application, and have their digest in their tag: nodes do not pull a tag again.
+	deployed bool
+	arch     string // that of this machine when empty
+	tag      string
+	digest   string // of all archives: changes when a program did
 }
 
 const chartRepository = "ghcr.io/wamp-operator"
@@ -28,6 +33,13 @@ const chartRepository = "ghcr.io/wamp-operator"
 var imageSources = []string{"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router", "wamp-demo=./test/cmd/wamp-demo"}
 
 var imageNames = []string{"wamp-operator", "wamp-router", "wamp-demo"}
+
+func (i *Images) names() []string {
+	if i.deployed {
+		return imageNames[:2]
+	}
+	return imageNames
+}
 
 func (i *Images) repository() string {
 	if i.Repository == "" {
@@ -47,6 +59,12 @@ func (i *Images) archive(name string) string { return filepath.Join(i.Dir, name+
 
 // values are what helm has to be told: nothing for images with the names that the chart expects.
 func (i *Images) values() (helmArgs []string) {
+	if i.deployed {
+		for n, key := range []string{"image", "router.image"} {
+			helmArgs = append(helmArgs, "--set", key+".repository="+i.repository()+"/"+imageNames[n], "--set", key+".tag="+i.tag, "--set", key+".digest=")
+		}
+		return helmArgs
+	}
 	if i.repository() == chartRepository {
 		return nil
 	}
@@ -66,13 +84,23 @@ func (i *Images) Build(ctx context.Context, c *Cluster, progress io.Writer) erro
 		return fmt.Errorf("charts/wamp-operator/Chart.yaml has no appVersion")
 	}
 	i.tag = string(version[1])
-	build := c.Command(ctx, "go", append([]string{"run", "./hack/images", "-out", i.Dir, "-repo", i.repository(), "-tag", i.tag + ",dev"}, imageSources...)...)
+	if err := i.build(ctx, c, progress, i.tag+",dev"); err != nil || !i.deployed {
+		return err
+	}
+	i.tag += "-dev." + i.digest
+	return i.build(ctx, c, progress, i.tag)
+}
+
+// build writes the archives, and sets their digest.
+func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags string) error {
+	args := []string{"run", "./hack/images", "-out", i.Dir, "-repo", i.repository(), "-tag", tags, "-arch", cmp.Or(i.arch, runtime.GOARCH)}
+	build := c.Command(ctx, "go", append(args, imageSources[:len(i.names())]...)...)
 	build.Stdout, build.Stderr = io.Discard, progress
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("building images: %w", err)
 	}
 	sum := sha256.New()
-	for _, name := range imageNames {
+	for _, name := range i.names() {
 		f, err := os.Open(i.archive(name))
 		if err != nil {
 			return err
@@ -100,7 +128,7 @@ func (i *Images) BuildRouter(ctx context.Context, c *Cluster, tag string) (ref, 
 // Load gives the images to the nodes of the local cluster.
 func (i *Images) Load(ctx context.Context, c *Cluster, progress io.Writer) error {
 	args := []string{"load"}
-	for _, name := range imageNames {
+	for _, name := range i.names() {
 		args = append(args, i.archive(name))
 	}
 	load := c.Command(ctx, c.Tool, args...)

@@ -1,97 +1,43 @@
 package demo
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"runtime"
-	"sync"
 )
 
-// bringUp starts the local Kubernetes. When its programs have to be built first, which takes minutes, the
-// preview is shown meanwhile.
+// ErrNoKubernetes means that this machine cannot run the Kubernetes of hack/kube.
+var ErrNoKubernetes = errors.New("a local Kubernetes needs Linux, root, runc and nftables")
+
+// unfitHost is the exit status of hack/kube on such a machine.
+const unfitHost = 3
+
+// bringUp starts the local Kubernetes.
 func (d *Demo) bringUp(ctx context.Context) error {
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		if err := d.Preview(ctx); err != nil {
-			return err
-		}
-		return fmt.Errorf("the same on real pods needs Linux and root, for a Kubernetes of its own, or a cluster that you have:\n%s", alternatives(exec.LookPath))
+		return ErrNoKubernetes
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	progress := &bootLines{first: make(chan struct{})}
-	up := make(chan error, 1)
-	go func() { up <- d.Cluster.Up(ctx, progress) }()
-	select {
-	case err := <-up:
-		return err
-	case <-progress.first:
+	d.Step("Real pods, on a Kubernetes on this machine")
+	d.Say("The first run builds it, in 10 to 15 minutes on two cores. Or interrupt, and run: %s", elsewhere(exec.LookPath))
+	err := d.Cluster.Up(ctx, d.lines())
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == unfitHost {
+		return ErrNoKubernetes
 	}
-	if !progress.slow {
-		d.Step("A Kubernetes on this machine")
-		return errors.Join(progress.show(d.lines()), <-up)
-	}
-	if err := d.Preview(ctx); err != nil {
-		cancel()
-		return errors.Join(err, <-up)
-	}
-	d.Step("The same on real pods: a Kubernetes is built once, in 10 to 15 minutes on two cores")
-	d.Text(alternatives(exec.LookPath))
-	return errors.Join(progress.show(d.lines()), <-up)
-}
-
-// alternatives is how to run the demonstration on another Kubernetes, by what is on this machine.
-func alternatives(lookPath func(program string) (string, error)) string {
-	const (
-		create = "  kind create cluster --kubeconfig ~/.kube/wamp-demo\n  make demo KUBECONFIG=~/.kube/wamp-demo"
-		other  = "On a cluster that you have:\n  make demo KUBECONFIG=~/.kube/config"
-	)
-	if _, err := lookPath("kind"); err == nil {
-		return "kind is on this machine, and makes a Kubernetes sooner. To use it, interrupt this and run\n" + create
-	}
-	if _, err := lookPath("docker"); err == nil {
-		return "Docker is on this machine, and kind makes a Kubernetes in it sooner. To use it, interrupt this and run\n" +
-			"  go install sigs.k8s.io/kind@latest\n" + create
-	}
-	return other
-}
-
-// slowStart matches the first line of hack/kube when something has to be built or installed first.
-var slowStart = regexp.MustCompile(`\] (building|installing|waiting for) `)
-
-// bootLines keeps what hack/kube prints until there is a place for it.
-type bootLines struct {
-	first chan struct{} // closed when slow is known
-	slow  bool
-
-	mu   sync.Mutex
-	held bytes.Buffer
-	out  io.Writer // nil: hold
-}
-
-func (b *bootLines) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.out != nil {
-		return b.out.Write(p)
-	}
-	if b.held.Len() == 0 && len(p) > 0 {
-		b.slow = slowStart.Match(p)
-		close(b.first)
-	}
-	return b.held.Write(p)
-}
-
-// show prints what was held, and from now on each line as it comes.
-func (b *bootLines) show(out io.Writer) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.out = out
-	_, err := b.held.WriteTo(out)
 	return err
+}
+
+// WithoutPods ends a demonstration that had no Kubernetes.
+func (d *Demo) WithoutPods() {
+	d.Gap()
+	d.Say("For the same on real pods, run this as root on Linux, or: %s", elsewhere(exec.LookPath))
+}
+
+// elsewhere returns the command that runs the demonstration on another Kubernetes.
+func elsewhere(lookPath func(program string) (string, error)) string {
+	if _, err := lookPath("kind"); err == nil {
+		return "kind create cluster --kubeconfig ~/.kube/wamp-demo && make demo KUBECONFIG=~/.kube/wamp-demo"
+	}
+	return "make demo KUBECONFIG=~/.kube/config IMAGE_REGISTRY=registry.example.com/wamp"
 }

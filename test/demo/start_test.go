@@ -3,7 +3,9 @@ package demo
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,51 +28,23 @@ func TestPreview(t *testing.T) {
 	}
 }
 
-func TestAlternatives(t *testing.T) {
-	for name, tt := range map[string]struct {
-		programs string
-		want     []string
-	}{
-		"kind":    {"docker kind", []string{"kind is on this machine", "kind create cluster"}},
-		"docker":  {"docker", []string{"Docker is on this machine", "go install sigs.k8s.io/kind", "kind create cluster"}},
-		"neither": {"", []string{"a cluster that you have", "make demo KUBECONFIG="}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			got := alternatives(func(program string) (string, error) {
-				if strings.Contains(tt.programs, program) {
-					return program, nil
-				}
-				return "", errors.New("not found")
-			})
-			for _, want := range tt.want {
-				if !strings.Contains(got, want) {
-					t.Errorf("%q is not in %q", want, got)
-				}
-			}
-		})
+func TestElsewhere(t *testing.T) {
+	for want, missing := range map[string]error{"kind create cluster": nil, "make demo KUBECONFIG=": exec.ErrNotFound} {
+		if got := elsewhere(func(string) (string, error) { return "", missing }); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q first", got, want)
+		}
 	}
 }
 
-func TestSlowStart(t *testing.T) {
-	for line, slow := range map[string]bool{
-		"[   0.1 s] building etcd v3.6.1: etcd\n":          true,
-		"[   0.1 s] waiting for another build to finish\n": true,
-		"[   0.0 s] installing runc with apt-get\n":        true,
-		"[   0.3 s] sandbox started, process 7\n":          false,
-		"[   0.3 s] etcd ready\n":                          false,
-	} {
-		b := &bootLines{first: make(chan struct{})}
-		if _, err := b.Write([]byte(line)); err != nil {
-			t.Fatal(err)
-		}
-		<-b.first
-		if b.slow != slow {
-			t.Errorf("%q: slow is %v", line, b.slow)
-		}
-		var out strings.Builder
-		if err := b.show(&out); err != nil || out.String() != line {
-			t.Errorf("kept %q of %q, %v", out.String(), line, err)
-		}
+// A machine that cannot run a Kubernetes is no failure of the demonstration, for root or any other user.
+func TestUnfitHost(t *testing.T) {
+	tool := filepath.Join(t.TempDir(), "kube")
+	if err := os.WriteFile(tool, []byte("#!/bin/sh\nexit 3\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	d := &Demo{Screen: NewScreen(io.Discard), Cluster: &Cluster{Tool: tool}}
+	if err := d.Prepare(t.Context()); !errors.Is(err, ErrNoKubernetes) {
+		t.Errorf("got %v, want %v", err, ErrNoKubernetes)
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -48,14 +49,25 @@ func interrupted(cluster *demo.Cluster) string {
 	case ended:
 		return "interrupted; nothing of it runs any more"
 	case cluster.Local():
-		return "interrupted; the local Kubernetes was running before and still is, `make kube-down` ends it"
+		return "interrupted; if a local Kubernetes was running before, `make kube-down` ends it"
 	}
 	return "interrupted; what is installed in the cluster stays, and the next run goes on from there. To remove it:\n" + demo.RemoveCommands
 }
 
 func run(ctx context.Context, d *demo.Demo) error {
 	d.Welcome()
-	for _, step := range []func(context.Context) error{d.Prepare, d.Install, d.Apply, d.StartCallees} {
+	if d.Cluster.Local() {
+		if err := d.Preview(ctx); err != nil {
+			return err
+		}
+	}
+	if err := d.Prepare(ctx); errors.Is(err, demo.ErrNoKubernetes) {
+		d.WithoutPods()
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for _, step := range []func(context.Context) error{d.Install, d.Apply, d.StartCallees} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -1,0 +1,71 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Deploy installs the operator of this checkout into the cluster of kubectl's current context, and waits
+// until it runs. If the nodes have no way to get the images, it fails before it builds or changes anything.
+func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string) error {
+	c := d.Cluster
+	c.context = os.Getenv("KUBECONFIG")
+	if err := c.tools(ctx, d.lines()); err != nil {
+		return err
+	}
+	current, err := c.Kubectl(ctx, "config", "current-context")
+	if err != nil {
+		return fmt.Errorf("no cluster is selected; create one with `kind create cluster`, or set KUBECONFIG: %w", err)
+	}
+	current = strings.TrimSpace(current)
+	d.Step("Deploying to the context " + current)
+	if _, kind := kindCluster(current); !kind && !c.Local() && d.Images.Repository == "" {
+		return fmt.Errorf("the nodes of %s need a registry: make deploy IMAGE_REGISTRY=registry.example.com/wamp (a kind cluster needs none, if kind is in PATH)", current)
+	}
+	if err := d.chooseArch(ctx); err != nil {
+		return err
+	}
+	d.Images.deployed = true
+	if err := d.build(ctx); err != nil {
+		return err
+	}
+	if c.Local() {
+		err = d.Images.Load(ctx, c, d.lines())
+	} else {
+		err = d.provide(ctx)
+	}
+	if err != nil {
+		return err
+	}
+
+	d.Step("The chart")
+	args := slices.Concat([]string{
+		"upgrade", "--install", Release, "charts/wamp-operator", "--kube-context", current, "--namespace", namespace, "--create-namespace",
+		"--reset-then-reuse-values", "--wait", "--timeout=3m",
+	}, d.Images.values(), helmArgs)
+	d.Command("helm " + strings.Join(args, " "))
+	if _, err := c.Helm(ctx, args...); err != nil {
+		pods, _ := c.Kubectl(ctx, "get", "pods", "-n", namespace)
+		return fmt.Errorf("%w\n%s", err, pods)
+	}
+	d.Good("the operator runs in the namespace %s. To start three routers with a realm:", namespace)
+	d.Command("kubectl apply -f config/samples")
+	return nil
+}
+
+// chooseArch builds the images for the nodes, whose processors may differ from this machine's.
+func (d *Demo) chooseArch(ctx context.Context) error {
+	out, err := d.Cluster.Kubectl(ctx, "get", "nodes", "--request-timeout=15s", "-o", "jsonpath={.items[*].status.nodeInfo.architecture}")
+	if err != nil {
+		return err
+	}
+	all := slices.Compact(slices.Sorted(strings.FieldsSeq(out)))
+	if len(all) != 1 {
+		return fmt.Errorf("the nodes have the architectures %v, want one; the Dockerfile builds images for several", all)
+	}
+	d.Images.arch = all[0]
+	return nil
+}

@@ -1,0 +1,65 @@
+package demo
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// deploy runs Deploy with scripts in place of all programs, and returns their command lines.
+func deploy(t *testing.T, current, architectures, program string) (string, error) {
+	t.Helper()
+	dir := t.TempDir()
+	log := filepath.Join(dir, "log")
+	for name, script := range map[string]string{
+		"kubectl": `case $1 in config) echo ` + current + `;; get) echo ` + architectures + `;; esac`,
+		"go":      `for i in operator router; do echo ` + program + ` >` + dir + `/wamp-$i.tar; done`,
+		"kind":    "", "helm": "",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho "+name+` "$@" >>`+log+"\n"+script+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir)
+	d := &Demo{Screen: NewScreen(io.Discard), Cluster: &Cluster{Kubeconfig: "somewhere", Repo: "../.."}, Images: &Images{Dir: dir}}
+	failed := d.Deploy(t.Context(), "operators", "--set", "replicas=2")
+	commands, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(commands), failed
+}
+
+// The chart gets the tag that was built and loaded. The tag changes with the programs, or Kubernetes
+// would keep the old ones.
+func TestDeployToKind(t *testing.T) {
+	want := regexp.MustCompile(`go run .* -tag (\S+) -arch arm64 .*\n(?:kubectl .*\n)*kind load image-archive --name lab \S+operator.tar \S+router.tar\n` +
+		`helm upgrade --install .* --namespace operators .* --wait .* image.tag=(\S+) .* router.image.tag=(\S+) .*--set replicas=2\n$`)
+	var tags []string
+	for _, program := range []string{"one", "one", "two"} {
+		commands, err := deploy(t, "kind-lab", "arm64 arm64", program)
+		m := want.FindStringSubmatch(commands)
+		if err != nil || m == nil || m[1] != m[2] || m[1] != m[3] {
+			t.Fatalf("error %v after:\n%s", err, commands)
+		}
+		tags = append(tags, m[1])
+	}
+	if tags[0] != tags[1] || tags[1] == tags[2] {
+		t.Errorf("tags of two equal programs and another one: %v", tags)
+	}
+}
+
+func TestDeployFailsBeforeItBuilds(t *testing.T) {
+	for _, c := range []struct{ current, architectures, want string }{
+		{"production", "amd64", "make deploy IMAGE_REGISTRY="},
+		{"kind-lab", "arm64 amd64", "[amd64 arm64]"},
+	} {
+		commands, err := deploy(t, c.current, c.architectures, "one")
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(commands, "go run") || strings.Contains(commands, "helm") {
+			t.Errorf("error %v, want %q, after:\n%s", err, c.want, commands)
+		}
+	}
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,11 +25,20 @@ type bench struct {
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
 const stepPatience = 5 * time.Minute
 
+// longSteps run with -long only. Each is a variant of another step, and measures these figures.
+var longSteps = map[string][]string{
+	"Starts without DNS": {foundWithoutDNS},
+	"A node is lost":     {nodeTakeover, nodeWhole},
+}
+
 // step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,
 // after everything that may say why was printed.
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
+		if _, slow := longSteps[name]; slow && !*long {
+			t.Skip("`make e2e-long` runs this step")
+		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
 		defer cancel()
 		before := len(b.beyond)
@@ -108,10 +119,11 @@ func (b *bench) took(t *testing.T, name string, d time.Duration) {
 func (b *bench) report(t *testing.T) {
 	b.Step("The figures")
 	all := b.Cluster.Local() && flag.Lookup("test.run").Value.String() == ""
+	ofLongSteps := slices.Concat(slices.Collect(maps.Values(longSteps))...)
 	for _, bound := range Budgets {
 		value, ok := b.figures[bound.Name]
 		if !ok {
-			if all {
+			if all && (*long || !slices.Contains(ofLongSteps, bound.Name)) {
 				t.Errorf("%s was not measured: %s", bound.Name, bound.Sentence)
 			}
 			continue

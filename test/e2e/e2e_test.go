@@ -20,6 +20,7 @@ var (
 	tool       = flag.String("kube", "", "program of hack/kube")
 	kubeconfig = flag.String("kubeconfig", "", "cluster that somebody else runs")
 	images     = flag.String("images", "", "directory of image archives")
+	long       = flag.Bool("long", false, "also run the steps that mostly wait")
 	registry   = flag.String("image-registry", "", "prefix of image names")
 )
 
@@ -33,6 +34,7 @@ func TestOneDealer(t *testing.T) {
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},
 	}}
+	b.guard(t)
 	b.step(t, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, b) })
 	b.step(t, "Every column is filled", func(t *testing.T, ctx context.Context) {
 		tables, err := b.Look(ctx)

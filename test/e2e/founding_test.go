@@ -31,6 +31,7 @@ func TestFounding(t *testing.T) {
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},
 	}}
+	b.guard(t)
 	b.step(t, "Set up", func(t *testing.T, ctx context.Context) {
 		must(t, b.Prepare(ctx))
 		must(t, b.Install(ctx))

@@ -64,7 +64,11 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 			eventuallyNothing(t, ctx, d, name(i))
 			d.Good("nothing is left after %s", strings.Join(order, ", "))
 		}
-		_, err := d.Cluster.Kubectl(ctx, "delete", "namespace", name(i), "--timeout=60s")
+		_, err := d.Cluster.Kubectl(ctx, "delete", "namespace", name(i), "--wait=false")
+		must(t, err)
+	}
+	for i := range orders {
+		_, err := d.Cluster.Kubectl(ctx, "wait", "--for=delete", "namespace/"+name(i), "--timeout=60s")
 		must(t, err)
 	}
 	d.Good("namespaces go, also with everything in them")
@@ -90,9 +94,14 @@ func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	must(t, err)
 	eventuallyNothing(t, ctx, d.Demo, demo.Namespace)
 	d.took(t, uninstallTime, time.Since(begin))
-	for _, namespace := range []string{demo.Namespace, demo.OperatorNamespace} {
-		_, err = d.Cluster.Kubectl(ctx, "delete", "namespace", namespace, "--timeout=60s")
+	_, err = d.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, demo.OperatorNamespace, "--timeout=90s")
+	must(t, err)
+	if !d.Cluster.Local() {
+		others, err := d.Cluster.Kubectl(ctx, "get", "wampclusters,wamprealms,wampprocedures", "--all-namespaces", "-o", "name")
 		must(t, err)
+		if others != "" {
+			t.Fatalf("refusing to delete the definitions: others have created these objects during the test:\n%s", others)
+		}
 	}
 	_, err = d.Cluster.Kubectl(ctx, "delete", "--timeout=30s", "crd", "wampclusters.wamp-operator.io", "wamprealms.wamp-operator.io", "wampprocedures.wamp-operator.io")
 	must(t, err)

@@ -1,0 +1,55 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// deleted matches the objects that a run deletes in a cluster that is given to it.
+var deleted = regexp.MustCompile(`(?m)^(customresourcedefinition\S*/\S+\.wamp-operator\.io|namespace/wamp-(operator|demo|founding|order-\d+))$`)
+
+// vacant returns an error unless the cluster has none of those objects.
+func vacant(ctx context.Context, kubectl func(context.Context, ...string) (string, error)) error {
+	names, err := kubectl(ctx, "get", "customresourcedefinitions,namespaces", "-o", "name")
+	if err != nil {
+		return err
+	}
+	if found := deleted.FindAllString(names, -1); found != nil {
+		return fmt.Errorf("refusing to run: the test would delete these objects with all that they hold, and has not created them:\n  %s\n"+
+			"Use a cluster without wamp-operator. If they are left from `make demo` or a failed run, remove them first", strings.Join(found, "\n  "))
+	}
+	return nil
+}
+
+// guard ends the test if it would delete objects of others. It is no step, so that -run cannot skip it.
+func (b *bench) guard(t *testing.T) {
+	t.Helper()
+	if !b.Cluster.Local() {
+		must(t, b.Cluster.Up(t.Context(), os.Stdout))
+		must(t, vacant(t.Context(), b.Cluster.Kubectl))
+	}
+}
+
+func TestGuard(t *testing.T) {
+	const others = "customresourcedefinition.apiextensions.k8s.io/certificates.cert-manager.io\nnamespace/default\nnamespace/wamp-demos\n"
+	check := func(names string, err error) error {
+		return vacant(t.Context(), func(context.Context, ...string) (string, error) { return names, err })
+	}
+	must(t, check(others, nil))
+	for _, name := range []string{
+		"customresourcedefinition.apiextensions.k8s.io/wampclusters.wamp-operator.io",
+		"namespace/wamp-operator", "namespace/wamp-demo", "namespace/wamp-founding", "namespace/wamp-order-3",
+	} {
+		if err := check(others+name+"\n", nil); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("a cluster with %s: %v", name, err)
+		}
+	}
+	if check("", errors.New("forbidden")) == nil {
+		t.Error("a cluster that cannot be listed counts as vacant")
+	}
+}

@@ -4,8 +4,26 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS := -s -w -X main.version=$(VERSION)
+# The same flags everywhere, so that one build of the dependencies serves tests, programs and other clones.
+GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+CGO_ENABLED := 0
+export GOFLAGS CGO_ENABLED
+
+# make lint runs vet.
+GO_TEST := go test -vet=off -timeout 20m
+GO_TEST_RACE := CGO_ENABLED=1 $(GO_TEST) -race
+
+# These files work with the make 3.81 and the bash 3.2 of macOS.
+ifeq ($(shell uname),Darwin)
+SHA256 := shasum -a 256
+# The default is too long for the paths of Unix sockets.
+export TMPDIR := /private/tmp
+else
+SHA256 := sha256sum
+endif
+
+VERSION ?= v$(CHART_TAG)
+LDFLAGS = -s -w -X main.version=$(VERSION)
 
 include hack/tools/tools.mk
 include hack/kube/kube.mk
@@ -20,32 +38,50 @@ help: ## List the targets
 .PHONY: build
 build: ## Build the operator, the router, kubectl-wamp and wamp into bin/
 	@mkdir -p bin
-	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+	go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 
 .PHONY: dev
 dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090, 8100)
 	@mkdir -p bin
-	@CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
+	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
 	@bin/wamp-router dev
 
+# The slowest packages start first. Most tests wait, so more packages run at once than a small machine has cores.
+SLOWEST := ./controllers/envtest ./router ./router/cluster ./charts/...
+
 .PHONY: test
-test: check-generated chart-lint test-oldest test-monitoring test-gateway test-unit test-operator test-chaos test-ui interop ## Run all tests, setting up what they need (make e2e runs those on a real Kubernetes)
+test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
+	@$(WITH_KUBERNETES) $(GO_TEST) -p 4 $(SLOWEST) ./...
+
+.PHONY: test-all
+test-all: test test-manifests test-no-loop test-chaos test-ui interop test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-unit
-test-unit: ## Test the router and the tools, with the race detector and the simulation
-	go vet ./...
-	go test -race -timeout 15m $$(go list ./... | grep -vE '/(api|controllers|charts|cmd/wamp-operator)(/|$$)')
-	go test ./router/cluster ./router/transport -run 'TestSimulation|TestHundredMembers|TestBubbleManyMembers|TestIdleConnectionIsSmall' # not with the race detector
-	go test ./router -run 'TestFlood$$' # nor this
-	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN='EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage'
-	cd test/bench && go vet ./... && go test -race ./...
+test-unit: ## Run the part of make test that needs no API server
+	$(GO_TEST) -p 4 ./router ./router/cluster ./...
 
-ROUTER_RUN ?= .
+.PHONY: test-race
+test-race: kube-tool ## Test router, controllers and commands with the race detector
+	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 -skip 'TestSimulation|ManyMembers' \
+		./controllers/envtest ./router/... ./controllers/... ./cmd/...
+
+.PHONY: test-large
+test-large: ## Test the cluster protocol with 300 seeds, 100 members and 10,000 registrations at once
+	$(GO_TEST) ./router/cluster -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100 -bubble.members=60
+	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
+
+.PHONY: test-long
+test-long: test-large kube-tool ## Run the simulations and the tests of size and of faults at their full length
+	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
+		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7
+	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
+
+ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
 
 .PHONY: test-no-loop
-test-no-loop: ## Test the router with a goroutine for each connection, in about 5 minutes (make test runs a part)
-	ROUTER_TEST_EVENT_LOOP=off go test ./router/transport
-	ROUTER_TEST_EVENT_LOOP=off go test -timeout 15m ./router -run '$(ROUTER_RUN)'
+test-no-loop: ## Test the router with a goroutine for each connection (ROUTER_RUN=. for all tests)
+	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
+	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router -run '$(ROUTER_RUN)'
 
 # How many seeds the simulation runs, and from which one: make sim SEEDS=5000 FIRST=1
 SEEDS ?= 2000
@@ -83,6 +119,10 @@ lint: $(GOLANGCI_LINT) ## Run the linters
 	$(GOLANGCI_LINT) run ./...
 	cd test && $(GOLANGCI_LINT) run --config ../.golangci.yml ./...
 	cd test/bench && $(GOLANGCI_LINT) run --config ../../.golangci.yml ./...
+
+.PHONY: vulncheck
+vulncheck: ## Check the programs and this version of Go for known vulnerabilities (asks vuln.go.dev)
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
 .PHONY: clean
 clean: ## Remove what was built here (caches stay: rm -r ~/.cache/wamp-operator removes those)

@@ -1,15 +1,6 @@
 # Targets of the operator: generated code and manifests, the chart, and its tests.
-# The top-level Makefile includes this after hack/tools/tools.mk and hack/kube/kube.mk; by itself
-# (make -f hack/operator.mk) it includes them.
 
 OPERATOR_MK_DIR := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
-
-ifndef CONTROLLER_GEN
-include hack/tools/tools.mk
-endif
-ifndef KUBE_SRC
-include hack/kube/kube.mk
-endif
 
 include $(OPERATOR_MK_DIR)/apidocs/apidocs.mk
 include $(OPERATOR_MK_DIR)/release/release.mk
@@ -39,33 +30,32 @@ GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART
 
 .PHONY: check-generated
 check-generated: ## Fail when generated files are not what the sources give
-	@before=$$(find $(GENERATED) -type f | sort | xargs sha256sum); \
+	@before=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
 	$(MAKE) --no-print-directory -f $(firstword $(MAKEFILE_LIST)) generate manifests api-reference || exit 1; \
-	after=$$(find $(GENERATED) -type f | sort | xargs sha256sum); \
+	after=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
 	if [ "$$before" != "$$after" ]; then \
 		echo "generated files were out of date; they are right now: commit them"; exit 1; \
 	fi
 
 .PHONY: chart-lint
 chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on an API server (envtest)
-	@helm="$$($(KUBE) binaries helm)/helm"; \
-	"$$helm" lint --strict --quiet $(CHART_DIR) && \
-	HELM="$$helm" KUBEBUILDER_ASSETS="$$($(KUBE) envtest-assets)" WAMP_REQUIRE_HELM=1 go test ./charts/... ./hack/valuesdoc/...
+	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/... ./hack/valuesdoc/...
+
+.PHONY: test-manifests
+test-manifests: test-oldest test-monitoring test-gateway ## Check manifests with the code of other projects
 
 .PHONY: test-oldest
 test-oldest: kube-tool ## Check with the code of Kubernetes 1.31 that it knows all that is installed
-	@cd hack/oldest && HELM="$$($(KUBE) binaries helm)/helm" WAMP_REQUIRE_HELM=1 go test ./...
+	@$(WITH_KUBERNETES) cd hack/oldest && $(GO_TEST) ./...
 
 .PHONY: test-monitoring
 test-monitoring: ## Check that alerts and dashboard ask for metrics that there are
-	@cd hack/monitoring && go vet ./... && go test ./...
+	@cd hack/monitoring && $(GO_TEST) ./...
 
 .PHONY: test-gateway
 test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API
-	@cd hack/gateway && go vet ./... && \
-		KUBEBUILDER_ASSETS="$$($(KUBE) envtest-assets)" WAMP_REQUIRE_ENVTEST=1 go test ./...
+	@$(WITH_KUBERNETES) cd hack/gateway && $(GO_TEST) ./...
 
 .PHONY: test-operator
-test-operator: kube-tool ## Test the operator against a real API server (envtest)
-	@KUBEBUILDER_ASSETS="$$($(KUBE) envtest-assets)" WAMP_REQUIRE_ENVTEST=1 \
-		go test -race -timeout 15m ./api/... ./controllers/... ./cmd/wamp-operator/...
+test-operator: kube-tool ## Run the part of make test that is about the operator
+	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...

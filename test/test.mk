@@ -1,10 +1,6 @@
 # The demonstration, the end-to-end test and the tests with other people's clients. They are a Go
 # module of their own, so that the main one does not depend on those clients.
 
-ifndef KUBE_SRC
-include hack/kube/kube.mk
-endif
-
 TEST_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 include $(TEST_SRC)/chaos/chaos.mk
 INTEROP := $(TEST_SRC)/interop
@@ -23,28 +19,43 @@ endif
 # Where the nodes of such a cluster get images from: they are pushed to IMAGE_REGISTRY/NAME.
 IMAGE_REGISTRY ?=
 
-DEMO_FLAGS = -repo $(CURDIR) -kube $(KUBE) -images $(IMAGE_DIR) -kubeconfig '$(GIVEN_KUBECONFIG)' -image-registry '$(IMAGE_REGISTRY)'
+DEMO_FLAGS = -repo '$(CURDIR)' -kube $(KUBE) -images $(IMAGE_DIR) -kubeconfig '$(GIVEN_KUBECONFIG)' -image-registry '$(IMAGE_REGISTRY)'
 
 .PHONY: demo
-demo: ## Show one dealer from three replicas, then from three pods (KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
+demo: ## Show one dealer from three replicas, then from three pods where it can (KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
 	@mkdir -p bin
 	@[ -e bin/demo ] || echo "Compiling the demonstration"
 	@$(MAKE) --no-print-directory kube-tool
-	@said=$$(cd $(TEST_SRC) && go build -o $(CURDIR)/bin/demo ./cmd/demo 2>&1) || { echo "$$said"; exit 1; }
+	@said=$$(cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/demo' ./cmd/demo 2>&1) || { echo "$$said"; exit 1; }
 	@bin/demo $(DEMO_FLAGS)
+
+# Unlike demo and e2e, deploy uses kubectl's current context, as helm does.
+NAMESPACE ?= wamp-system
+HELM_FLAGS ?=
+DEPLOY_KUBECONFIG = $(or $(KUBECONFIG:~/%=$(HOME)/%),$(HOME)/.kube/config)
+
+.PHONY: deploy
+deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind, or any with IMAGE_REGISTRY= (NAMESPACE=, HELM_FLAGS=)
+	@cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/deploy' ./cmd/deploy
+	@KUBECONFIG='$(DEPLOY_KUBECONFIG)' bin/deploy -repo . -kube $(KUBE) -images $(IMAGE_DIR)/deploy -image-registry '$(IMAGE_REGISTRY)' \
+		-kubeconfig '$(filter-out $(KUBE_KUBECONFIG),$(DEPLOY_KUBECONFIG))' -namespace '$(NAMESPACE)' -- $(HELM_FLAGS)
 
 # Some steps alone: make e2e E2E_RUN='TestOneDealer/(Set_up|Traffic|Scale)'
 E2E_RUN ?=
 
 .PHONY: e2e
 e2e: kube-tool $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Break, change, upgrade and uninstall on a real Kubernetes of two nodes, and print the figures
-	@$(KUBE) binaries >/dev/null
-	@cd $(TEST_SRC) && WAMP_E2E=1 go test ./e2e -count=1 -v -timeout 40m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS)
+	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
+	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 40m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
+
+.PHONY: e2e-long
+e2e-long: ## Run e2e, and also its steps that mostly wait: a node that is cut off, starts without DNS
+	@$(MAKE) --no-print-directory e2e E2E_FLAGS=-long
 
 .PHONY: e2e-founding
 e2e-founding: kube-tool ## Start routers 20 times on a real Kubernetes, with cached DNS and without DNS
-	@$(KUBE) binaries >/dev/null
-	@cd $(TEST_SRC) && WAMP_E2E_FOUNDING=1 go test ./e2e -count=1 -v -timeout 40m -run TestFounding -args $(DEMO_FLAGS)
+	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
+	@cd $(TEST_SRC) && WAMP_E2E_FOUNDING=1 go test -vet=off ./e2e -count=1 -v -timeout 40m -run TestFounding -args $(DEMO_FLAGS)
 
 # KEDA is built from its Go module, which has its manifests too.
 KEDA_VERSION := 2.21.0
@@ -58,7 +69,7 @@ keda:
 		to=$(KEDA_BIN)/$${program%=*}; \
 		[ -e $$to ] && continue; \
 		echo "Building $${program%=*} $(KEDA_VERSION); both programs take 11 minutes on two idle cores"; \
-		(cd $$source && CGO_ENABLED=0 GOWORK=off GOFLAGS=-trimpath nice -n 10 go build -ldflags='-s -w' -o $$to.new ./cmd/$${program#*=} && mv $$to.new $$to) || exit 1; \
+		(cd $$source && GOWORK=off GOFLAGS=-trimpath nice -n 10 go build -ldflags='-s -w' -o $$to.new ./cmd/$${program#*=} && mv $$to.new $$to) || exit 1; \
 	done
 	@go run ./hack/images -out $(IMAGE_DIR) -repo ghcr.io/kedacore -tag $(KEDA_VERSION) \
 		keda=$(KEDA_BIN)/keda keda-metrics-apiserver=$(KEDA_BIN)/keda-adapter
@@ -66,7 +77,7 @@ keda:
 .PHONY: e2e-keda
 e2e-keda: kube-tool keda ## Scale callees from none and back with the real KEDA on a real Kubernetes
 	@$(KUBE) binaries >/dev/null
-	@cd $(TEST_SRC) && WAMP_E2E_KEDA=$(KEDA_VERSION) go test ./e2e -count=1 -v -timeout 20m -run TestKEDA -args $(DEMO_FLAGS)
+	@cd $(TEST_SRC) && WAMP_E2E_KEDA=$(KEDA_VERSION) go test -vet=off ./e2e -count=1 -v -timeout 20m -run TestKEDA -args $(DEMO_FLAGS)
 
 .PHONY: e2e-ipv6
 e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pods and Services have IPv6 first
@@ -75,11 +86,11 @@ e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pod
 
 .PHONY: interop
 interop: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
-	@cd $(TEST_SRC) && go vet ./... && go test -count=1 -timeout 10m ./app ./demo ./e2e ./interop ./previous
+	@cd $(TEST_SRC) && $(GO_TEST) -count=1 ./app ./demo ./e2e ./interop ./previous
 
 .PHONY: test-ui
 test-ui: chromium ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
-	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && go vet ./ui && go test ./ui -count=1 -timeout 5m
+	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui
 
 .PHONY: picture
 picture: chromium ## Take the picture of a take-over for the README anew (docs/takeover.png)
@@ -92,13 +103,12 @@ ui-cost: chromium ## Measure what the page costs the routers and the browser, wi
 # CHROMIUM names another browser of that family.
 .PHONY: chromium
 chromium:
-	@command -v $(or $(CHROMIUM),chromium) >/dev/null && exit 0; \
-	command -v apt-get >/dev/null || { echo "There is no chromium and no apt-get: install Chromium, or name it: make test-ui CHROMIUM=/path/to/chrome"; exit 1; }; \
-	apt-get install -y -qq chromium >/dev/null 2>&1 || { apt-get update -qq && apt-get install -y -qq chromium >/dev/null; }
+	@command -v "$(or $(CHROMIUM),chromium)" >/dev/null || hack/apt-install chromium
 
 .PHONY: test-chaos
-test-chaos: ## Test the tools of the chaos tests: network, clients, load and judges
-	@cd $(TEST_SRC) && go test -race -timeout 10m ./chaos/...
+test-chaos: ## Test the tools of the chaos tests and the benchmark: network, clients, load and judges
+	@cd $(TEST_SRC) && $(GO_TEST_RACE) ./chaos/...
+	@cd $(TEST_SRC)/bench && $(GO_TEST_RACE) ./internal/load
 
 # Autobahn|JS asks for Node.js 22; older ones lack nothing but WebSocket, which its driver gives
 # them. What the libraries would compile is optional. The versions are those of the lock file; npm ci
@@ -113,8 +123,7 @@ python-client:
 	@for python in /usr/bin/python3 python3; do \
 		$$python -c 'import autobahn, argon2, cbor2, passlib' 2>/dev/null && exit 0; \
 	done; \
-	command -v apt-get >/dev/null || { echo "Autobahn|Python is not installed, and there is no apt-get to install it: pip install 'autobahn[scram,serialization]'"; exit 1; }; \
-	apt-get install -y -qq $(PYTHON_PACKAGES) >/dev/null 2>&1 || { apt-get update -qq && apt-get install -y -qq $(PYTHON_PACKAGES) >/dev/null; }
+	hack/apt-install $(PYTHON_PACKAGES)
 
 SCALE_FLAGS ?=
 

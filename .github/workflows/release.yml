@@ -18,8 +18,10 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
       with:
-        go-version-file: go.mod
+        go-version: "1.26.x" # the newest patch; go.mod names the oldest
+        check-latest: true
         cache: false # nothing that another run left goes into a release
+    - run: make vulncheck
     - run: make release VERSION="$GITHUB_REF_NAME"
     - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
       with:

@@ -263,3 +263,9 @@ func TestSchemaRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestLint(t *testing.T) {
+	if out, err := helm(t, "lint", "--strict", "--quiet", "."); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

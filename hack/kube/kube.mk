@@ -26,10 +26,15 @@ IMAGE_DIR := $(WAMP_CACHE)/images
 # Compiled rather than `go run`, which would not pass on the exit status.
 KUBE := $(WAMP_CACHE)/kube-tool
 
+# Put before a command whose tests need an API server or helm. It builds them the first time.
+WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm)" && \
+	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" WAMP_REQUIRE_ENVTEST=1 WAMP_REQUIRE_HELM=1 \
+		KUBEBUILDER_CONTROLPLANE_START_TIMEOUT=2m KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT=2m &&
+
 .PHONY: kube-tool
 kube-tool:
 	@mkdir -p $(WAMP_CACHE)
-	@CGO_ENABLED=0 go build -o $(KUBE) ./$(KUBE_SRC)
+	@go build -o $(KUBE) ./$(KUBE_SRC)
 
 .PHONY: kube-up
 kube-up: kube-tool ## Start a local Kubernetes (NODES=1), building it the first time

@@ -22,7 +22,7 @@ release-check: kube-tool ## Make a release of the newest commit twice, in differ
 		(cd "$$at/$$place" && go run ./$(RELEASE_SRC) -version $(REHEARSAL) -systems $(SYSTEMS) -helm "$$bin/helm" -kubectl "$$bin/kubectl"); \
 	done; \
 	diff "$$at/one/dist/SHA256SUMS" "$$at/another/place/dist/SHA256SUMS"; \
-	cd "$$at/one/dist"; sha256sum --quiet -c SHA256SUMS; \
+	cd "$$at/one/dist"; $(SHA256) -c SHA256SUMS >/dev/null; \
 	tar -xzOf kubectl-wamp_linux_$$(go env GOARCH).tar.gz kubectl-wamp > "$$at/kubectl-wamp"; chmod +x "$$at/kubectl-wamp"; \
 	"$$at/kubectl-wamp" version --client | grep -q '$(REHEARSAL)'; \
 	tar -xzOf wamp_linux_$$(go env GOARCH).tar.gz wamp > "$$at/wamp"; chmod +x "$$at/wamp"; \

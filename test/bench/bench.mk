@@ -10,8 +10,8 @@ BENCH ?=
 .PHONY: bench-build
 bench-build:
 	@mkdir -p $(BENCH_BIN)
-	@CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o $(BENCH_BIN)/ ./cmd/wamp-router
-	@cd $(BENCH_SRC) && CGO_ENABLED=0 go build -o $(BENCH_BIN)/ ./cmd/... github.com/nats-io/nats-server/v2
+	@go build -ldflags '$(LDFLAGS)' -o $(BENCH_BIN)/ ./cmd/wamp-router
+	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/... github.com/nats-io/nats-server/v2
 
 .PHONY: bench
 bench: bench-build ## Compare speed with nexus and nats-server, in about 17 minutes (BENCH='-only "1x1" -rounds 5')

@@ -10,8 +10,8 @@ CHAOS ?=
 .PHONY: chaos-build
 chaos-build:
 	@mkdir -p $(CHAOS_BIN)
-	@CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router
-	@cd $(CHAOS_SRC)/.. && CGO_ENABLED=0 go build -o $(CHAOS_BIN)/ ./cmd/chaos
+	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router
+	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/chaos
 
 .PHONY: chaos
 chaos: chaos-build ## Break clusters of router processes under load, as root, in about 5 minutes (CHAOS='-scenario split -seed 7')
@@ -24,5 +24,5 @@ GUARANTEES ?=
 
 .PHONY: guarantees
 guarantees: chaos-build ## Measure the figures of docs/guarantees.md, as root, in about 12 minutes (ONLY=visible,killed for some)
-	@cd $(CHAOS_SRC)/.. && CGO_ENABLED=0 go build -o $(CHAOS_BIN)/ ./cmd/guarantees
+	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees
 	@$(CHAOS_BIN)/guarantees -router $(CHAOS_BIN)/wamp-router -only '$(ONLY)' $(GUARANTEES)

@@ -168,11 +168,10 @@ func (p *conn) ping(via *backlog.Via) {
 	p.sendControl(via, framePing, nil)
 }
 
-// pong answers a ping, unless so much data is queued that it shows the peer that this side is
-// alive.
+// pong answers a ping.
 func (p *conn) pong(payload []byte) {
 	p.out.mu.Lock()
-	if p.closing.Load() || p.Full() {
+	if p.closing.Load() || p.Full() && !p.in.mayPong(len(payload)) {
 		p.out.mu.Unlock()
 		return
 	}
@@ -181,6 +180,18 @@ func (p *conn) pong(payload []byte) {
 		via = &p.via
 	}
 	p.sendControl(via, framePong, payload)
+}
+
+// mayPong reports whether a ping is answered although the connection is full. That of a callee for which
+// calls wait is full most of the time. A flood of pings must not fill it further.
+func (in *inbound) mayPong(size int) bool {
+	const every, largest = 100 * time.Millisecond, 125
+	now := monotonic()
+	if size > largest || time.Duration(now-in.ponged) < every {
+		return false
+	}
+	in.ponged = now
+	return true
 }
 
 // Full implements Conn.

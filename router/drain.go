@@ -2,6 +2,7 @@ package router
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/admin"
@@ -44,9 +45,9 @@ func (r *Router) waitDrainDelay(d time.Duration) error {
 }
 
 // Drain stops the replica gracefully, until ctx ends. The replica is unready at once, and refuses
-// new sessions shortly after. The cluster routes around it. In waves, sessions get no further
-// invocations, and end when they have no open calls: see session.Session.GoAway. When ctx ends, the
-// remaining sessions end as they are.
+// new sessions shortly after. The cluster routes around it. Sessions keep serving until
+// they can end without an open call: see session.Session.GoAway. When ctx ends, the remaining sessions
+// end as they are.
 func (r *Router) Drain(ctx context.Context) {
 	if r.stopped.Swap(true) {
 		return
@@ -62,14 +63,12 @@ func (r *Router) Drain(ctx context.Context) {
 	case <-ctx.Done():
 	}
 	r.refusing.Store(true)
-	d := drainState{waiting: r.realms.all()}
-	d.wave = max(minWave, (len(d.waiting)+waves-1)/waves)
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-goodbyeWait))
 		defer cancel()
 	}
-	d.run(ctx)
+	sendAway(ctx, r.realms.all())
 	r.drainHTTP(ctx)
 	for _, h := range r.realms.all() {
 		h.session.GoAway()
@@ -126,50 +125,18 @@ func (r *Router) awaitEmpty() {
 	}
 }
 
-// drainState is the progress of a drain.
-type drainState struct {
-	waiting   []*handler // in no wave yet
-	quiescing []*handler // get no invocations, and end when they have no open calls
-	wave      int
-}
-
-func (d *drainState) run(ctx context.Context) {
-	next, look := time.NewTicker(waveEvery), time.NewTicker(pollEvery)
-	defer next.Stop()
-	defer look.Stop()
-	d.quiesce()
-	for len(d.waiting)+len(d.quiescing) > 0 {
-		select {
-		case <-ctx.Done():
-			return
-		case <-next.C:
-			d.quiesce()
-		case <-look.C:
-			d.dismiss()
+// sendAway ends sessions in waves, each when it has no open calls or when ctx ends.
+func sendAway(ctx context.Context, sessions []*handler) {
+	var leaving sync.WaitGroup
+	defer leaving.Wait()
+	wave := max(minWave, (len(sessions)+waves-1)/waves)
+	for i, h := range sessions {
+		if i > 0 && i%wave == 0 && ctx.Err() == nil {
+			time.Sleep(waveEvery)
 		}
+		leaving.Go(func() {
+			h.retire(ctx)
+			h.session.GoAway()
+		})
 	}
-}
-
-// quiesce begins the next wave.
-func (d *drainState) quiesce() {
-	n := min(d.wave, len(d.waiting))
-	for _, h := range d.waiting[:n] {
-		h.dealer.Quiesce()
-		h.router.node.SendAway(h.session.ID)
-	}
-	d.quiescing = append(d.quiescing, d.waiting[:n]...)
-	d.waiting = d.waiting[n:]
-}
-
-// dismiss ends the sessions without open calls.
-func (d *drainState) dismiss() {
-	left := d.quiescing[:0]
-	for _, h := range d.quiescing {
-		if calls, invocations := h.dealer.OpenCalls(); calls+invocations > 0 {
-			left = append(left, h)
-			continue
-		}
-		h.session.GoAway()
-	}
-	d.quiescing = left
 }

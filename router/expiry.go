@@ -36,20 +36,8 @@ func (h *handler) endAt(expires time.Time) {
 
 // expire ends the session when it has no open calls, and at the latest when the token expires.
 func (h *handler) expire(end time.Time) {
-	h.dealer.Quiesce()
-	h.router.node.SendAway(h.session.ID)
 	ctx, cancel := context.WithDeadline(h.session.Context(), end)
 	defer cancel()
-	look := time.NewTicker(pollEvery)
-	defer look.Stop()
-	for ctx.Err() == nil {
-		if calls, invocations := h.dealer.OpenCalls(); calls+invocations == 0 {
-			break
-		}
-		select {
-		case <-ctx.Done():
-		case <-look.C:
-		}
-	}
+	h.retire(ctx)
 	h.session.Expire(tokenExpired)
 }

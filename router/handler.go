@@ -2,6 +2,7 @@ package router
 
 import (
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/admin"
@@ -9,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/meta"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,12 +17,13 @@ import (
 // handler implements session.Handler: it passes the messages of a session that joined a realm to
 // dealer and broker.
 type handler struct {
-	router  *Router
-	session *session.Session
-	realm   *realm
-	dealer  *dealer.Client
-	broker  *broker.Client
-	expiry  *time.Timer // of the client's token; nil without one
+	router   *Router
+	session  *session.Session
+	realm    *realm
+	dealer   *dealer.Client
+	broker   *broker.Client
+	expiry   *time.Timer   // of the client's token; nil without one
+	newCalls atomic.Uint32 // callsPass until the session retires
 }
 
 var _ interface {
@@ -43,7 +44,7 @@ func (r *realms) join(router *Router, s *session.Session, in *realm, identity au
 	if refused != nil {
 		return nil, refused
 	}
-	in.handle.Joined(meta.Info(s))
+	h.list()
 	h.allowPings()
 	h.endAt(identity.Expires)
 	router.admin.Changed(admin.ProcedureKey{})
@@ -106,8 +107,9 @@ func noSuchRealm(name string) *session.Refusal {
 func (h *handler) Handle(m *wamp.Message) {
 	switch m.Type {
 	case wamp.Call:
-		h.session.AwaitChanges()
-		h.dealer.Call(m)
+		if h.newCalls.Load() != callsDropped {
+			h.dealer.Call(m)
+		}
 	case wamp.Cancel:
 		h.dealer.Cancel(m)
 	case wamp.Yield:
@@ -115,7 +117,6 @@ func (h *handler) Handle(m *wamp.Message) {
 	case wamp.Error:
 		h.dealer.Error(m)
 	case wamp.Publish:
-		h.session.AwaitChanges()
 		h.broker.Publish(m)
 	case wamp.Register:
 		h.watchSilence()
@@ -137,8 +138,7 @@ func (h *handler) PublishRefused(topic, why string) { h.broker.PublishRefused(to
 
 // GoodbyeSent implements session.GoodbyeObserver.
 func (h *handler) GoodbyeSent() {
-	h.unlist()
-	h.dealer.GoodbyeSent()
+	h.unlist(h.dealer.GoodbyeSent)
 }
 
 // OpenCalls implements session.OpenCalls.
@@ -149,13 +149,6 @@ func (h *handler) OpenCalls() int {
 
 // ConnectionEnded implements session.GoodbyeObserver.
 func (h *handler) ConnectionEnded() { h.router.realms.closing.Add(-1) }
-
-// unlist removes the session from all lists. Its subscriptions end first: otherwise the client
-// could get the event that it left before its GOODBYE.
-func (h *handler) unlist() {
-	h.broker.EndSubscriptions()
-	h.router.node.CloseSession(h.session.ID)
-}
 
 // Forget implements session.Handler.
 func (h *handler) Forget() {
@@ -171,8 +164,7 @@ func (h *handler) Leave() {
 		h.expiry.Stop()
 	}
 	h.router.realms.closing.Add(1)
-	h.unlist()
-	h.dealer.Leave()
+	h.unlist(h.dealer.Leave)
 	h.broker.Leave()
 	h.router.realms.leave(h)
 	h.router.admin.Changed(admin.ProcedureKey{})

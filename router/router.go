@@ -142,6 +142,7 @@ func Start(cfg Config) (*Router, error) {
 	r.sessions = session.Config{
 		Agent: "wamp-router/" + cfg.Version, HandshakeTimeout: cfg.HandshakeTimeout, Logger: cfg.Logger,
 		URIs: uriLimits(&cfg.Configuration.Limits), Ended: r.ended, Authorizers: access.NewAuthorizers((*authenticators)(r), r.log),
+		Memory: r.memory,
 	}
 	if err := r.start(); err != nil {
 		r.Close()

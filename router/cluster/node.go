@@ -88,6 +88,7 @@ type Node struct {
 	fences     fences
 	intakeFull bool // requests wait until the machine has answered others
 
+	barriers barriers
 	intake   intake
 	sessions sync.Mutex // see stepInOrder
 

@@ -113,6 +113,10 @@ func (n *Node) unlink(l *link.Link) {
 }
 
 func (n *Node) onFrame(from *registry.Member, f *frame) {
+	if isBarrier(f) {
+		n.onBarrier(from, f)
+		return
+	}
 	switch f.kind {
 	case frameFence:
 		sendTo(from, &frame{kind: frameFenced, call: f.call})

@@ -122,6 +122,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	}
 	cl.last = id
 	reg.open++
+	reg.invoked++
 	if d.Flags&cluster.ReceiveProgress != 0 {
 		inv.progress = cl.session.Has(calleeProgress)
 	}

@@ -30,6 +30,7 @@ type registration struct {
 	asked          int                   // the concurrency that the callee requested; 0 is no limit
 	limit          int                   // the effective limit, see Dealer.concurrencyLimit
 	open           int                   // open invocations
+	invoked        uint32                // counts invocations
 	overdue        int                   // of these, those that have timed out
 	reports        bool                  // the cluster wants to know its load; see cluster.Delivery.Reports
 	awaited        bool                  // calls wait for its room; see Client.Room

@@ -61,8 +61,8 @@ func (c *call) startTimer() {
 	c.extras.mu.Lock()
 	defer c.extras.mu.Unlock()
 	if c.extras.timeout > 0 {
-		c.extras.started = backlog.Now()
-		c.extras.timer = time.AfterFunc(c.extras.timeout, c.expire)
+		c.extras.started = backlog.Now() - backlog.Moment(c.client.session.Waited())
+		c.extras.timer = time.AfterFunc(c.extras.timeout-c.client.session.Waited(), c.expire)
 	}
 }
 

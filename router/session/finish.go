@@ -18,6 +18,9 @@ const (
 // after GOODBYE.
 func (s *Session) Finishes() bool { return s.finishes && s.protocol.phase.Load() == leaving }
 
+// RepeatsCalls reports whether the client is known to repeat the calls that are open at GOODBYE.
+func (s *Session) RepeatsCalls() bool { return s.finishes }
+
 // OpenCalls is an optional interface of a Handler.
 type OpenCalls interface {
 	// OpenCalls returns how many calls of the client have no answer.

@@ -30,6 +30,7 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	if s.handler, refusal = s.join(router, hello); refusal != nil {
 		return refusal
 	}
+	s.gate, _ = s.handler.(callGate)
 	s.rules = s.Access.Load()
 	s.role = s.rules.Role(s.Identity.Role.Name)
 	if refusal := s.sendWelcome(); refusal != nil {
@@ -98,6 +99,9 @@ func (s *Session) Challenge(method string, extra map[string]any) (signature stri
 	}
 	m := &s.in
 	step, refusal := s.receive(m)
+	for step == Ignore && refusal == nil && s.protocol.phase.Load() == challenged { // woken by an earlier session
+		step, refusal = s.receive(m)
+	}
 	if refusal != nil {
 		return "", wamp.Dict{}, refusal
 	}

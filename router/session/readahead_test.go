@@ -55,7 +55,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 		want []string
 	}{
 		{"at once", []string{"a", "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
-		{"a long message waits by itself", []string{"a", "+" + long, "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH " + long + " 20ms", "PUBLISH b 40ms", "PUBLISH c 40ms"}},
+		{"behind a long message", []string{"a", "+" + long, "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH " + long + " 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

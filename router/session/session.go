@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -94,6 +95,8 @@ type Config struct {
 	Ended func(Ending)
 	// Authorizers decide for roles that have one. Nil refuses their requests.
 	Authorizers *access.Authorizers
+	// Memory is what waiting requests are taken from. Nil is no limit.
+	Memory *budget.Budget
 }
 
 func (c Config) withDefaults() Config {
@@ -132,7 +135,10 @@ type Session struct {
 	ctx       context.Context
 	protocol  Protocol
 	changes   changes
-	welcomeMu sync.Mutex // held while WELCOME is sent, so that the session ends either before or after it
+	waiting   atomic.Int32                  // requests in the inbox
+	inquiries atomic.Int32                  // open calls of authorizers
+	woken     atomic.Pointer[chan struct{}] // nil while the connection is read
+	welcomeMu sync.Mutex                    // held while WELCOME is sent, so that the session ends either before or after it
 	// stopsAtGoodbye: see GoAway. Guarded by welcomeMu.
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
@@ -154,11 +160,13 @@ type Session struct {
 	role            *auth.Role
 	in              wamp.Message
 	frame           []byte // the message that in aliases
-	ahead           readAheadQueue
-	challengeMethod string // the method of the CHALLENGE
-	left            bool   // handler.Leave was called
-	reused          bool   // the connection had a session before
-	large           bool   // frame is a large message
+	inbox           *inbox
+	waited          time.Duration // see Waited
+	gate            callGate      // the handler, or nil
+	challengeMethod string        // the method of the CHALLENGE
+	left            bool          // handler.Leave was called
+	reused          bool          // the connection had a session before
+	large           bool          // frame is a large message
 	continues       bool
 	accessState
 }
@@ -198,6 +206,7 @@ func (s *Session) Run(router Router) {
 func (s *Session) end(farewell *wamp.Message) (again bool) {
 	s.stopHandshake()
 	s.conn.Via().BeforeWait()
+	s.finishWaiting()
 	from := s.protocol.Closed()
 	s.leave()
 	if p, ok := s.handler.(GoodbyeObserver); ok {
@@ -218,6 +227,9 @@ func (s *Session) end(farewell *wamp.Message) (again bool) {
 func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) {
 	m := &s.in
 	for active := false; ; {
+		if s.inbox != nil {
+			s.advance()
+		}
 		step, refusal := s.receive(m)
 		if step == Suspend {
 			if !active { // a quiet connection has given up its buffer
@@ -237,13 +249,8 @@ func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) 
 					_ = s.conn.Send(goodbye(wamp.CloseGoodbyeAndOut))
 				}
 			}
-		case Handle:
-			s.handler.Handle(m)
-			s.forget()
-		case Continue:
-			s.continues = true
-			s.handler.Handle(m)
-			s.continues = false
+		case Handle, Continue:
+			s.dispatch(m, step == Continue)
 			s.forget()
 		case Admit:
 			refusal = s.admit(router, m)
@@ -325,6 +332,13 @@ func (s *Session) receive(m *wamp.Message) (Step, *Refusal) {
 	return step, nil
 }
 
+func (s *Session) readMessage() ([]byte, error) {
+	if s.suspender != nil {
+		return s.suspender.ReadOrSuspend(s.resume)
+	}
+	return s.conn.ReadMessage()
+}
+
 // readFailed returns the refusal for an error of the connection.
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
@@ -361,7 +375,7 @@ func (s *Session) Kill(reason, message string) {
 		if p, ok := s.handler.(GoodbyeObserver); ok {
 			go p.GoodbyeSent()
 		}
-		s.conn.Wake()
+		s.Wake()
 		time.AfterFunc(s.cfg.GoodbyeTimeout, s.conn.Close)
 	case s.protocol.GiveUp():
 		if message == "" {

@@ -1,0 +1,123 @@
+package cluster
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// The record of a session travels on the control link, and its calls and events on the other one.
+// Barriers keep on_join before these and on_leave behind them. A barrier is a fence with flags in its
+// number, so replicas of older releases answer it too.
+const (
+	// barrierFlag delays the answer until the meta events so far are published.
+	barrierFlag = 1 << 62
+	// relayFlag also delays it until the calls that the receiver has passed on have arrived.
+	relayFlag = 1 << 61
+	// barrierWait is how long a replica may take to answer.
+	barrierWait = time.Second
+)
+
+// barriers are those that this replica waits for.
+type barriers struct {
+	mu      sync.Mutex
+	last    uint64
+	pending fences
+	done    map[uint64]func()
+}
+
+// SubscribedElsewhere reports whether a topic has a subscriber on another replica.
+func (r *Realm) SubscribedElsewhere(topic string) bool {
+	return len(r.node.table.Topics.Receivers(r.name, topic)) > 0
+}
+
+// AfterMetaEvents calls done when the meta events of this replica's changes so far were published to
+// all subscribers of a topic. done must not block.
+func (r *Realm) AfterMetaEvents(topic string, done func()) {
+	n := r.node
+	here := func() { n.metaEvents.after(done) }
+	to := n.table.Topics.Receivers(r.name, topic)
+	if len(to) == 0 {
+		here()
+		return
+	}
+	n.step(func(m *control.Machine) {
+		m.Confirm(func() { n.barrier(to, 0, here) })
+		m.EndStep()
+	})
+}
+
+// AwaitDelivery waits until what this replica has sent so far has arrived at the replicas with
+// subscribers of a topic. With calls, that includes calls on their way through another replica.
+func (r *Realm) AwaitDelivery(topic string, calls bool) {
+	n, done := r.node, make(chan struct{})
+	to, flags := n.table.Topics.Receivers(r.name, topic), uint64(0)
+	if calls {
+		to, flags = n.table.AllMembers(), relayFlag
+	}
+	n.barrier(to, flags, func() { close(done) })
+	select {
+	case <-done:
+	case <-n.ctx.Done():
+	}
+}
+
+func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {
+	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == n.self || !m.Up.Load() })
+	b := &n.barriers
+	b.mu.Lock()
+	if b.pending == nil {
+		b.pending, b.done = fences{}, map[uint64]func(){}
+	}
+	b.last++
+	number := b.last | barrierFlag | flags
+	b.done[number] = done
+	complete := b.pending.start(number, to)
+	b.mu.Unlock()
+	if complete {
+		b.end(number)
+	} else {
+		time.AfterFunc(barrierWait, func() { b.end(number) })
+	}
+}
+
+func (b *barriers) end(number uint64) {
+	b.mu.Lock()
+	done := b.done[number]
+	delete(b.done, number)
+	delete(b.pending, number)
+	b.mu.Unlock()
+	if done != nil {
+		done()
+	}
+}
+
+func isBarrier(f *frame) bool {
+	return (f.kind == frameFence || f.kind == frameFenced) && f.call&barrierFlag != 0
+}
+
+func (n *Node) onBarrier(from *registry.Member, f *frame) {
+	b, number := &n.barriers, f.call
+	answer := func() { sendTo(from, &frame{kind: frameFenced, call: number}) }
+	switch {
+	case f.kind == frameFenced:
+		b.mu.Lock()
+		complete := b.pending.back(number, from)
+		b.mu.Unlock()
+		if complete {
+			b.end(number)
+		}
+	case number&relayFlag != 0:
+		n.barrier(n.table.AllMembers(), 0, answer)
+	default:
+		// The step that acknowledged a change holds the lock until it has queued its meta events.
+		n.callbacks.add(func() {
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			n.metaEvents.after(answer)
+		})
+	}
+}

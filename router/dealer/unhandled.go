@@ -1,0 +1,32 @@
+package dealer
+
+import (
+	"math"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// TimeoutOf returns the timeout that Call would apply to a CALL, or 0.
+func (cl *Client) TimeoutOf(m *wamp.Message) time.Duration {
+	asked, _ := m.Dict.Uint("timeout")
+	timeout := millis(uint32(min(asked, math.MaxUint32)))
+	if declared := cl.dealer.realm.Timeout(m.URI); declared > 0 && (timeout == 0 || declared < timeout) {
+		return declared
+	}
+	return timeout
+}
+
+// RefuseCall answers a CALL with an error in place of Call, and counts it.
+func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
+	c := call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
+	switch uri {
+	case wamp.ErrCanceled:
+		c.killed.Store(true)
+		cl.dealer.counts.canceled.Add(1)
+	case wamp.ErrTimeout:
+		cl.dealer.counts.timedOut.Add(1)
+	}
+	c.finish(failure(uri, text))
+}

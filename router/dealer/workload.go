@@ -1,0 +1,22 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Workloads returns what the registrations of the session work on. It may be called from any goroutine.
+func (cl *Client) Workloads() map[wamp.ID]departure.Workload {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	all := make(map[wamp.ID]departure.Workload, len(cl.registrations))
+	for id, reg := range cl.registrations {
+		all[id] = departure.Workload{Limit: reg.limit, Ended: reg.invoked - uint32(reg.open)}
+	}
+	for id, inv := range cl.invocations.All() {
+		w := all[inv.registration.id]
+		w.Open = append(w.Open, id)
+		all[inv.registration.id] = w
+	}
+	return all
+}

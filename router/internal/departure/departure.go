@@ -1,0 +1,181 @@
+// Package departure finds a moment at which a session can be sent away without failing a call.
+//
+// The session keeps its registrations until then, so its procedures lack a callee only while the client
+// connects again. A busy session is never idle by itself. So in an attempt its registrations are paused
+// until its invocations have ended, and its new calls are held until the open ones are answered. An
+// attempt that takes too long is undone, and repeated later.
+package departure
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// longCall is the age from which on an invocation keeps no other registration paused. It may be
+	// waiting for one of them.
+	longCall = 500 * time.Millisecond
+	// maxPause is the age from which on it does not keep its own registration paused either.
+	maxPause = 3 * longCall
+	// maxAttempt bounds the wait for the session's own calls. The first attempts are shorter.
+	maxAttempt = 2 * time.Second
+	// rest is the least time between two attempts.
+	rest = 1500 * time.Millisecond
+	// lastAttempt is how long before the deadline the session gets no more work in any case.
+	lastAttempt = 2500 * time.Millisecond
+)
+
+// Session is a session that is to end.
+type Session interface {
+	// Open returns the number of its calls without an answer, and of the invocations that it has to answer.
+	Open() (calls, invocations int)
+	// Workloads returns the work of each registration.
+	Workloads() map[wamp.ID]Workload
+	// Pause sets whether calls of other sessions to a registration wait.
+	Pause(registration wamp.ID, paused bool)
+	// Hold sets whether its new calls wait. They do not count as open.
+	Hold(held bool)
+}
+
+// Workload is the work of a registration.
+type Workload struct {
+	Open  []wamp.ID // invocations
+	Limit int       // of open invocations; 0 is none
+	Ended uint32    // counts invocations
+}
+
+// Departure is the state of one session. It is not safe for concurrent use.
+type Departure struct {
+	session     Session
+	began, last time.Time
+	repeats     bool
+
+	registrations map[wamp.ID]*registration
+	seen          map[wamp.ID]time.Time // when each open invocation was first seen
+
+	failed         int       // attempts
+	attempt, until time.Time // zero outside of an attempt
+	next           time.Time // of the next attempt
+	review         time.Time // see serve
+}
+
+type registration struct {
+	paused      bool
+	endedBefore uint32 // Workload.Ended when all invocations from before the departure have ended
+	open        int
+	oldest      time.Duration
+	// slow means that further calls would probably be long too, and outlast the deadline.
+	slow bool
+}
+
+// New begins a departure. repeats is whether the client is known to repeat the calls that were held. For
+// other clients the first attempt holds none.
+func New(s Session, now, deadline time.Time, repeats bool) *Departure {
+	return &Departure{session: s, began: now, last: deadline.Add(-min(lastAttempt, deadline.Sub(now)/2)), repeats: repeats}
+}
+
+// Step is called every few milliseconds until it reports true. Then the session has no open call, all
+// its registrations are paused and its new calls are held.
+func (d *Departure) Step(now time.Time) bool {
+	long := d.observe(now)
+	calls, invocations := d.session.Open()
+	switch {
+	case calls+invocations == 0:
+		d.pauseAll()
+		d.session.Hold(true)
+		calls, invocations = d.session.Open()
+		return calls+invocations == 0
+	case !now.Before(d.last):
+		d.pauseAll()
+		d.session.Hold(invocations == 0)
+	case long || now.Before(d.next):
+		d.serve(now)
+	default:
+		d.try(now, invocations)
+	}
+	return false
+}
+
+// observe updates the registrations, and reports whether an invocation is long.
+func (d *Departure) observe(now time.Time) (anyLong bool) {
+	known, seen := d.registrations, d.seen
+	d.registrations, d.seen = map[wamp.ID]*registration{}, map[wamp.ID]time.Time{}
+	for id, w := range d.session.Workloads() {
+		r := known[id]
+		if r == nil {
+			r = &registration{endedBefore: w.Ended + uint32(len(w.Open))}
+		}
+		d.registrations[id], r.open, r.oldest = r, len(w.Open), 0
+		var long, longSince, before int
+		for _, invocation := range w.Open {
+			at, ok := seen[invocation]
+			if !ok {
+				at = now
+			}
+			d.seen[invocation], r.oldest = at, max(r.oldest, now.Sub(at))
+			if now.Sub(at) >= longCall {
+				long++
+			}
+			if at.Equal(d.began) {
+				before++
+			} else if now.Sub(at) >= longCall {
+				longSince++
+			}
+		}
+		endedSince := int(int32(w.Ended-r.endedBefore)) + before
+		r.slow = long > 0 && (r.slow || long == w.Limit || longSince > endedSince)
+		anyLong = anyLong || long > 0
+	}
+	return anyLong
+}
+
+// serve undoes an attempt. A registration whose invocations may end soon stays paused, so that those
+// are its last ones. That is reviewed only now and then: otherwise each would get new calls while the
+// others finish.
+func (d *Departure) serve(now time.Time) {
+	d.attempt = time.Time{}
+	d.session.Hold(false)
+	if now.Before(d.review) {
+		return
+	}
+	d.review = now.Add(longCall)
+	for id, r := range d.registrations {
+		d.pause(id, r.slow || r.paused && r.open > 0 && r.oldest < maxPause && !now.Before(d.next))
+	}
+}
+
+// try begins or continues an attempt.
+func (d *Departure) try(now time.Time, invocations int) {
+	if d.attempt.IsZero() {
+		// Sessions that call each other must not try and give up at the same times.
+		d.attempt, d.until = now, now.Add(min(longCall<<min(d.failed, 2), maxAttempt)+longCall/2+rand.N(longCall/2))
+	}
+	if !now.Before(d.until) {
+		d.failed++
+		d.next, d.review = now.Add(rest+rand.N(rest)), now
+		d.serve(now)
+		return
+	}
+	// Open invocations may need the registrations that are idle, so these are paused later.
+	all := invocations == 0 || now.Sub(d.attempt) >= longCall/2
+	for id, r := range d.registrations {
+		d.pause(id, r.paused || r.open > 0 || all)
+	}
+	// They may also need further calls. But a session that keeps calling itself always has invocations.
+	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)
+}
+
+func (d *Departure) pauseAll() {
+	for id := range d.registrations {
+		d.pause(id, true)
+	}
+}
+
+func (d *Departure) pause(id wamp.ID, paused bool) {
+	if r := d.registrations[id]; r.paused != paused {
+		r.paused = paused
+		d.session.Pause(id, paused)
+	}
+}

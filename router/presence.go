@@ -1,0 +1,39 @@
+package router
+
+import "github.com/wamp-operator/wamp-operator/router/meta"
+
+// The calls and events of a session arrive between its on_join and its on_leave. That costs round trips
+// between replicas, so it is ensured only while these topics have subscribers.
+const (
+	onJoin  = "wamp.session.on_join"
+	onLeave = "wamp.session.on_leave"
+)
+
+func (r *realm) subscribed(topic string) bool {
+	return r.broker.HasSubscribers(topic) || r.handle.SubscribedElsewhere(topic)
+}
+
+// list adds the session to the lists of the cluster.
+func (h *handler) list() {
+	h.realm.handle.Joined(meta.Info(h.session))
+	if h.realm.subscribed(onJoin) {
+		h.session.BeginChange()
+		h.realm.handle.AfterMetaEvents(onJoin, h.session.EndChange)
+	}
+}
+
+// unlist removes the session from all lists, and calls endCalls when no further call is routed to it.
+// Its subscriptions end first: otherwise the client could get the event that it left before its GOODBYE.
+func (h *handler) unlist(endCalls func()) {
+	h.broker.EndSubscriptions()
+	if !h.realm.subscribed(onLeave) {
+		h.router.node.CloseSession(h.session.ID)
+		endCalls()
+		return
+	}
+	h.router.node.UnregisterAll(h.session.ID)
+	endCalls()
+	_, failed := h.dealer.Answered() // a call that ended without its callee may still be on its way
+	h.realm.handle.AwaitDelivery(onLeave, failed > 0 || h.OpenCalls() > 0)
+	h.router.node.CloseSession(h.session.ID)
+}

@@ -1,0 +1,76 @@
+package session
+
+import (
+	"container/list"
+	"strings"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// maxInquiries is how many questions of a session an authorizer gets at a time.
+const maxInquiries = 64
+
+// lookahead asks authorizers about several waiting requests at once.
+type lookahead struct {
+	unasked *list.Element // the oldest request that was not examined
+	// first has the first inquiry about each subject. Further requests wait for its answer, which may
+	// be cached.
+	first map[subject]*inquiry
+}
+
+type subject struct {
+	request wamp.MessageType
+	uri     string
+}
+
+// inquiry is a call of an authorizer.
+type inquiry struct{ reply atomic.Pointer[reply] }
+
+func (i *inquiry) answered() bool { return i.reply.Load() != nil }
+
+// decidable reports whether the oldest request can be decided without waiting.
+func (s *Session) decidable(oldest *request) bool {
+	in := s.inbox
+	if !s.inquire(oldest) { // again, since a cached answer may have expired
+		return false
+	}
+	for in.unasked != nil && s.inquire(in.unasked.Value.(*request)) {
+		in.unasked = in.unasked.Next()
+	}
+	return oldest.inquiry == nil || oldest.inquiry.answered()
+}
+
+// inquire asks the authorizer about a request if that is needed. It reports false if another answer
+// has to arrive first.
+func (s *Session) inquire(r *request) bool {
+	if r.inquiry != nil {
+		return true
+	}
+	in := s.inbox
+	first := in.first[subject{r.Type, r.URI}]
+	if first != nil && !first.answered() {
+		return false
+	}
+	question := s.question(&r.Message)
+	if question == nil {
+		return true
+	}
+	if s.inquiries.Load() >= maxInquiries {
+		return false
+	}
+	r.inquiry = &inquiry{}
+	s.inquiries.Add(1)
+	go func(i *inquiry) {
+		i.reply.Store(s.ask(question))
+		s.inquiries.Add(-1)
+		s.Wake()
+	}(r.inquiry)
+	if first == nil {
+		if in.first == nil || len(in.first) >= maxInquiries {
+			in.first = map[subject]*inquiry{}
+		}
+		in.first[subject{r.Type, strings.Clone(r.URI)}] = r.inquiry
+	}
+	return true
+}

@@ -41,7 +41,7 @@ func rollout(t *testing.T, ctx context.Context, s *site) {
 	for _, library := range javascript { // they answer calls of the other two
 		staying = append(staying, s.stays(t, ctx, library, "com.example.foreign", "roundrobin"))
 	}
-	calls := s.traffic(t, ctx, nil)
+	calls := s.traffic(t, ctx, nil, busyServices)
 	unready := s.unready(t, ctx, 3)
 	begin := time.Now()
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"image":"`+image+`"}}`)

@@ -34,7 +34,12 @@ spec:
   - name: all
     permissions:
     - {uri: %[1]s., match: prefix, allow: [call, register]}
-`, load.Realm, cluster)
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: backend}
+spec: {clusterRef: {name: %[2]s}, realm: %[1]s, uri: %[3]s, invoke: roundrobin, hold: 5s}
+`, load.Realm, cluster, load.BackendURI)
 	for i := range trafficLanes {
 		fmt.Fprintf(&m, `---
 apiVersion: wamp-operator.io/v1alpha1
@@ -55,18 +60,18 @@ type traffic struct {
 }
 
 // traffic begins once the callees are registered. wrap, when there, makes more of a connection: TLS.
-func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error)) *traffic {
+func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	address := s.service(t, ctx)
 	var routers []load.Router
 	for _, name := range []string{"one", "two", "three"} { // a caller each
 		routers = append(routers, load.Router{Name: name, Address: address})
 	}
-	return s.trafficAt(t, ctx, routers, wrap)
+	return s.trafficAt(t, ctx, routers, wrap, options...)
 }
 
 // trafficAt is traffic whose callers and callees are at these routers.
-func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error)) *traffic {
+func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		var d net.Dialer
@@ -80,6 +85,9 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 	starting, cancel := context.WithTimeoutCause(ctx, 30*time.Second, fmt.Errorf("the callees of the traffic are not registered at %v after 30 s", routers))
 	defer cancel()
 	config := load.LanesConfig{Lanes: trafficLanes, Callees: 2, CalleeClients: 4, Rate: trafficRate}
+	for _, option := range options {
+		option(&config)
+	}
 	lanes, err := tr.world.StartLanes(starting, config)
 	if err != nil {
 		t.Fatal(context.Cause(starting))
@@ -93,6 +101,9 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 	return tr
 }
 
+// busyServices leaves each procedure one callee, which is a busy caller too.
+func busyServices(c *load.LanesConfig) { c.Callees, c.Services = 1, true }
+
 // end stops the calls, and notes how many failed: those that ended in an ERROR, were lost with a
 // connection, or had no answer.
 func (tr *traffic) end(t *testing.T, ctx context.Context, figure string) {
@@ -104,7 +115,7 @@ func (tr *traffic) end(t *testing.T, ctx context.Context, figure string) {
 	tr.world.Wait()
 	failed := r.Failed() + r.Lost + r.Unanswered
 	tr.Say("%d calls: %d results, errors %v, lost with the connection %d, repeated %d, unanswered %d; the longest took %s",
-		r.Calls, r.Results, r.Errors, r.Lost, r.Resent, r.Unanswered, r.Longest.Round(time.Millisecond))
+		r.Calls, r.Results, r.Errors, r.Lost, r.Resent+r.Repeated, r.Unanswered, r.Longest.Round(time.Millisecond))
 	tr.figure(t, figure, float64(failed))
 	if failed > 0 {
 		for _, op := range tr.world.Failures() {

@@ -74,7 +74,7 @@ func All() []Figure {
 		{"order", time.Minute, order},
 		{"single", 2 * time.Minute, single},
 		{"heal", 4 * time.Minute, heal},
-		{"rolling", 2 * time.Minute, rolling},
+		{"rolling", 4 * time.Minute, rolling},
 		{"crash", 2 * time.Minute, crash},
 		{"planned", 3 * time.Minute, planned},
 		{"silent", 3 * time.Minute, silent},

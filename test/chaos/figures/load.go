@@ -83,7 +83,7 @@ func (u *under) restart(r *lab.Replica, end func() error) error {
 // rolling stops and starts three replicas one after the other, three rounds.
 func rolling(ctx context.Context, b *Bench) ([]Row, error) {
 	return restarts{
-		what: "rolling restart of 3 replicas under load, one callee a procedure, which reconnects, `hold: 5s`", rounds: 3,
+		what: "rolling restart of 3 replicas under load, one callee a procedure, which is a busy caller too, `hold: 5s`", rounds: 3, services: true,
 		end: func(r *lab.Replica) error { return r.Terminate() },
 	}.measure(ctx, b)
 }
@@ -91,7 +91,7 @@ func rolling(ctx context.Context, b *Bench) ([]Row, error) {
 // crash does the same without a warning.
 func crash(ctx context.Context, b *Bench) ([]Row, error) {
 	return restarts{
-		what: "the same with kill -9, and `idempotent: true`", rounds: 3, idempotent: true,
+		what: "the same with kill -9, `idempotent: true`, and callees that make no calls", rounds: 3, idempotent: true,
 		end: func(r *lab.Replica) error { return r.Kill() },
 	}.measure(ctx, b)
 }
@@ -100,12 +100,16 @@ type restarts struct {
 	what       string
 	rounds     int
 	idempotent bool
+	services   bool
 	end        func(*lab.Replica) error
 }
 
 func (f restarts) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	const lanes = 30
-	u, err := b.under(ctx, 3, load.LanesConfig{Lanes: lanes, Callees: 1, CalleeClients: 6, Rate: 3000, Idempotent: f.idempotent}, lanesHeld(lanes, f.idempotent)...)
+	backend := declared("backend", load.BackendURI)
+	backend.Spec.Hold = &metav1.Duration{Duration: 5 * time.Second}
+	cfg := load.LanesConfig{Lanes: lanes, Callees: 1, CalleeClients: 6, Rate: 3000, Idempotent: f.idempotent, Services: f.services}
+	u, err := b.under(ctx, 3, cfg, append(lanesHeld(lanes, f.idempotent), backend)...)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +128,8 @@ func (f restarts) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	r := u.report()
-	b.say("%d calls, errors %v, lost with the caller's connection %d, sent again by the caller because they are idempotent %d, delivered twice %d, longest wait %s", r.Calls, r.Errors, r.Lost, r.Resent, r.Twice, short(r.Longest))
+	b.say("%d calls, errors %v, lost with the caller's connection %d, sent again by the caller because they are idempotent %d, repeated by services after GOODBYE %d, delivered twice %d, longest wait %s",
+		r.Calls, r.Errors, r.Lost, r.Resent, r.Repeated, r.Twice, short(r.Longest))
 	b.answered(r.Calls, r.Unanswered)
 	failed := r.Failed() + r.Lost
 	return []Row{

@@ -21,6 +21,9 @@ type callee struct {
 	lanes  []*lane
 	ready  chan struct{}
 	once   sync.Once
+
+	service   bool
+	dismissed atomic.Int64 // errands to repeat
 }
 
 // start connects it to the i-th replica. ready is closed when it is registered for the first time.
@@ -58,6 +61,14 @@ func newDesk(c *callee) *desk {
 }
 
 func (d *desk) open(s *client.Session) {
+	if d.callee.service {
+		d.openService(s)
+	} else {
+		d.registerLanes(s)
+	}
+}
+
+func (d *desk) registerLanes(s *client.Session) {
 	for i := range d.callee.lanes {
 		d.register(s, i)
 	}
@@ -108,12 +119,20 @@ func (d *desk) close(s *client.Session) {
 func (d *desk) Invoked(s *client.Session, invocation wamp.ID, arguments []byte) {
 	id, ok := client.Number(arguments, 0)
 	call, _ := client.Number(arguments, 1)
+	if id == backendLane {
+		serveBackend(s, invocation, time.Duration(call))
+		return
+	}
 	place, known := d.places[int(id)]
 	if !ok || !known {
 		s.Fail(invocation, wamp.ErrInvalidArgument)
 		return
 	}
 	d.callee.lanes[place].deliver(call)
+	if d.callee.service {
+		yieldAfterBackend(s, invocation, uint64(d.numbers[place].Load()))
+		return
+	}
 	var result [16]byte
 	s.Yield(invocation, client.AppendNumbers(result[:0], uint64(d.numbers[place].Load())))
 }

@@ -58,6 +58,8 @@ type LanesConfig struct {
 	Rate int
 	// Idempotent: the procedures are declared so.
 	Idempotent bool
+	// Services makes the callees callers too, of BackendURI.
+	Services bool
 }
 
 // Lanes are the lanes of a world, while they run.
@@ -78,7 +80,7 @@ func (w *World) StartLanes(ctx context.Context, cfg LanesConfig) (*Lanes, error)
 		ls.callers = append(ls.callers, &caller{w: w})
 	}
 	for range cfg.CalleeClients {
-		ls.callees = append(ls.callees, &callee{w: w, number: w.newClient()})
+		ls.callees = append(ls.callees, &callee{w: w, number: w.newClient(), service: cfg.Services})
 	}
 	var pace time.Duration
 	if cfg.Rate > 0 {

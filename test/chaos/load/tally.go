@@ -14,7 +14,7 @@ import (
 // Tally counts how calls ended.
 type Tally struct {
 	calls, results, lost, resent, late, twice, redelivered atomic.Int64
-	longest, longestCut                                    atomic.Int64
+	longest, longestCut, repeated                          atomic.Int64
 
 	mu     sync.Mutex
 	errors map[string]int64
@@ -31,6 +31,8 @@ type Report struct {
 	// Resent is how many were lost with the connection, and sent again by the caller under their number because
 	// the procedure is idempotent.
 	Resent int64
+	// Repeated is how many calls of services were open at GOODBYE, and were made again in the next session.
+	Repeated int64
 	// Twice is how many calls were delivered more than once although their procedure is not idempotent,
 	// and Redelivered how many although it is.
 	Twice, Redelivered int64
@@ -105,7 +107,7 @@ func (w *World) Report() Report {
 	r := Report{
 		Calls: t.calls.Load(), Results: t.results.Load(), Lost: t.lost.Load(), Unanswered: t.late.Load(),
 		Resent: t.resent.Load(), Twice: t.twice.Load(), Redelivered: t.redelivered.Load(), Errors: maps.Clone(t.errors),
-		Longest: time.Duration(t.longest.Load()), LongestCut: time.Duration(t.longestCut.Load()),
+		Longest: time.Duration(t.longest.Load()), LongestCut: time.Duration(t.longestCut.Load()), Repeated: t.repeated.Load(),
 	}
 	t.mu.Unlock()
 	w.mu.Lock()

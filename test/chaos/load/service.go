@@ -1,0 +1,86 @@
+package load
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+	"github.com/wamp-operator/wamp-operator/test/chaos/client"
+	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+)
+
+// With LanesConfig.Services the callees are callers too. Each calls BackendURI before it answers a call
+// of a lane. It also runs errands: calls that overlap, so that one is always open.
+
+// BackendURI is a roundrobin procedure that all services register and call.
+const BackendURI = "chaos.backend"
+
+const (
+	// backendLane is the first argument of its calls. The second one is the work in nanoseconds.
+	backendLane = 1 << 30
+	errandEvery = 50 * time.Millisecond
+	errandWork  = 200 * time.Millisecond
+)
+
+func callBackend(s *client.Session, work time.Duration, then client.ReceiverFunc) bool {
+	return s.Call(BackendURI, client.AppendNumbers(nil, backendLane, uint64(work)), then)
+}
+
+// openService registers the backend, and then begins with the lanes and the errands.
+func (d *desk) openService(s *client.Session) {
+	s.Register(BackendURI, "roundrobin", client.ReceiverFunc(func(a *client.Answer) {
+		switch {
+		case a.Lost != nil:
+		case a.Error != "":
+			time.AfterFunc(registerAgain, func() { d.openService(s) })
+		default:
+			d.registerLanes(s)
+			d.callee.runErrands(s)
+		}
+	}))
+}
+
+// yieldAfterBackend answers an invocation with the result, or with the error of the nested call.
+func yieldAfterBackend(s *client.Session, invocation wamp.ID, result uint64) {
+	callBackend(s, 0, func(a *client.Answer) {
+		if a.Lost != nil || a.Error != "" {
+			s.Fail(invocation, cmp.Or(a.Error, wamp.ErrCanceled))
+			return
+		}
+		s.Yield(invocation, client.AppendNumbers(nil, result))
+	})
+}
+
+// runErrands makes calls until the session ends. It repeats those that were open at the last GOODBYE.
+func (c *callee) runErrands(s *client.Session) {
+	for due := c.dismissed.Swap(0) + 1; due > 0; due-- {
+		if !callBackend(s, errandWork, c.errandEnded) {
+			c.dismissed.Add(due - 1)
+			return
+		}
+	}
+	time.AfterFunc(errandEvery, func() { c.runErrands(s) })
+}
+
+func (c *callee) errandEnded(a *client.Answer) {
+	t := &c.w.Tally
+	switch {
+	case errors.Is(a.Lost, client.ErrDismissed):
+		c.dismissed.Add(1)
+		t.repeated.Add(1)
+		return
+	case a.Lost != nil:
+		t.lost.Add(1)
+	case a.Error != "":
+		t.fail(history.Op{Procedure: BackendURI, Error: a.Error})
+	default:
+		t.results.Add(1)
+	}
+	t.calls.Add(1)
+}
+
+// serveBackend answers a call of the backend after its work.
+func serveBackend(s *client.Session, invocation wamp.ID, work time.Duration) {
+	time.AfterFunc(work, func() { s.Yield(invocation, client.AppendNumbers(nil)) })
+}

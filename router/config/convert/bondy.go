@@ -10,15 +10,15 @@ import (
 
 // bondyRealm is a realm of Bondy with what it has from its prototype.
 type bondyRealm struct {
-	uri, sso string
-	from     *value
-	methods  []string
-	groups   map[string][]string // with the groups that each is a member of
-	order    []string            // of the groups
-	users    []*value
-	sources  []*value
-	grants   []*value
-	open     bool // without permissions
+	uri     string
+	from    *value
+	methods []string
+	groups  map[string][]string // with the groups that each is a member of
+	order   []string            // of the groups
+	users   []*value
+	sources []*value
+	grants  []*value
+	open    bool // without permissions
 }
 
 func convertBondy(out *output, root *value) error {
@@ -56,9 +56,9 @@ func convertBondy(out *output, root *value) error {
 		return errors.New("there is no realm that clients can join, so there is nothing to convert")
 	}
 	for _, realm := range left {
-		out.top.note("spec", "Without counterpart: the realm %s.", realm)
+		out.warn("spec", "Without counterpart: the realm %s.", realm)
 	}
-	out.top.note("spec.listener", "The ports, certificates and origins are in bondy.conf (listeners): here there is one port, 8080.")
+	out.warn("spec.listener", "The ports, certificates and origins are in bondy.conf (listeners): here there is one port, 8080.")
 	out.top.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
 	return nil
 }
@@ -68,17 +68,14 @@ func turnedOff(all map[string]*value, realm *value, property string) bool {
 	if realm.at(property) == nil {
 		realm = all[realm.word("prototype_uri")]
 	}
-	return realm.at(property) != nil && !realm.yes(property)
+	return realm.no(property)
 }
 
 func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 	r := &bondyRealm{uri: from.word("uri"), from: from, groups: map[string][]string{}, open: turnedOff(all, from, "security_enabled")}
 	for part, depth := from, 0; part != nil && depth < 10; part, depth = all[part.word("prototype_uri")], depth+1 {
-		if r.methods == nil {
-			r.methods = part.words("authmethods")
-		}
-		if r.sso == "" {
-			r.sso = part.word("sso_realm_uri")
+		if r.methods == nil && part.at("authmethods") != nil {
+			r.methods = append([]string{}, part.words("authmethods")...)
 		}
 		for _, group := range part.objects("groups") {
 			if name := group.word("name"); r.groups[name] == nil {
@@ -107,15 +104,24 @@ func (b *bondyRealm) memberships(groups []string) []string {
 	return slices.Compact(all)
 }
 
+// defaultMethods are those of a realm without authmethods.
+var defaultMethods = []string{"anonymous", "password", "oauth2", "wampcra", "ticket"}
+
 // allowed reports whether a user may log in with a method: the realm has it, and a source names the user.
+// Anonymous clients need a source for all addresses.
 func (b *bondyRealm) allowed(user, method string) bool {
-	if b.methods != nil && !slices.Contains(b.methods, method) {
+	if !slices.Contains(b.methods, method) && (b.methods != nil || !slices.Contains(defaultMethods, method)) {
 		return false
 	}
-	return len(b.sources) == 0 || slices.ContainsFunc(b.sources, func(source *value) bool {
+	return b.open || slices.ContainsFunc(b.sources, func(source *value) bool {
 		users := source.words("usernames")
-		return source.word("authmethod") == method && (slices.Contains(users, "all") && user != "anonymous" || slices.Contains(users, user))
+		return source.word("authmethod") == method && (slices.Contains(users, "all") || slices.Contains(users, user)) &&
+			(user != "anonymous" || !limitsAddresses(source))
 	})
+}
+
+func limitsAddresses(source *value) bool {
+	return !slices.Contains([]string{"", "0.0.0.0/0", "::/0"}, source.word("cidr"))
 }
 
 func (b *bondyRealm) convert(out *output, all map[string]*value) {
@@ -126,7 +132,7 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 		members := b.memberships(groups)
 		key := strings.Join(members, "\n")
 		if _, ok := roles[key]; !ok {
-			if r.role(name) != nil {
+			for r.role(name) != nil {
 				name += "-user"
 			}
 			b.addRole(r, name, members)
@@ -134,8 +140,10 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 		}
 		return roles[key]
 	}
-	if b.allowed(anonymous, anonymous) || b.allowed(anonymous, "trust") && slices.Contains(b.methods, anonymous) {
+	if b.allowed(anonymous, anonymous) {
 		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role(anonymous, []string{anonymous})}
+	} else if b.methods == nil || slices.Contains(b.methods, anonymous) {
+		r.warn("spec.anonymous", "No source admits anonymous clients from all addresses, so none can join: decide on spec.anonymous.")
 	}
 	for _, group := range b.order {
 		role(group, []string{group})
@@ -146,21 +154,20 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 	for _, method := range b.methods {
 		switch method {
 		case "oauth2", "oidcrp", "cookie":
-			r.note("spec.tokens", "Without counterpart: the method %s. Add tokens with the OpenID Connect issuer.", method)
+			r.warn("spec.tokens", "Without counterpart: the method %s. Add tokens with the OpenID Connect issuer.", method)
 		case "ticket":
-			r.note("spec.principals", "Without counterpart: tickets of bondy.ticket.issue.")
+			r.warn("spec.principals", "Without counterpart: tickets of bondy.ticket.issue.")
+		case "wamp-scram":
+			r.warn("spec.principals", "The method wamp-scram is not converted: make its keys with wamp-router credential scram.")
 		case "trust":
-			r.note("spec.principals", "Without counterpart: the method trust. Each principal needs a password or key.")
+			r.warn("spec.principals", "Without counterpart: the method trust. Each principal needs a password or key.")
 		}
 	}
-	if slices.ContainsFunc(b.sources, func(source *value) bool {
-		cidr := source.word("cidr")
-		return cidr != "" && cidr != "0.0.0.0/0" && cidr != "::/0"
-	}) {
+	if slices.ContainsFunc(b.sources, limitsAddresses) {
 		r.note("spec.principals", "Without counterpart: cidr of sources. Use networkPolicy of the WampCluster.")
-		out.hint("the realm %s admits clients from all addresses: restrict them with networkPolicy of the WampCluster", r.Spec.Realm)
+		out.restrictPort("Sources restricted log-ins by cidr, which is possible only for the whole port.")
 	}
-	if names := b.from.unread("description", "meta", "comment", "password_opts"); len(names) > 0 {
+	if names := b.from.unread("description", "meta", "comment", "password_opts", "sso_realm_uri"); len(names) > 0 {
 		r.note("spec.tokens", "Without counterpart: %s.", strings.Join(names, ", "))
 	}
 	r.Default()
@@ -175,8 +182,8 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 	name := from.word("username")
 	password, keys := from.word("password"), publicKeys(from)
 	if password == "" && len(keys) == 0 {
-		for _, other := range all[b.sso].objects("users") {
-			if other.word("username") == name {
+		for _, other := range all[from.word("sso_realm_uri")].objects("users") {
+			if other.word("username") == name && !other.no("enabled") {
 				password, keys = other.word("password"), publicKeys(other)
 			}
 		}
@@ -189,34 +196,38 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 	if title == "" {
 		title = "user"
 	}
-	switch enabled := from.at("enabled"); {
+	ticket, cra := password != "" && b.allowed(name, "password"), password != "" && b.allowed(name, "wampcra")
+	signs := len(keys) > 0 && b.allowed(name, "cryptosign")
+	switch {
 	case !validAuthID(name):
 		r.note("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
 		out.hint("the user %q is left out: write the name without white space", name)
 		return
-	case enabled != nil && !from.yes("enabled"):
+	case from.no("enabled"):
 		r.note("spec.principals", "%s is left out: the user is disabled.", name)
 		return
 	case password == "" && len(keys) == 0:
 		r.note("spec.principals", "%s is left out: there is no password and no key in the file.", name)
 		out.hint("the user %s of %s has no password and no key in the file", name, b.uri)
 		return
+	case !ticket && !cra && !signs:
+		r.warn("spec.principals", "%s is left out: authmethods and sources allow none of password, wampcra and cryptosign with its credentials.", name)
+		return
 	}
 	for _, id := range append([]string{name}, from.words("aliases")...) {
 		p, _ := r.principal(id, role(title, groups))
 		if p == nil {
+			r.warn("spec.principals", "The name %s of %s is left out: another user has it.", id, name)
 			continue
 		}
-		if password != "" {
-			ref := out.secrets.keep(name, "password", password)
-			if b.allowed(name, "password") {
-				p.Ticket = &v1alpha1.TicketCredential{SecretRef: ref}
-			}
-			if p.Ticket == nil || b.allowed(name, "wampcra") {
-				p.WampCRA = &v1alpha1.CRACredential{SecretRef: ref}
-			}
+		if ticket {
+			p.Ticket = &v1alpha1.TicketCredential{SecretRef: out.secrets.keep(name, "password", password)}
+			out.hint("clients that log in by password have to offer the method ticket")
 		}
-		if len(keys) > 0 {
+		if cra {
+			p.WampCRA = &v1alpha1.CRACredential{SecretRef: out.secrets.keep(name, "password", password)}
+		}
+		if signs {
 			p.Cryptosign = &v1alpha1.CryptosignCredential{PublicKeys: keys}
 		}
 	}

@@ -20,9 +20,10 @@ type grant struct {
 	actions []v1alpha1.Action
 }
 
-// grantsTo reports whether a grant names a user and not only groups.
+// grantsTo reports whether a grant names a user and not only groups. A user does not get the grants of a
+// group of the same name.
 func (b *bondyRealm) grantsTo(user string) bool {
-	return slices.ContainsFunc(b.grants, func(g *value) bool { return slices.Contains(g.words("roles"), user) })
+	return b.groups[user] == nil && slices.ContainsFunc(b.grants, func(g *value) bool { return slices.Contains(g.words("roles"), user) })
 }
 
 // addRole adds a role that may do what all its groups may together.
@@ -59,6 +60,10 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 		}
 		role.Permissions = append(role.Permissions, p)
 	}
+	// A wide grant did not include these, which end the sessions and registrations of others.
+	for _, procedure := range []string{"wamp.session.kill", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber"} {
+		r.deny(&role, procedure)
+	}
 	r.addRole(name, role)
 }
 
@@ -85,11 +90,11 @@ func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 	}
 	for _, resource := range resources {
 		g := grant{uri: resource.word("uri"), actions: actions}
-		if g.match = v1alpha1.PatternMatch(resource.word("match")); g.match == "" || strings.HasSuffix(g.uri, "*") {
+		if g.match = v1alpha1.PatternMatch(resource.match()); g.match == "" || g.uri == "*" {
 			g.uri, g.match = starred(g.uri, "")
 		}
 		if !validPattern(g.uri, g.match) {
-			r.note("spec.roles", "The grant for %q is left out: no request has such a URI.", g.uri)
+			r.warn("spec.roles", "The grant for %q is left out: no request has such a URI.", g.uri)
 			continue
 		}
 		all = append(all, g)

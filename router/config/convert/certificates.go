@@ -48,10 +48,11 @@ func certificates(folder string) map[string]string {
 // certificate enables TLS on the port, and adds a comment with the command that creates its Secret.
 func (o *output) certificate(certificate, key string, chain []string) {
 	o.cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: o.cluster.Name + "-tls"}
-	command := fmt.Sprintf("kubectl create secret tls %s --cert %s --key %s", o.cluster.Spec.Listener.TLS.SecretName, quoted(certificate), quoted(key))
-	if len(chain) > 0 {
-		command = fmt.Sprintf("cat %s %s > tls.crt\n  ", quoted(certificate), quoted(chain...)) + strings.Replace(command, quoted(certificate), "tls.crt", 1)
+	file := quoted(certificate)
+	if len(chain) > 0 { // no file is written: it could be one of the user's
+		file = fmt.Sprintf("<(cat %s %s)", file, quoted(chain...))
 	}
+	command := fmt.Sprintf("kubectl create secret tls %s --cert %s --key %s", o.cluster.Spec.Listener.TLS.SecretName, file, quoted(key))
 	o.top.note("spec.listener.tls", "%s", "Create the Secret from your files:")
 	o.top.notes = append(o.top.notes, note{"spec.listener.tls", "  " + command})
 	o.hint("create the Secret of the certificate: see spec.listener.tls")
@@ -61,8 +62,11 @@ func (o *output) certificate(certificate, key string, chain []string) {
 func (o *output) authorities(files []string) {
 	name := o.cluster.Name + "-client-ca"
 	o.cluster.Spec.Listener.TLS.ClientCA = &v1alpha1.ClientCA{ConfigMapName: name}
-	o.top.notes = append(o.top.notes, note{"spec.listener.tls",
-		fmt.Sprintf("  cat %s > ca.crt && kubectl create configmap %s --from-file ca.crt", quoted(files...), name)})
+	from := "--from-file ca.crt=" + quoted(files...)
+	if len(files) > 1 {
+		from = fmt.Sprintf(`--from-literal ca.crt="$(cat %s)"`, quoted(files...))
+	}
+	o.top.notes = append(o.top.notes, note{"spec.listener.tls", fmt.Sprintf("  kubectl create configmap %s %s", name, from)})
 }
 
 // quoted returns the words of a shell command, quoted where necessary.

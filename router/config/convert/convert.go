@@ -33,7 +33,7 @@ type Input struct {
 type Result struct {
 	// Documents are the resources, in YAML.
 	Documents []byte
-	// Hints describe what needs attention. The comments of the documents contain them, too.
+	// Hints describe what needs attention.
 	Hints []string
 }
 
@@ -57,6 +57,11 @@ func Convert(in Input) (*Result, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", in.Name, err)
+	}
+	for _, r := range out.realms {
+		if r.Spec.Anonymous == nil && len(r.Spec.Principals) == 0 && len(r.Spec.Authenticators) == 0 {
+			out.hint("no client can join the realm %s before you add principals or an authenticator", r.Spec.Realm)
+		}
 	}
 	documents, err := out.yaml(router)
 	if err != nil {
@@ -104,6 +109,7 @@ type output struct {
 type realm struct {
 	document
 	*v1alpha1.WampRealm
+	out    *output
 	source string // its name in the configuration
 	roles  *names
 }
@@ -112,6 +118,18 @@ func (o *output) hint(format string, args ...any) {
 	if text := sentence(format, args...); !slices.Contains(o.hints, text) {
 		o.hints = append(o.hints, text)
 	}
+}
+
+// warn adds a comment to the cluster that is also a hint: something locks clients out, or needs a decision.
+func (o *output) warn(path, format string, args ...any) {
+	o.top.note(path, format, args...)
+	o.hint(format, args...)
+}
+
+// warn adds a comment to the realm that is also a hint.
+func (r *realm) warn(path, format string, args ...any) {
+	r.note(path, format, args...)
+	r.out.hint("realm %s: %s", r.Spec.Realm, sentence(format, args...))
 }
 
 var validClusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$`)
@@ -147,7 +165,7 @@ func (o *output) realm(source string) *realm {
 	if !validURI(source) || strings.HasPrefix(source+".", "wamp.") {
 		uri = realmURI(source)
 	}
-	r := &realm{source: source, roles: roleNames(), WampRealm: &v1alpha1.WampRealm{
+	r := &realm{out: o, source: source, roles: roleNames(), WampRealm: &v1alpha1.WampRealm{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampRealm},
 		ObjectMeta: metav1.ObjectMeta{Name: o.objects.of(source)},
 		Spec:       v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: o.cluster.Name}, Realm: uri},
@@ -184,6 +202,7 @@ func (r *realm) addRole(source string, role v1alpha1.Role) {
 	role.Name = r.roles.of(source)
 	if role.Name != source {
 		r.note(r.nextRole()+".name", "was %q", source)
+		r.out.hint("the role %q is called %s here: change it in authenticators and in clients that name it", source, role.Name)
 	}
 	r.Spec.Roles = append(r.Spec.Roles, role)
 }
@@ -205,8 +224,9 @@ func (r *realm) principal(name, role string) (p *v1alpha1.Principal, path string
 	return &r.Spec.Principals[last], fmt.Sprintf("spec.principals[%d]", last)
 }
 
-// newcomer adds a principal with a new ticket, for a program that was part of the router.
-func (o *output) newcomer(r *realm, name, role, why string) {
+// newcomer adds a principal with a new ticket, for a program that was part of the router. It returns
+// the authid.
+func (o *output) newcomer(r *realm, name, role, why string) string {
 	name = strings.Map(func(c rune) rune {
 		if validAuthID(string(c)) {
 			return c
@@ -226,6 +246,7 @@ func (o *output) newcomer(r *realm, name, role, why string) {
 	p, path := r.principal(name, role)
 	p.Ticket = &v1alpha1.TicketCredential{SecretRef: o.secrets.keep(name, "ticket", rand.Text())}
 	r.note(path, "%s", why)
+	return name
 }
 
 // shorten removes fields that have their default.

@@ -117,7 +117,7 @@ func TestCrossbar(t *testing.T) {
 				"hooks/git": {"type": "webhook", "realm": "shop", "role": "user", "options": {"topic": "com.shop.pushed", "github_secret": "signs"}},
 				"open": {"type": "webhook", "realm": "shop", "role": "anonymous", "options": {"topic": "com.shop.opened"}}}}`, ""),
 			want: []string{"http: {}", "The path /hooks/git is /shop/publish/com.shop.pushed?webhook=hooks-git-webhook here.",
-				"authid: hooks-git-webhook", "wampcra: {secretRef: {name: shop-people, key: hooks-git-webhook}}", "hooks-git-webhook: signs",
+				"authid: hooks-git-webhook", "scheme: GitHub", "uri: com.shop.pushed", "hooks-git-webhook: signs",
 				"The path /open is /shop/publish/com.shop.opened?webhook here.", "Events of /open have the payload and the headers as arguments"},
 			not: []string{"Without counterpart"},
 		},
@@ -332,13 +332,13 @@ func TestBondy(t *testing.T) {
 func TestNexus(t *testing.T) {
 	result, docs := converted(t, `{"websocket": {"address": ":8080", "cert_file": "a.crt", "key_file": "a.key", "allow_origins": ["*.example.com", "https://shop.example.com"]},
 		"router": {"realm_template": {"anonymous_auth": true}, "realms": [{"uri": "a", "anonymous_auth": true, "enable_meta_kill": true}, {"uri": "b"}]}}`)
-	if a := docs.Realms[0]; a.Spec.Anonymous == nil || len(a.Spec.Roles[0].Permissions) != 3 || len(a.Spec.Roles[0].Permissions[0].Allow) != 4 {
+	if a := docs.Realms[0]; a.Spec.Anonymous == nil || len(a.Spec.Roles[0].Permissions) != 4 || len(a.Spec.Roles[0].Permissions[0].Allow) != 4 {
 		t.Errorf("the realm a is %+v", a.Spec)
 	}
 	if b := docs.Realms[1]; b.Spec.Anonymous != nil {
 		t.Errorf("the realm b is %+v", b.Spec)
 	}
-	for _, part := range []string{"--cert a.crt --key a.key", `The origin "*.example.com" is left out`, "realm_template", "Add principals"} {
+	for _, part := range []string{"--cert a.crt --key a.key", "https://*.example.com", "realm_template", "Add principals"} {
 		if !strings.Contains(string(result.Documents), part) {
 			t.Errorf("%q is missing in\n%s", part, result.Documents)
 		}
@@ -357,12 +357,12 @@ func TestBondyRealmOverridesItsPrototype(t *testing.T) {
 		{"uri": "base", "is_prototype": true, "security_enabled": false, "allow_connections": false},
 		{"uri": "closed", "prototype_uri": "base"},
 		{"uri": "open", "prototype_uri": "base", "allow_connections": true},
-		{"uri": "secured", "prototype_uri": "base", "allow_connections": true, "security_enabled": true}]`)
+		{"uri": "secured", "prototype_uri": "base", "allow_connections": true, "security_enabled": true, "groups": [{"name": "staff"}]}]`)
 	permissions := map[string]int{}
 	for _, r := range docs.Realms {
 		permissions[r.Spec.Realm] = len(r.Spec.Roles[0].Permissions)
 	}
-	if want := map[string]int{"open": 1, "secured": 0}; !maps.Equal(permissions, want) {
+	if want := map[string]int{"open": 5, "secured": 0}; !maps.Equal(permissions, want) {
 		t.Errorf("permissions by realm: %v, want %v\n%s", permissions, want, result.Documents)
 	}
 }
@@ -371,7 +371,7 @@ func TestCrossbarBridgeOptionsAreNamed(t *testing.T) {
 	result, _ := converted(t, node(`{"name": "cron"}`, `{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {"notify": {
 		"type": "publisher", "realm": "shop", "role": "cron",
 		"options": {"key": "k", "secret": "s", "debug": true, "post_body_limit": 100, "require_tls": true}}}}`, ""))
-	if want := "of the path /notify: post_body_limit, require_tls."; !bytes.Contains(result.Documents, []byte(want)) {
+	if want := "of the path /notify: post_body_limit."; !bytes.Contains(result.Documents, []byte(want)) {
 		t.Errorf("want %q in:\n%s", want, result.Documents)
 	}
 }

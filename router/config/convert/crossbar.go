@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -11,18 +12,24 @@ import (
 // crossbar converts the configuration of a node of Crossbar.io.
 type crossbar struct {
 	*output
-	listener  listener
-	entrances []entrance
-	bridges   []bridge
-	// sockets are the transports of Unix sockets, by path.
-	sockets map[string]*value
+	listener              listener
+	transports, entrances []entrance
+	bridges               []bridge
+	logins                map[login]*value
+	declared              map[*realm]declaration
+	// sockets are the entrances at Unix sockets, by path.
+	sockets map[string]entrance
 }
 
 func convertCrossbar(out *output, root *value) error {
-	c := &crossbar{output: out, sockets: map[string]*value{}}
+	c := &crossbar{output: out, sockets: map[string]entrance{}, logins: map[login]*value{}, declared: map[*realm]declaration{}}
 	var routers, proxies, containers []*value
 	var guests, others []string
 	for _, worker := range root.objects("workers") {
+		if disabled(worker) {
+			out.hint("%s is left out: it has options.disabled", worker.path)
+			continue
+		}
 		switch kind := worker.word("type"); kind {
 		case "router":
 			routers = append(routers, worker)
@@ -41,54 +48,17 @@ func convertCrossbar(out *output, root *value) error {
 		realms = append(realms, worker.objects("realms")...)
 	}
 	if len(realms) == 0 {
-		return errors.New("there is no worker of type router with realms, so there is nothing to convert")
+		return errors.New("there is no worker of type router that is enabled and has realms, so there is nothing to convert")
 	}
 	if err := out.begin(realms[0].required("name")); err != nil {
 		return err
 	}
-	for _, r := range realms {
-		c.realm(r)
-	}
-	for _, worker := range slices.Concat(routers, proxies) {
-		for _, transport := range worker.objects("transports") {
-			c.transport(transport)
-		}
-	}
-	c.listener.finish(out, "certificate", "key")
-	c.admit()
-	for _, b := range c.bridges {
-		c.open(b)
-	}
-	for _, worker := range routers {
-		for _, component := range worker.objects("components") {
-			if c.restComponent(component) {
-				continue
-			}
-			role := component.word("role")
-			if role == "" {
-				role = "anonymous"
-			}
-			c.component(component, role)
-		}
-	}
-	for _, worker := range containers {
-		for _, component := range worker.objects("components") {
-			if c.restComponent(component) {
-				continue
-			}
-			socket := c.sockets[component.object("transport").object("endpoint").word("path")]
-			if role := anonymousRole(socket.object("auth")); socket != nil && role != "" {
-				c.component(component, role)
-			} else {
-				c.top.note("spec.pod", "The component %s becomes a Deployment.", nameOf(component))
-			}
-		}
-	}
+	c.workers(routers, proxies, containers)
 	for _, guest := range guests {
-		c.top.note("spec.pod", "The guest %s becomes a Deployment.", guest)
+		c.warn("spec.pod", "The guest %s becomes a Deployment.", guest)
 	}
 	for _, kind := range others {
-		c.top.note("spec.pod", "Without counterpart: the worker of type %s.", kind)
+		c.warn("spec.pod", "Without counterpart: the worker of type %s.", kind)
 	}
 	if names := root.object("controller").unread("id"); len(names) > 0 {
 		c.top.note("spec.pod", "Without counterpart, of the controller: %s.", strings.Join(names, ", "))
@@ -99,17 +69,54 @@ func convertCrossbar(out *output, root *value) error {
 	return nil
 }
 
-// realm makes a WampRealm.
-func (c *crossbar) realm(from *value) {
-	r := c.output.realm(from.required("name"))
-	if r.Spec.Dialect == "" {
-		r.Spec.Dialect = v1alpha1.DialectCrossbar
-		r.note("spec.dialect", "the answers of Crossbar.io, where they differ from WAMP")
+// workers converts realms, transports and components.
+func (c *crossbar) workers(routers, proxies, containers []*value) {
+	scopes := map[*value]scope{}
+	for _, worker := range routers {
+		scopes[worker] = c.router(worker)
 	}
-	for _, role := range from.objects("roles") {
+	for _, worker := range slices.Concat(proxies, containers) {
+		scopes[worker] = c.node(worker)
+	}
+	for _, worker := range slices.Concat(routers, proxies) {
+		for _, transport := range worker.objects("transports") {
+			c.transport(scopes[worker], transport)
+		}
+	}
+	c.finishListener()
+	c.admit()
+	for _, b := range c.bridges {
+		c.open(b)
+	}
+	for _, worker := range routers {
+		for _, component := range worker.objects("components") {
+			c.component(scopes[worker], component, cmp.Or(component.word("role"), "anonymous"))
+		}
+	}
+	for _, worker := range containers {
+		for _, component := range worker.objects("components") {
+			socket, ok := c.sockets[component.object("transport").object("endpoint").word("path")]
+			if role := anonymousRole(socket.auth); ok && role != "" {
+				c.component(socket.scope, component, role)
+			} else if !c.restComponent(scopes[worker], component, "") {
+				c.warn("spec.pod", "The component %s becomes a Deployment.", nameOf(component))
+			}
+		}
+	}
+	for _, r := range c.realms {
+		c.closeMetaAPI(r)
+	}
+}
+
+// fill converts the roles and options of a realm.
+func (c *crossbar) fill(r *realm, from *value) {
+	r.Spec.Dialect = v1alpha1.DialectCrossbar
+	r.note("spec.dialect", "the answers of Crossbar.io, where they differ from WAMP")
+	roles := from.objects("roles")
+	for i, role := range roles {
 		name := role.required("name")
-		if r.role(name) != nil {
-			r.note("spec.roles", "The role %s is declared again in another worker. The first one counts.", name)
+		if slices.ContainsFunc(roles[i+1:], func(later *value) bool { return later.word("name") == name }) {
+			r.warn("spec.roles", "The role %s is declared twice. The last one counts.", name)
 			role.skip()
 			continue
 		}
@@ -118,7 +125,7 @@ func (c *crossbar) realm(from *value) {
 	store := from.object("store")
 	store.skip("type")
 	for _, history := range store.objects("event-history") {
-		uri, match := starred(history.word("uri"), history.word("match"))
+		uri, match := starred(history.word("uri"), history.match())
 		h := v1alpha1.EventHistory{URI: uri, Match: match}
 		if limit, ok := history.number("limit"); ok {
 			n := int32(min(max(limit, 1), 100000))
@@ -135,54 +142,9 @@ func (c *crossbar) realm(from *value) {
 		from.skip("rlinks")
 	}
 	from.skip("id")
-	from.object("options") // so that its fields are named
+	from.object("options").skip("enable_meta_api")
 	if rest := from.rest(); len(rest) > 0 {
 		r.note("spec.options", "Without counterpart: %s.", strings.Join(rest, ", "))
-	}
-}
-
-// role makes a role with its permissions.
-func (c *crossbar) role(r *realm, name string, from *value) {
-	role := v1alpha1.Role{}
-	permissions := from.objects("permissions")
-	procedure := from.word("authorizer")
-	open := from.yes("allow-by-default") && len(permissions) == 0
-	if validURI(procedure) && from.fields["permissions"] == nil {
-		role.Authorizer = &v1alpha1.Authorizer{Procedure: procedure}
-		open = false
-	}
-	if open {
-		role.Permissions = everything()
-	}
-	path := r.nextRole()
-	defer func() { r.addRole(name, role) }()
-	last := map[string]int{}
-	for i, p := range permissions {
-		uri, _ := starred(p.word("uri"), p.word("match"))
-		last[uri] = i
-	}
-	for i, p := range permissions {
-		uri, match := starred(p.word("uri"), p.word("match"))
-		p.skip("cache")
-		switch {
-		case last[uri] != i:
-			r.note(path+".permissions", "%q is there twice. The last one counts, as in Crossbar.io.", uri)
-			p.skip()
-			continue
-		case !validPattern(uri, match):
-			r.note(path+".permissions", "The permission for %q is left out: no request has such a URI.", p.word("uri"))
-			p.skip()
-			continue
-		}
-		allow := p.object("allow")
-		if allow == nil { // the form of the first version
-			allow = p
-		}
-		role.Permissions = append(role.Permissions, permitted(uri, match, allow, p.object("disclose"))...)
-		if p.object("validate") != nil {
-			r.note(path+".permissions", "The payload of %q is not validated here.", uri)
-			p.object("validate").skip()
-		}
 	}
 }
 
@@ -256,23 +218,18 @@ func inOrder(actions []v1alpha1.Action) []v1alpha1.Action {
 }
 
 // component makes a principal for a program that was part of the router.
-func (c *crossbar) component(from *value, role string) {
-	name := nameOf(from)
-	for _, r := range c.realms {
-		if r.source != from.word("realm") {
-			continue
-		}
-		if role == "trusted" && r.role(role) == nil { // Crossbar.io has it in each realm
-			r.addRole(role, v1alpha1.Role{Permissions: everything()})
-		}
-		if r.role(role) == nil {
-			r.note("spec.principals", "The component %s had the role %s, which the realm does not have.", name, role)
-			return
-		}
-		authID := strings.ToLower(name[strings.LastIndexAny(name, "./: ")+1:])
-		c.newcomer(r, authID, role, "was the component "+name+", and is now a client with this ticket")
-		c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret", name, authID)
+func (c *crossbar) component(worker scope, from *value, role string) {
+	if c.restComponent(worker, from, role) {
+		return
 	}
+	name, r := nameOf(from), worker.realm(from.word("realm"))
+	if !worker.admits(r, role) {
+		c.warn("spec.pod", "The component %s is left out: its worker has no realm %q with the role %s.", name, from.word("realm"), role)
+		return
+	}
+	authID := strings.ToLower(name[strings.LastIndexAny(name, "./: ")+1:])
+	authID = c.newcomer(r, authID, role, "was the component "+name+", and is now a client with this ticket")
+	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret", name, authID)
 }
 
 // nameOf returns the name of a component.

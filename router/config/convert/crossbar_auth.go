@@ -1,10 +1,11 @@
 package convert
 
 import (
+	"cmp"
+	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -14,92 +15,123 @@ import (
 
 // admit converts the authentication of all transports.
 func (c *crossbar) admit() {
-	known := slices.Clone(c.realms) // others are added for authenticators
-	for _, way := range c.entrances {
-		names, methods := way.auth.each()
-		for i, from := range methods {
-			method := names[i]
-			switch kind := from.word("type"); {
-			case strings.HasSuffix(method, "-proxy"):
-			case method == "anonymous" && kind != "dynamic" && kind != "function": // below
-				if from.word("authid") != "" {
-					c.everywhere(known, "spec.anonymous", "Without counterpart: the authid %s. Each client gets another one.", from.word("authid"))
-				}
-			case method == "cookie":
-				c.everywhere(known, "spec.principals", "Without counterpart: the method cookie. Clients log in each time.")
-			case kind == "dynamic":
-				c.authenticator(known, way, method, from)
-			case kind == "function":
-				c.everywhere(known, "spec.authenticators",
-					"Without counterpart: the function %s for %s. Register a procedure that does the same, and name it here.", from.word("create"), method)
-				c.hint("%s has a function for %s: register a procedure in its place", way.where, method)
-			default:
-				people := from.object("principals")
-				if method == "wampcra" {
-					people = from.object("users")
-				}
-				ids, credentials := people.each()
-				for j, credential := range credentials {
-					c.person(known, method, ids[j], credential)
-				}
-				if names := from.unread("default-role"); len(names) > 0 {
-					c.everywhere(known, "spec.principals", "Without counterpart, of the method %s: %s.", method, strings.Join(names, ", "))
-				}
+	// Credentials that can stay as they are come first.
+	for _, exposed := range []bool{false, true} {
+		for _, way := range c.entrances {
+			if c.listener.exposes(way.endpoint) != exposed {
+				continue
 			}
-			from.skip()
+			names, methods := way.auth.each()
+			for i, from := range methods {
+				c.method(way, names[i], from)
+			}
 		}
 	}
-	for _, r := range known {
+	for _, r := range c.realms {
 		c.anonymous(r)
 	}
 }
 
-func (c *crossbar) everywhere(realms []*realm, path, format string, args ...any) {
-	for _, r := range realms {
-		r.note(path, format, slices.Clone(args)...)
+// method converts one method of an entrance.
+func (c *crossbar) method(way entrance, method string, from *value) {
+	switch kind := from.word("type"); {
+	case strings.HasSuffix(method, "-proxy"):
+	case method == "cookie":
+		way.warn("spec.principals", "Without counterpart: the method cookie. Clients log in each time.")
+	case kind == "dynamic":
+		c.authenticator(way, method, from)
+	case kind == "function":
+		way.warn("spec.authenticators",
+			"Without counterpart: the function %s for %s. Register a procedure that does the same, and name it in spec.authenticators.", from.word("create"), method)
+	case method == "anonymous":
+		if from.word("authid") != "" {
+			way.warn("spec.anonymous", "Without counterpart: the authid %s. Each client gets another one.", from.word("authid"))
+		}
+	default:
+		people := "principals"
+		if method == "wampcra" {
+			people = "users"
+		}
+		ids, credentials := from.object(people).each()
+		for i, credential := range credentials {
+			c.person(way, method, ids[i], cmp.Or(credential.word("role"), from.word("default-role")), credential)
+		}
+		if names := from.unread("default-role"); len(names) > 0 {
+			way.warn("spec.principals", "Without counterpart, of the method %s: %s.", method, strings.Join(names, ", "))
+		}
 	}
 }
 
-// person adds a principal to the realm that it names, or to each that has its role.
-func (c *crossbar) person(realms []*realm, method, name string, from *value) {
-	role, only := from.word("role"), from.word("realm")
-	if role == "" {
-		role = "anonymous"
+func (s scope) warn(path, format string, args ...any) {
+	for _, r := range s.realms {
+		r.warn(path, format, args...)
 	}
-	found := false
-	for _, r := range realms {
-		if only != "" && r.source != only || r.role(role) == nil {
+}
+
+// person adds a principal to the realm that it names, or to each realm of its worker that has its role.
+func (c *crossbar) person(way entrance, method, name, role string, from *value) {
+	if !validAuthID(name) {
+		way.warn("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
+		return
+	}
+	only, found := from.word("realm"), false
+	for _, r := range way.realms {
+		if only != "" && r.source != only || !way.admits(r, role) {
 			continue
 		}
 		found = true
-		if !validAuthID(name) {
-			r.note("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
-			c.hint("the principal %q is left out: write its name without white space", name)
+		key := login{r, name, method}
+		if first := c.logins[key]; first != nil {
+			if !first.equal(from) {
+				r.warn("spec.principals", "%s had other credentials or another role for %s on %s. Those are left out.", name, method, way.where)
+			}
 			continue
 		}
-		p, path := r.principal(name, role)
-		if p == nil {
-			r.note("spec.principals", "%s had the role %s with %s. Here a principal has one role.", name, role, method)
-			c.hint("%s has several roles: the one with %s is left out", name, method)
-			continue
-		}
-		c.credential(r, p, path, method, from)
-		if !provable(p) {
-			r.Spec.Principals = slices.DeleteFunc(r.Spec.Principals, func(other v1alpha1.Principal) bool { return other.AuthID == name })
-		}
+		c.logins[key] = from
+		c.addLogin(way, key, role, from)
 	}
 	if !found {
-		c.top.note("spec", "The principal %s is left out: no realm has its role %s.", name, role)
+		c.warn("spec", "The principal %s is left out: no realm of its worker has its role %q.", name, role)
 	}
 }
 
-// provable reports whether a principal has credentials.
-func provable(p *v1alpha1.Principal) bool {
-	return p.Ticket != nil || p.WampCRA != nil || p.SCRAM != nil || p.Cryptosign != nil || p.Certificate != nil
+// login is one method of a principal.
+type login struct {
+	realm          *realm
+	authID, method string
+}
+
+func (c *crossbar) addLogin(way entrance, l login, role string, from *value) {
+	r := l.realm
+	p, _ := r.principal(l.authID, role)
+	switch {
+	case p == nil:
+		r.warn("spec.principals", "%s had the role %s with %s, which is left out: here a principal has one role.", l.authID, role, l.method)
+		return
+	case !c.listener.exposes(way.endpoint):
+		c.credential(r, p, l.method, from)
+	default:
+		instead := "Its client needs the new secret in the Secret"
+		switch l.method {
+		case "ticket":
+			p.Ticket = &v1alpha1.TicketCredential{SecretRef: c.secrets.keep(l.authID, l.method, rand.Text())}
+		case "wampcra":
+			p.WampCRA = &v1alpha1.CRACredential{SecretRef: c.secrets.keep(l.authID, l.method, rand.Text())}
+		default:
+			instead = "Add it to spec.principals if it may do so from everywhere"
+		}
+		r.warn("spec.principals", "%s could log in by %s only on %s, which fewer clients reached. %s.", l.authID, l.method, way.where, instead)
+	}
+	if other := from.word("authid"); other != "" && other != l.authID {
+		r.warn("spec.principals", "Sessions of %s had the authid %s. Here they keep their own.", l.authID, other)
+	}
+	if p.Ticket == nil && p.WampCRA == nil && p.SCRAM == nil && p.Cryptosign == nil && p.Certificate == nil {
+		r.Spec.Principals = r.Spec.Principals[:len(r.Spec.Principals)-1] // it was just added
+	}
 }
 
 // credential adds the credentials of a principal.
-func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, path, method string, from *value) {
+func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, method string, from *value) {
 	switch method {
 	case "ticket":
 		p.Ticket = &v1alpha1.TicketCredential{SecretRef: c.secret(p.AuthID, method, from.word("ticket"))}
@@ -120,14 +152,14 @@ func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, path, method stri
 	case "cryptosign":
 		keys := publicKeys(from)
 		if len(keys) == 0 {
-			r.note("spec.principals", "%s is left out: it has no public key of 64 hex digits.", p.AuthID)
+			r.warn("spec.principals", "%s is left out: it has no public key of 64 hex digits.", p.AuthID)
 			return
 		}
 		p.Cryptosign = &v1alpha1.CryptosignCredential{PublicKeys: keys}
 	case "tls":
 		c.clientCertificate(r, p, from.word("certificate-sha1"))
 	default:
-		r.note(path, "Without counterpart: the method %s.", method)
+		r.warn("spec.principals", "Without counterpart: the method %s of %s.", method, p.AuthID)
 	}
 }
 
@@ -207,55 +239,73 @@ func (c *crossbar) expand(text string) (expanded, unset string) {
 func (c *crossbar) secret(of, method, text string) v1alpha1.SecretKeyReference {
 	text, name := c.expand(text)
 	if name == "" {
+		if text == "" || text != strings.TrimSpace(text) {
+			c.hint("the secret of %s is empty or has white space around it, which routers remove: its client needs the new one in the Secret", of)
+			text = rand.Text()
+		}
 		return c.secrets.keep(of, method, text)
 	}
-	ref := c.secrets.missing(of, method)
+	ref := c.secrets.missing(of, method, name)
 	c.unset = append(c.unset, sentence("%s: add the value of the environment variable %s", ref.Key, name))
 	c.hint("the environment variable %s is not set: %s cannot log in before you add its secret", name, of)
 	return ref
 }
 
 // authenticator adds a procedure that authenticates clients.
-func (c *crossbar) authenticator(realms []*realm, way entrance, method string, from *value) {
-	procedure, within := from.word("authenticator"), from.word("authenticator-realm")
-	if !slices.Contains([]string{"anonymous", "ticket", "wampcra", "cryptosign"}, method) || !validURI(procedure) {
-		c.everywhere(realms, "spec.authenticators", "Without counterpart: the authenticator %s for %s.", procedure, method)
-		c.hint("the authenticator %s for %s has no counterpart", procedure, method)
+func (c *crossbar) authenticator(way entrance, method string, from *value) {
+	procedure, name := from.word("authenticator"), from.word("authenticator-realm")
+	home, elsewhere := way.realm(name), scope{realms: c.realms}.realm(name)
+	switch {
+	case !slices.Contains([]string{"anonymous", "ticket", "wampcra", "cryptosign"}, method) || !validURI(procedure):
+		way.warn("spec.authenticators", "Without counterpart: the authenticator %s for %s.", procedure, method)
 		return
+	case home == nil && c.declared[elsewhere].worker != nil:
+		way.warn("spec.authenticators", "The authenticator %s is left out: its realm %s belongs to another worker.", procedure, name)
+		return
+	case home == nil && name != "":
+		home = c.authenticatorRealm(name, procedure)
 	}
-	if within != "" && !slices.ContainsFunc(realms, func(r *realm) bool { return r.source == within }) {
-		c.authenticatorRealm(within, procedure)
+	if role := from.word("default-role"); role != "" {
+		way.warn("spec.authenticators", "Without counterpart: default-role. %s has to answer with the role %s itself.", procedure, role)
 	}
-	for _, r := range realms {
+	for _, r := range way.realms {
 		a := v1alpha1.Authenticator{Methods: []v1alpha1.AuthMethod{v1alpha1.AuthMethod(method)}, Procedure: procedure}
-		if within != "" && within != r.source {
-			a.Realm = c.output.realm(within).Spec.Realm
+		if home != nil && home != r {
+			a.Realm = home.Spec.Realm
 		}
-		for i, other := range r.Spec.Authenticators {
-			switch {
-			case slices.Contains(other.Methods, a.Methods[0]):
-				if other.Procedure != procedure || other.Realm != a.Realm {
-					r.note(fmt.Sprintf("spec.authenticators[%d]", i), "%s asked %s for %s. Here a realm has one authenticator for a method.", way.where, procedure, method)
-				}
-				a.Methods = nil
-			case other.Procedure == procedure && other.Realm == a.Realm:
-				r.Spec.Authenticators[i].Methods = append(other.Methods, a.Methods[0])
-				a.Methods = nil
-			}
-			if a.Methods == nil {
-				break
-			}
-		}
-		if a.Methods != nil {
-			r.Spec.Authenticators = append(r.Spec.Authenticators, a)
-		}
+		c.addAuthenticator(way, r, a)
 	}
 }
 
+// addAuthenticator adds an authenticator with one method.
+func (c *crossbar) addAuthenticator(way entrance, r *realm, a v1alpha1.Authenticator) {
+	all, method := r.Spec.Authenticators, a.Methods[0]
+	same := slices.IndexFunc(all, func(other v1alpha1.Authenticator) bool {
+		return other.Procedure == a.Procedure && other.Realm == a.Realm
+	})
+	switch present := r.authenticatorFor(method); {
+	case present >= 0 && present == same:
+	case present >= 0:
+		r.warn("spec.authenticators", "%s asked %s for %s, which is left out: a realm has one authenticator for a method.", way.where, a.Procedure, method)
+	case c.listener.exposes(way.endpoint) || method == v1alpha1.AuthAnonymous && way.endpoint != c.listener.chosen():
+		r.warn("spec.authenticators", "Only %s asked %s for %s. Add it to spec.authenticators if all clients may use it.", way.where, a.Procedure, method)
+	case same >= 0:
+		all[same].Methods = append(all[same].Methods, method)
+	default:
+		r.Spec.Authenticators = append(r.Spec.Authenticators, a)
+		way.admits(r, "trusted") // makes the role, which the authenticator may answer with
+	}
+}
+
+// authenticatorFor returns the index of the authenticator of a method, or -1.
+func (r *realm) authenticatorFor(method v1alpha1.AuthMethod) int {
+	return slices.IndexFunc(r.Spec.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, method) })
+}
+
 // authenticatorRealm makes the realm of an authenticator that the configuration does not have.
-func (c *crossbar) authenticatorRealm(name, procedure string) {
+func (c *crossbar) authenticatorRealm(name, procedure string) *realm {
 	const role = "authenticator"
-	r := c.output.realm(name)
+	r := c.realm(name)
 	if r.role(role) == nil {
 		r.addRole(role, v1alpha1.Role{})
 		c.newcomer(r, role, role, "registers the procedures that decide who may join")
@@ -264,65 +314,5 @@ func (c *crossbar) authenticatorRealm(name, procedure string) {
 	if of := r.role(role); !slices.ContainsFunc(of.Permissions, func(p v1alpha1.Permission) bool { return p.URI == procedure }) {
 		of.Permissions = append(of.Permissions, permission)
 	}
-}
-
-// anonymous sets the role of clients without credentials. Each transport of Crossbar.io can have another one.
-func (c *crossbar) anonymous(r *realm) {
-	type candidate struct {
-		role  *v1alpha1.Role
-		where string
-	}
-	var open, local []candidate
-	for _, way := range c.entrances {
-		if only := way.auth.object("anonymous").word("realm"); only != "" && only != r.source {
-			continue
-		}
-		role := r.role(anonymousRole(way.auth))
-		if role == nil {
-			continue
-		}
-		if at := (candidate{role, way.where}); way.local {
-			local = append(local, at)
-		} else {
-			open = append(open, at)
-		}
-	}
-	if slices.ContainsFunc(c.entrances, func(way entrance) bool { return !way.local }) {
-		for _, at := range local {
-			if len(open) == 0 || at.role.Name != open[0].role.Name {
-				r.note("spec.anonymous", "Clients of %s had the role %s without credentials. Here they need a ticket or key.", at.where, at.role.Name)
-			}
-		}
-	} else {
-		open = local
-	}
-	if len(open) == 0 {
-		return
-	}
-	least := slices.MinFunc(open, func(a, b candidate) int { return breadth(a.role) - breadth(b.role) })
-	for i, a := range r.Spec.Authenticators {
-		if n := slices.Index(a.Methods, v1alpha1.AuthAnonymous); n >= 0 {
-			r.note(fmt.Sprintf("spec.authenticators[%d]", i), "Clients without credentials had the role %s on %s.", least.role.Name, least.where)
-			return
-		}
-	}
-	r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: least.role.Name}
-	for _, at := range open {
-		if at.role.Name != least.role.Name {
-			r.note("spec.anonymous", "Clients of %s had the role %s without credentials. Here they need a ticket or key.", at.where, at.role.Name)
-			c.hint("clients of %s had the role %s without credentials: they need a ticket or key now", at.where, at.role.Name)
-		}
-	}
-}
-
-// breadth compares roles by how much they allow.
-func breadth(role *v1alpha1.Role) (n int) {
-	for _, p := range role.Permissions {
-		weight := 1
-		if p.Match != v1alpha1.PatternExact {
-			weight = 10 * (v1alpha1.MaxURILength - len(p.URI))
-		}
-		n += len(p.Allow) * weight
-	}
-	return n
+	return r
 }

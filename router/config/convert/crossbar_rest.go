@@ -15,26 +15,33 @@ import (
 )
 
 // restComponent converts a component of Crossbar.io that sends HTTP requests. It returns false for any other
-// component, and for one that joins a realm of another node.
-func (c *crossbar) restComponent(from *value) bool {
+// component, and for one that joins a realm of another node. role is that of the component, or "" if it
+// is not known.
+func (c *crossbar) restComponent(worker scope, from *value, role string) bool {
 	class := from.word("classname")
 	if !strings.HasPrefix(class, "crossbar.bridge.rest.") && !strings.HasPrefix(class, "crossbar.adapter.rest.") {
 		return false
 	}
-	at := slices.IndexFunc(c.realms, func(r *realm) bool { return r.source == from.word("realm") })
+	r := worker.realm(from.word("realm"))
 	switch {
-	case at >= 0 && strings.HasSuffix(class, ".MessageForwarder"):
-		c.forwarder(c.realms[at], from.object("extra"))
-	case at >= 0 && strings.HasSuffix(class, ".RESTCallee"):
-		c.restCallee(c.realms[at], from.object("extra"))
+	case r != nil && strings.HasSuffix(class, ".MessageForwarder"):
+		c.forwarder(r, r.role(role), from.object("extra"))
+	case r != nil && strings.HasSuffix(class, ".RESTCallee"):
+		c.restCallee(r, r.role(role), from.object("extra"))
 	default:
 		return false
 	}
 	return true
 }
 
+// forbids reports whether the permissions of a component's role are known, and lack an action.
+func forbids(role *v1alpha1.Role, action v1alpha1.Action, match v1alpha1.PatternMatch, uri string) bool {
+	return role != nil && role.Authorizer == nil &&
+		!allowsAll(role.Permissions, v1alpha1.Permission{URI: uri, Match: match, Allow: []v1alpha1.Action{action}})
+}
+
 // forwarder makes a webhook for each subscription of a MessageForwarder.
-func (c *crossbar) forwarder(r *realm, extra *value) {
+func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 	method := strings.ToUpper(cmp.Or(extra.word("method"), http.MethodPost))
 	if !slices.Contains([]string{http.MethodPost, http.MethodPut, http.MethodPatch}, method) {
 		r.note("spec.webhooks", "Events are sent with POST in place of %s.", method)
@@ -55,6 +62,8 @@ func (c *crossbar) forwarder(r *realm, extra *value) {
 			why = "no topic has such a URI"
 		case strings.HasPrefix(w.URI+".", "wamp."):
 			why = "meta events are not sent to webhooks"
+		case forbids(role, v1alpha1.ActionSubscribe, match, w.URI):
+			why = "its role may not subscribe to all of it"
 		case len(r.Spec.Webhooks) == v1alpha1.MaxWebhooks:
 			why = fmt.Sprintf("a realm has at most %d webhooks", v1alpha1.MaxWebhooks)
 		default:
@@ -65,8 +74,8 @@ func (c *crossbar) forwarder(r *realm, extra *value) {
 			c.hint("the MessageForwarder of %q is left out: %s", w.URI, why)
 			continue
 		}
-		if match != v1alpha1.PatternExact {
-			r.note("spec.webhooks", "%s gets all topics that match: no role restricts it.", w.Name)
+		if role == nil || role.Authorizer != nil {
+			r.warn("spec.webhooks", "%s gets all events of %q: no role restricts it.", w.Name, w.URI)
 		}
 		w.Method = method
 		r.Spec.Webhooks = append(r.Spec.Webhooks, w)
@@ -74,14 +83,16 @@ func (c *crossbar) forwarder(r *realm, extra *value) {
 }
 
 // restCallee makes a WampProcedure for a RESTCallee.
-func (c *crossbar) restCallee(r *realm, extra *value) {
+func (c *crossbar) restCallee(r *realm, role *v1alpha1.Role, extra *value) {
 	uri := extra.word("procedure")
-	name := c.objects.of(r.source + " " + uri)
+	name := c.objects.of(r.Spec.Realm + " " + uri)
 	service := &v1alpha1.HTTPService{Format: v1alpha1.FormatRequest}
 	var why string
 	switch {
 	case !validURI(uri) || strings.HasPrefix(uri+".", "wamp."):
 		why = "no procedure can have this URI"
+	case forbids(role, v1alpha1.ActionRegister, v1alpha1.PatternExact, uri):
+		why = "its role may not register it"
 	case slices.ContainsFunc(c.procedures, func(p *v1alpha1.WampProcedure) bool { return p.Name == name }):
 		why = "an earlier one has the same procedure"
 	default:

@@ -1,8 +1,7 @@
 package convert
 
 import (
-	"fmt"
-	"regexp"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -15,30 +14,24 @@ import (
 
 // listener gathers the options of all transports: here there is one port.
 type listener struct {
-	ports    []listening
-	origins  []string
-	anywhere bool // a transport accepts pages from everywhere
-	deflate  bool
-	pings    time.Duration
-	largest  float64 // of the messages
-	anySize  bool    // a transport has no limit
-	polling  *v1alpha1.LongPollOptions
-}
-
-type listening struct {
-	port  int32
-	tls   *value
-	local bool
+	endpoints         []*endpoint
+	origins           [][]string // of each transport that restricts them
+	anywhere          bool       // a transport accepts pages from everywhere
+	deflate           bool
+	pings             time.Duration
+	smallest, largest float64 // of the limits for messages
+	anySize           bool    // a transport has no limit
+	polling           *v1alpha1.LongPollOptions
 }
 
 // options adds the options of a transport of Crossbar.io.
-func (l *listener) options(top *document, kind string, transport, options *value) {
+func (l *listener) options(o *output, kind string, transport, options *value) {
 	limit, limited := options.number("max_message_size")
 	if !limited {
 		limit, limited = transport.number("max_message_size")
 	}
 	if limited && limit > 0 {
-		l.largest = max(l.largest, limit)
+		l.smallest, l.largest = min(cmp.Or(l.smallest, limit), limit), max(l.largest, limit)
 	} else {
 		l.anySize = true
 	}
@@ -50,7 +43,7 @@ func (l *listener) options(top *document, kind string, transport, options *value
 	}
 	options.skip("auto_ping_timeout")
 	if timeout, _ := options.number("open_handshake_timeout"); timeout > 0 {
-		top.note("spec.limits", "handshakeTimeout has its default: here it includes the log-in.")
+		o.top.note("spec.limits", "handshakeTimeout has its default: here it includes the log-in.")
 	}
 	if kind != "websocket" {
 		return
@@ -64,41 +57,23 @@ func (l *listener) options(top *document, kind string, transport, options *value
 		origins = append(origins, "null")
 	}
 	if len(origins) == 0 {
-		l.anywhere = true
+		origins = []string{"*"}
 	}
-	l.allow(top, origins)
-}
-
-var validOrigin = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\s]+$`)
-
-// allow adds origins of web pages.
-func (l *listener) allow(top *document, origins []string) {
-	for _, origin := range origins {
-		origin = strings.ToLower(strings.TrimSuffix(origin, "/")) // as browsers send it
-		switch {
-		case origin == "*" || origin == "null" || origin == "file:/" || validOrigin.MatchString(origin):
-			if origin == "file:/" {
-				origin = "file://"
-			}
-			if !slices.Contains(l.origins, origin) {
-				l.origins = append(l.origins, origin)
-			}
-		default:
-			top.note("spec.listener.webSocket", "The origin %q is left out: write each one in full, or like https://*.example.com.", origin)
-		}
-	}
+	l.allowOrigins(o, origins)
 }
 
 // longPoll adds a path for long-poll.
-func (l *listener) longPoll(top *document, path string, options *value) {
+func (l *listener) longPoll(o *output, path string, options *value) {
 	if l.polling != nil {
-		top.note("spec.listener.longPoll", "Clients of %s connect here too.", path)
+		if path != l.polling.Path {
+			o.warn("spec.listener.longPoll", "Long-poll clients of %s have to use %s.", path, l.polling.Path)
+		}
 		return
 	}
 	l.polling = &v1alpha1.LongPollOptions{Path: path}
 	if path == "/ws" || path == "/" || strings.ContainsAny(path, "?# \t\r\n") || strings.Contains(path, "//") {
 		l.polling.Path = "/longpoll"
-		top.note("spec.listener.longPoll", "was %s, which is for WebSocket here", path)
+		o.warn("spec.listener.longPoll", "Long-poll clients of %s have to use %s.", path, l.polling.Path)
 	}
 	if seconds, _ := options.number("request_timeout"); seconds > 0 {
 		l.polling.PollTimeout = &metav1.Duration{Duration: period(seconds, 5*time.Minute)}
@@ -111,27 +86,11 @@ func (l *listener) longPoll(top *document, path string, options *value) {
 // finish writes the options into the cluster. The certificate and its key are in the fields with these names.
 func (l *listener) finish(o *output, certificate, key string) {
 	spec := &o.cluster.Spec
-	chosen := l.choose(o.top, o.cluster)
-	if chosen != nil && chosen.tls != nil {
-		if len(l.ports) > 1 && slices.ContainsFunc(l.ports, func(p listening) bool { return p.tls == nil && !p.local }) {
-			o.top.note("spec.listener.tls", "All clients need TLS here.")
-			o.hint("clients of all ports need TLS and the port %d now", spec.Listener.Port)
-		}
-		o.certificate(chosen.tls.word(certificate), chosen.tls.word(key), chosen.tls.words("chain_certificates"))
-		if authorities := chosen.tls.words("ca_certificates"); len(authorities) > 0 {
-			o.authorities(authorities)
-			if len(l.ports) == 1 {
-				spec.Listener.TLS.ClientAuth = v1alpha1.ClientAuthRequire
-			}
-		}
+	if chosen := l.chosen(); chosen != nil {
+		l.setPort(o, chosen)
+		l.setTLS(o, chosen, certificate, key)
 	}
-	switch {
-	case l.origins != nil:
-		spec.Listener.WebSocket.AllowedOrigins = l.origins
-	case l.anywhere:
-		spec.Listener.WebSocket.AllowedOrigins = []string{"*"}
-		o.top.note("spec.listener.webSocket", "pages of all sites, as before")
-	}
+	l.setOrigins(o)
 	if l.deflate {
 		spec.Listener.WebSocket.Compression = &v1alpha1.CompressionOptions{}
 	}
@@ -141,6 +100,9 @@ func (l *listener) finish(o *output, certificate, key string) {
 	}
 	if !l.anySize && l.largest > 0 {
 		spec.Limits.MessageSize = size(l.largest, 1<<10, 16<<20)
+	}
+	if l.smallest > 0 && (l.anySize || l.smallest < l.largest) || l.largest > 16<<20 {
+		o.hint("one limit of at most 16Mi applies to the messages of all clients: decide on spec.limits.messageSize")
 	}
 	o.top.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
 }
@@ -153,40 +115,4 @@ func period(seconds float64, most time.Duration) time.Duration {
 // size returns a size within bounds.
 func size(n float64, least, most int64) *resource.Quantity {
 	return resource.NewQuantity(int64(min(max(n, float64(least)), float64(most))), resource.BinarySI)
-}
-
-// choose sets the port for all clients.
-func (l *listener) choose(top *document, cluster *v1alpha1.WampCluster) *listening {
-	open := slices.DeleteFunc(slices.Clone(l.ports), func(p listening) bool { return p.local })
-	if len(open) == 0 {
-		open = l.ports
-	}
-	if len(open) == 0 {
-		return nil
-	}
-	chosen := &open[0]
-	for i := range open { // clients that have TLS keep it
-		if chosen.tls == nil && open[i].tls != nil {
-			chosen = &open[i]
-		}
-	}
-	port := chosen.port
-	if port < 1024 || port == 9090 || port == 7946 || port == 7947 { // routers do not run as root, and have ports of their own
-		cluster.Spec.Service.Port = port
-		port = 8080
-		if chosen.tls != nil {
-			port = 8443
-		}
-	}
-	cluster.Spec.Listener.Port = port
-	var others []string
-	for _, p := range open {
-		if other := fmt.Sprint(p.port); p.port != chosen.port && !slices.Contains(others, other) {
-			others = append(others, other)
-		}
-	}
-	if len(others) > 0 {
-		top.note("spec.listener.port", "Clients of port %s connect here too.", strings.Join(others, ", "))
-	}
-	return chosen
 }

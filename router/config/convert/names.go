@@ -41,14 +41,17 @@ func secretKeys() *names {
 
 // of returns the name for a text. The name is always the same for one text. It ends in a hash of the
 // text if another text has the same name without it.
-func (n *names) of(text string) string {
+func (n *names) of(text string) string { return n.like(text, text) }
+
+// like is of, with a name that is made of wanted.
+func (n *names) like(wanted, text string) string {
 	if name, ok := n.given[text]; ok {
 		return name
 	}
 	if n.given == nil {
 		n.given, n.taken = map[string]string{}, map[string]bool{}
 	}
-	name := n.make(text)
+	name := n.make(wanted)
 	if n.taken[name] || name == "" {
 		sum := sha256.Sum256([]byte(text))
 		name = strings.TrimLeft(name[:min(len(name), n.longest-9)]+"-"+hex.EncodeToString(sum[:4]), "-")
@@ -135,7 +138,8 @@ func (v *vault) keep(of, what, value string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: v.name, Key: key}
 }
 
-// missing returns a reference to a value that the configuration does not contain.
-func (v *vault) missing(of, what string) v1alpha1.SecretKeyReference {
-	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.of(of + "-" + what)}
+// missing returns a reference to the value of an environment variable that is not set. Other variables get
+// other keys, also for principals of the same name.
+func (v *vault) missing(of, what, variable string) v1alpha1.SecretKeyReference {
+	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.like(of+"-"+what, of+"\n"+what+"\n"+variable)}
 }

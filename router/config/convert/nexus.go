@@ -31,12 +31,12 @@ func convertNexus(out *output, root *value) error {
 		out.hint("realms are not created on demand: add a WampRealm for each one that clients use")
 	}
 	for _, realm := range realms {
-		nexusRealm(out, out.realm(realm.required("uri")), realm)
+		nexusRealm(out.realm(realm.required("uri")), realm)
 	}
 	if len(realms) == 0 {
 		r := out.realm(templateRealm)
 		r.note("spec.realm", "made of realm_template: write the name that clients use")
-		nexusRealm(out, r, template)
+		nexusRealm(r, template)
 	}
 	nexusListener(out, root)
 	router.skip("realms", "realm_template")
@@ -46,7 +46,7 @@ func convertNexus(out *output, root *value) error {
 	return nil
 }
 
-func nexusRealm(out *output, r *realm, from *value) {
+func nexusRealm(r *realm, from *value) {
 	if from.yes("anonymous_auth") {
 		const role = "anonymous"
 		all := []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe}
@@ -62,12 +62,12 @@ func nexusRealm(out *output, r *realm, from *value) {
 		r.note(r.nextRole()+".permissions["+strconv.Itoa(len(permissions))+"]", "not in nexus")
 		r.addRole(role, v1alpha1.Role{Permissions: append(permissions,
 			v1alpha1.Permission{URI: "wamp.registration.remove_callee", Match: v1alpha1.PatternExact, Allow: nothing},
+			v1alpha1.Permission{URI: "wamp.registration.switchover", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.subscription.remove_subscriber", Match: v1alpha1.PatternExact, Allow: nothing},
 		)})
 		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role}
 	} else {
 		r.note("spec.principals", "Add principals and their roles: anonymous_auth is false, and authenticators of nexus are Go code.")
-		out.hint("nobody can join the realm %s before you add principals, or an authenticator", r.Spec.Realm)
 	}
 	for _, history := range from.objects("event_history") {
 		h := v1alpha1.EventHistory{URI: history.word("topic"), Match: v1alpha1.PatternMatch(history.word("match"))}
@@ -93,12 +93,11 @@ func nexusListener(out *output, root *value) {
 	var l listener
 	for _, transport := range []struct{ name, address string }{{"websocket", "address"}, {"rawsocket", "tcp_address"}} {
 		from := root.object(transport.name)
-		if port := portOf(from.word(transport.address)); port > 0 {
-			at := listening{port: port}
+		if at := endpointOf(from.word(transport.address)); at != nil {
 			if from.word("cert_file") != "" {
 				at.tls = from
 			}
-			l.ports = append(l.ports, at)
+			l.endpoints = append(l.endpoints, at)
 		}
 	}
 	web, raw := root.object("websocket"), root.object("rawsocket")
@@ -110,9 +109,10 @@ func nexusListener(out *output, root *value) {
 		l.anySize = true // WebSocket messages have no limit
 	}
 	l.deflate = web.yes("enable_compression")
-	l.allow(out.top, web.words("allow_origins"))
+	l.allowOrigins(out, nexusOrigins(web.words("allow_origins")))
 	if path := raw.word("unix_address"); path != "" {
-		out.top.note("spec.listener", "Without counterpart: the Unix socket %s.", path)
+		l.endpoints = append(l.endpoints, &endpoint{reach: reachSocket})
+		out.warn("spec.listener", "Without counterpart: the Unix socket %s.", path)
 	}
 	if size := root.at("out_queue_size"); size != nil {
 		out.top.note("spec.limits", "out_queue_size counts messages; here outboundSoft and outboundHard count bytes.")
@@ -120,12 +120,24 @@ func nexusListener(out *output, root *value) {
 	l.finish(out, "cert_file", "key_file")
 }
 
-// portOf returns the port of an address such as ":8080", or 0.
-func portOf(address string) int32 {
-	_, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return 0
+// nexusOrigins returns origins for the patterns of nexus, which are compared with the host and port of a page.
+func nexusOrigins(patterns []string) (origins []string) {
+	for _, host := range patterns {
+		if host == "*" || strings.Contains(host, "://") {
+			origins = append(origins, host)
+		} else {
+			origins = append(origins, "https://"+host, "http://"+host)
+		}
 	}
-	n, _ := strconv.ParseUint(port, 10, 16)
-	return int32(n)
+	return origins
+}
+
+// endpointOf returns the endpoint of an address such as ":8080", or nil.
+func endpointOf(address string) *endpoint {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil
+	}
+	n, _ := strconv.ParseUint(port, 10, 16) // 0 for the name of a service
+	return &endpoint{port: int32(n), reach: reachOf(host)}
 }

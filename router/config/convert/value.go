@@ -3,6 +3,7 @@ package convert
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -211,6 +212,26 @@ func (v *value) yes(name string) bool {
 		return true
 	}
 	return false
+}
+
+// no reports whether a field is set and not true.
+func (v *value) no(name string) bool { return v.at(name) != nil && !v.yes(name) }
+
+// match returns the field match, and reports an error for an unknown policy.
+func (v *value) match() string {
+	text := v.word("match")
+	if !slices.Contains([]string{"", "exact", "prefix", "wildcard"}, text) {
+		*v.wrong = append(*v.wrong, fmt.Errorf("%s:%d: %s.match has to be exact, prefix or wildcard", v.file, v.at("match").line, v.path))
+	}
+	return text
+}
+
+// equal reports whether two values have the same content.
+func (v *value) equal(other *value) bool {
+	if v == nil || other == nil {
+		return v == other
+	}
+	return v.text == other.text && slices.EqualFunc(v.items, other.items, (*value).equal) && maps.EqualFunc(v.fields, other.fields, (*value).equal)
 }
 
 // rest returns the names of the fields that were not read, in this value and in those that were.

@@ -1,0 +1,101 @@
+package convert
+
+import (
+	"crypto/rand"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// maxSignatures is how many secrets for signed requests a principal can have.
+const maxSignatures = 4
+
+// bridge is a path for HTTP requests.
+type bridge struct {
+	way                            entrance
+	path, realm, role, key, secret string
+	action                         v1alpha1.Action
+	scheme                         v1alpha1.SignatureScheme
+	topic                          string // of a webhook
+	requiresIP, requiresTLS        bool
+}
+
+// newBridge remembers a path of the HTTP bridge until the port and the role of anonymous clients are known.
+func (c *crossbar) newBridge(way entrance, path, kind string, service *value) {
+	options := service.object("options")
+	b := bridge{
+		way: way, path: path, realm: service.word("realm"), role: service.word("role"), key: options.word("key"), secret: options.word("secret"),
+		action: v1alpha1.ActionPublish, scheme: v1alpha1.SchemeCrossbar,
+		requiresIP: options.at("require_ip") != nil, requiresTLS: options.yes("require_tls"),
+	}
+	switch kind {
+	case "caller":
+		b.action = v1alpha1.ActionCall
+	case "webhook":
+		b.scheme, b.topic, b.secret = v1alpha1.SchemeGitHub, options.word("topic"), options.word("github_secret")
+		b.key = strings.Trim(strings.ReplaceAll(path, "/", "-")+"-webhook", "-")
+	}
+	if names := options.unread("debug"); len(names) > 0 {
+		c.warn("spec.listener", "Not converted, of the path %s: %s. See docs/http.md.", path, strings.Join(names, ", "))
+	}
+	c.bridges = append(c.bridges, b)
+}
+
+// address returns the path and query that a request has here.
+func (b *bridge) address(r *realm) string {
+	address := "/" + r.Spec.Realm + "/" + string(b.action)
+	if b.topic == "" {
+		return address
+	}
+	address += "/" + b.topic + "?webhook"
+	if b.secret != "" {
+		address += "=" + url.QueryEscape(b.key)
+	}
+	return address
+}
+
+// open converts a path of the HTTP bridge: it is the same for all requests to a realm.
+func (c *crossbar) open(b bridge) {
+	r := b.way.realm(b.realm)
+	if !b.way.admits(r, b.role) {
+		c.warn("spec.listener", "The path %s is left out: its worker has no realm %q with the role %q.", b.path, b.realm, b.role)
+		return
+	}
+	r.Spec.HTTP = &v1alpha1.HTTPAccess{}
+	r.warn("spec.http", "The path %s is %s here.", b.path, b.address(r))
+	if b.topic != "" {
+		r.warn("spec.http", "Events of %s have the payload and the headers as arguments, not as one dictionary.", b.path)
+	}
+	switch {
+	case b.secret != "":
+		c.signature(r, b)
+	case r.Spec.Anonymous == nil || r.Spec.Anonymous.Role != r.roles.of(b.role):
+		r.warn("spec.http", "Requests to %s had the role %s without credentials. Here they need a ticket: curl -u AUTHID:TICKET", b.path, b.role)
+	}
+}
+
+// signature adds the secret of a path, which is valid for nothing but the requests of that path.
+func (c *crossbar) signature(r *realm, b bridge) {
+	if !validAuthID(b.key) || b.scheme == v1alpha1.SchemeGitHub && !validURI(b.topic) {
+		r.warn("spec.principals", "Requests to %s are refused: its key is no authid, or its topic no URI.", b.path)
+		return
+	}
+	p, _ := r.principal(b.key, b.role)
+	if p == nil || p.HTTP != nil && len(p.HTTP.Signatures) == maxSignatures {
+		r.warn("spec.principals", "Requests to %s need another key than %s: a principal has one role and at most %d secrets.", b.path, b.key, maxSignatures)
+		return
+	}
+	if c.listener.exposes(b.way.endpoint) || b.requiresIP || b.requiresTLS && c.listener.chosen().tls == nil {
+		b.secret = rand.Text()
+		r.warn("spec.principals", "Requests to %s were restricted by address or TLS, which is not possible here: give their senders the new secret of %s.", b.path, b.key)
+	}
+	if p.HTTP == nil {
+		p.HTTP = &v1alpha1.HTTPCredentials{}
+	}
+	signature := v1alpha1.SignatureCredential{Scheme: b.scheme, SecretRef: c.secret(b.key, string(b.action), b.secret), Action: b.action, URI: b.topic}
+	if !slices.Contains(p.HTTP.Signatures, signature) {
+		p.HTTP.Signatures = append(p.HTTP.Signatures, signature)
+	}
+}

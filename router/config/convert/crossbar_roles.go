@@ -1,0 +1,128 @@
+package convert
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// rule is a permission of Crossbar.io, which has two tables of them: wildcards by the text before their "..",
+// and all others by their URI. In each it considers only the longest key that a URI begins with.
+type rule struct {
+	from     *value
+	uri, key string
+	match    v1alpha1.PatternMatch
+	wild     bool
+}
+
+// role makes a role with its permissions.
+func (c *crossbar) role(r *realm, name string, from *value) {
+	var role v1alpha1.Role
+	switch procedure, open := from.word("authorizer"), from.yes("allow-by-default"); {
+	case from.fields["permissions"] != nil:
+		role.Permissions = r.permissions(r.rules(from))
+	case validURI(procedure):
+		role.Authorizer = &v1alpha1.Authorizer{Procedure: procedure}
+	case from.fields["authorizer"] != nil:
+		r.warn(r.nextRole(), "The role %s may do nothing: its authorizer %q is no URI.", name, procedure)
+	case open:
+		role = allowedEverything()
+	}
+	r.addRole(name, role)
+}
+
+// rules returns the permissions of a role that Crossbar.io keeps.
+func (r *realm) rules(role *value) (all []rule) {
+	for _, from := range role.objects("permissions") {
+		from.skip("cache")
+		next := rule{from: from}
+		next.uri, next.match = starred(from.word("uri"), from.match())
+		next.key, _, next.wild = strings.Cut(next.uri, "..")
+		if from.at("uri") == nil { // it would stand for all URIs
+			from.required("uri")
+		}
+		if i := slices.IndexFunc(all, func(other rule) bool { return other.key == next.key && other.wild == next.wild }); i >= 0 {
+			r.note(r.nextRole()+".permissions", "%q is there twice. The last one counts, as in Crossbar.io.", next.key)
+			all[i].from.skip()
+			all = slices.Delete(all, i, i+1)
+		}
+		all = append(all, next)
+	}
+	return all
+}
+
+// permissions returns permissions that allow no more than the rules.
+func (r *realm) permissions(rules []rule) (all []v1alpha1.Permission) {
+	for _, plain := range rules {
+		if plain.wild {
+			continue
+		}
+		all = append(all, r.permitted(plain)...)
+		if plain.match != v1alpha1.PatternPrefix && validPattern(plain.uri, v1alpha1.PatternPrefix) && slices.ContainsFunc(rules, func(wider rule) bool {
+			return wider.match == v1alpha1.PatternPrefix && strings.HasPrefix(plain.uri, wider.uri)
+		}) {
+			r.note(r.nextRole()+".permissions", "As in Crossbar.io, an exact permission denies the longer URIs that begin with it.")
+			all = append(all, denial(plain.uri))
+		}
+	}
+	withoutWildcards := slices.Clone(all)
+	for _, wildcard := range rules {
+		if !wildcard.wild {
+			continue
+		}
+		for _, p := range r.permitted(wildcard) {
+			if wildcard.partlyIgnored(rules) && !allowsAll(withoutWildcards, p) {
+				r.warn(r.nextRole()+".permissions", "The wildcard %q allows nothing, since Crossbar.io ignored it for some or all of its URIs: decide on %v.", p.URI, p.Allow)
+				p.Allow, p.Disclose = []v1alpha1.Action{}, ""
+			}
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// usableWildcard matches the patterns that Crossbar.io can compile.
+var usableWildcard = regexp.MustCompile(`^([a-z0-9][-_a-z0-9]*)?(\.([a-z0-9][-_a-z0-9]*)?)*$`)
+
+// partlyIgnored reports whether Crossbar.io skips a wildcard for URIs that match it.
+func (w rule) partlyIgnored(rules []rule) bool {
+	return !usableWildcard.MatchString(w.uri) || strings.HasPrefix(w.uri, ".") || slices.ContainsFunc(rules, func(other rule) bool {
+		return other.wild && len(other.key) > len(w.key) && v1alpha1.PrefixMeetsWildcard(other.key, w.uri)
+	})
+}
+
+// permitted returns the permissions for the URIs of one rule.
+func (r *realm) permitted(of rule) []v1alpha1.Permission {
+	path, allow := r.nextRole()+".permissions", of.from.object("allow")
+	switch {
+	case !validPattern(of.uri, of.match):
+		r.warn(path, "The permission for %q is left out: no request has such a URI.", of.from.word("uri"))
+		of.from.skip()
+		return nil
+	case of.match == v1alpha1.PatternWildcard && !of.wild:
+		r.warn(path, "The permission for %q is left out: Crossbar.io matches a wildcard only if it has two dots in a row.", of.uri)
+		of.from.skip()
+		return nil
+	case of.from.object("validate") != nil:
+		r.warn(path, "The payload of %q is not validated here, so nothing is allowed for it: validate it in the clients, then fill in allow.", of.uri)
+		of.from.skip()
+		allow = nil
+	case allow == nil: // the form of the first version
+		allow = of.from
+	}
+	return permitted(of.uri, of.match, allow, of.from.object("disclose"))
+}
+
+// closeMetaAPI denies the meta API to all roles of a realm that did not have it.
+func (c *crossbar) closeMetaAPI(r *realm) {
+	if !c.declared[r].realm.object("options").no("enable_meta_api") {
+		return
+	}
+	for i := range r.Spec.Roles {
+		if r.deny(&r.Spec.Roles[i], "wamp.") {
+			r.warn("spec.roles", "enable_meta_api was false, so no role may use URIs below wamp., including meta events.")
+		}
+	}
+}

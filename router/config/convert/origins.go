@@ -1,0 +1,47 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+// allowOrigins adds the origins whose pages a transport accepted.
+func (l *listener) allowOrigins(o *output, origins []string) {
+	if slices.Contains(origins, "*") {
+		l.anywhere = true
+		return
+	}
+	var valid []string
+	for _, origin := range origins {
+		if origin = strings.ToLower(origin); origin != "file://" {
+			origin = strings.TrimSuffix(origin, "/") // as browsers send it
+		}
+		if transport.CheckOrigins([]string{origin}) != nil {
+			o.warn("spec.listener.webSocket", "The origin %q is left out: write each one in full, or like https://*.example.com.", origin)
+		} else if !slices.Contains(valid, origin) {
+			valid = append(valid, origin)
+		}
+	}
+	l.origins = append(l.origins, valid)
+}
+
+// setOrigins allows the origins that all transports accepted.
+func (l *listener) setOrigins(o *output) {
+	allowed := &o.cluster.Spec.Listener.WebSocket.AllowedOrigins
+	switch {
+	case l.anywhere && len(l.origins) == 0:
+		*allowed = []string{"*"}
+		o.top.note("spec.listener.webSocket", "pages of all sites, as before")
+	case l.anywhere:
+		o.hint("one transport accepted pages of all sites and another did not: decide on spec.listener.webSocket.allowedOrigins")
+	}
+	for _, origin := range slices.Concat(l.origins...) {
+		if slices.ContainsFunc(l.origins, func(of []string) bool { return !slices.Contains(of, origin) }) {
+			o.warn("spec.listener.webSocket", "The origin %q is left out, since only some transports accepted it: decide on allowedOrigins.", origin)
+		} else if !slices.Contains(*allowed, origin) {
+			*allowed = append(*allowed, origin)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package convert
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+var convertSeeds = flag.Uint64("convert.seeds", 150, "number of generated configurations of each router")
+
+type object = map[string]any
+
+// model is a generated configuration that decides as its router does.
+type model interface {
+	configuration() any
+	// allows reports whether the source allows a request. The realm has its name in the result.
+	allows(c visitor, realm, action, uri string) bool
+}
+
+// visitor is a client with what it has.
+type visitor struct {
+	outside        bool   // neither on the router's machine nor in its private network
+	authority      string // of its certificate
+	authID, secret string // empty for anonymous clients
+	method         string
+}
+
+var probedURIs = []string{"a", "a.b", "a.bc", "a.b.c", "a.b.x", "a.c.x", "a.b.c.x", "a.b.x.c", "b", "B.c.x", "wamp.session.kill", "wamp.session.count"}
+
+func pick[T any](rnd *rand.Rand, from ...T) T { return from[rnd.IntN(len(from))] }
+
+func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
+	t.Parallel()
+	for name, generate := range map[string]func(*rand.Rand) model{"Crossbar": generateNode, "Bondy": generateBondy} {
+		t.Run(name, func(t *testing.T) {
+			allowed := 0
+			for seed := range *convertSeeds {
+				source := generate(rand.New(rand.NewPCG(seed, 0)))
+				text, err := json.Marshal(source.configuration())
+				if err != nil {
+					t.Fatal(err)
+				}
+				result, docs := converted(t, string(text))
+				n, err := compareAccess(source, docs)
+				if allowed += n; err != nil {
+					t.Fatalf("seed %d: %v\n%s\n%s", seed, err, text, result.Documents)
+				}
+			}
+			if allowed < int(*convertSeeds) {
+				t.Errorf("the results allow only %d requests, which shows nothing", allowed)
+			}
+		})
+	}
+}
+
+// compareAccess returns how many requests the result allows, and an error for one that the source does not.
+func compareAccess(source model, docs *config.Documents) (allowed int, err error) {
+	for _, realm := range docs.Realms {
+		rules := auth.Compile(realm)
+		for c, role := range admittedVisitors(docs, realm) {
+			for _, uri := range probedURIs {
+				for name, action := range routerActions {
+					if !rules.Role(role).Allows(action, uri) {
+						continue
+					}
+					if allowed++; !source.allows(c, realm.Spec.Realm, string(name), uri) {
+						return 0, fmt.Errorf("%+v may %s %s in %s", c, name, uri, realm.Spec.Realm)
+					}
+				}
+			}
+		}
+	}
+	return allowed, nil
+}
+
+// admittedVisitors returns the least privileged clients that join a realm with secrets of the source, and their roles.
+func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[visitor]string {
+	cluster := docs.Cluster.Spec
+	guest := visitor{outside: len(cluster.NetworkPolicy.Clients) == 0, method: "anonymous"}
+	if tls := cluster.Listener.TLS; tls != nil && tls.ClientAuth == v1alpha1.ClientAuthRequire {
+		guest.authority = authorityOf(int(cluster.Listener.Port))
+	}
+	all := map[visitor]string{}
+	if a := realm.Spec.Anonymous; a != nil {
+		all[guest] = a.Role
+	}
+	for _, p := range realm.Spec.Principals {
+		add := func(method string, ref v1alpha1.SecretKeyReference) {
+			values, _ := docs.Secret("", ref.Name)
+			if secret := string(values[ref.Key]); slices.Contains(sourceSecrets, secret) {
+				all[visitor{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
+			}
+		}
+		if p.Ticket != nil {
+			add("ticket", p.Ticket.SecretRef)
+		}
+		if p.WampCRA != nil {
+			add("wampcra", p.WampCRA.SecretRef)
+		}
+	}
+	return all
+}
+
+var sourceSecrets = []string{"one", "two"}
+
+// authorityOf returns the authority of a port that requires certificates.
+func authorityOf(port int) string { return fmt.Sprint("ca", port%2, ".crt") }

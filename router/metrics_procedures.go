@@ -39,10 +39,10 @@ var (
 var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges}
 
 // Upper bounds of the classic buckets, as exponents of 2 s. Each bucket is a series for each
-// procedure, so they are few: 1 ms, 4 ms, 16 ms … 64 s, and for waiting 16 ms, 0.25 s, 4 s, 64 s.
+// procedure, so they are dense only where latency targets usually are: from 62 ms to 2 s.
 var (
-	answeredBounds = []int{-10, -8, -6, -4, -2, 0, 2, 4, 6}
-	waitedBounds   = []int{-6, -2, 2, 6}
+	answeredBounds = []float64{-10, -8, -7, -6, -5, -4, -3.5, -3, -2.5, -2, -1.5, -1, -0.5, 0, 0.5, 1, 2, 3, 4, 6}
+	waitedBounds   = []float64{-10, -6, -4, -3, -2, -1, 0, 1, 2, 4, 6}
 )
 
 // collectProcedures reports the calls of declared procedures. Those that were not called on this
@@ -87,7 +87,7 @@ type histogram struct {
 	classic []*dto.Bucket
 }
 
-func newHistogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []int, labels []string) prometheus.Metric {
+func newHistogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64, labels []string) prometheus.Metric {
 	h := histogram{Metric: prometheus.MustNewConstNativeHistogram(
 		d, c.Count, c.Sum.Seconds(), c.Buckets, nil, c.Zero, latency.Schema, latency.ZeroThreshold, f.Since, labels...)}
 	for _, exponent := range bounds {

@@ -106,13 +106,13 @@ func (h *Histogram) AddTo(c *Counts) {
 }
 
 // Bound returns 2^exponent, in seconds.
-func Bound(exponent int) float64 { return math.Ldexp(1, exponent) }
+func Bound(exponent float64) float64 { return math.Exp2(exponent) }
 
-// UpTo returns how many durations were at most Bound(exponent).
-func (c *Counts) UpTo(exponent int) uint64 {
+// UpTo returns how many durations were at most Bound(exponent). It is exact for multiples of 1/4.
+func (c *Counts) UpTo(exponent float64) uint64 {
 	n := c.Zero
 	for index, count := range c.Buckets {
-		if index <= exponent*perOctave {
+		if float64(index) <= exponent*perOctave {
 			n += uint64(count)
 		}
 	}

@@ -90,7 +90,7 @@ func TestSpansOfCalls(t *testing.T) {
 	caller := join(t, dev, 2)
 	const trace, parent = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	call := func(flags string, args ...any) <-chan *wamptest.Message {
-		_, reply := caller.StartOptions(uri, map[string]any{"_traceparent": "00-" + trace + "-" + parent + "-" + flags}, nil, args...)
+		_, reply := caller.StartOptions(uri, map[string]any{"_traceparent": "00-" + trace + "-" + parent + "-" + flags, "_tracestate": "vendor=1"}, nil, args...)
 		return reply
 	}
 	if _, err := caller.Await(call("00")); err != nil {
@@ -116,6 +116,11 @@ func TestSpansOfCalls(t *testing.T) {
 	whole, at := got.get(names[0]), got.get(names[1])
 	if hex.EncodeToString(whole.TraceId) != trace || hex.EncodeToString(whole.ParentSpanId) != parent {
 		t.Errorf("the span of the call does not continue the trace of its caller: %v", whole)
+	}
+	for _, name := range names {
+		if span := got.get(name); span.TraceState != "vendor=1" || span.Attributes[0].Key != "rpc.system.name" {
+			t.Errorf("the span lacks the state of its parent, or rpc.system.name: %v", span)
+		}
 	}
 	if string(at.ParentSpanId) != string(whole.SpanId) {
 		t.Errorf("the span at the callee is not part of that of the call: %v", at)

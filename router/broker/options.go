@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -47,6 +48,7 @@ type options struct {
 	disclose    bool
 	retain      bool
 	passthru    bool
+	traced      bool
 	transparent bool      // the older form of passthru
 	audience    *audience // nil: everyone
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
@@ -133,6 +135,8 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 					o.audience = &audience{}
 				}
 				err = o.audience.option(key, value)
+			case tracecontext.IsKey(key):
+				o.traced = true
 			case key == "enc_algo":
 				o.transparent = true
 			case strings.HasPrefix(key, "ppt_"):

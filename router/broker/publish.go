@@ -95,7 +95,7 @@ func (c *Client) publishURI(uri string) error {
 func (c *Client) describe(e *cluster.Event, o *options, given wamp.Dict) {
 	s := c.session
 	trust, trusted := s.TrustLevel()
-	if o.disclose || trusted || o.passthru || o.transparent {
+	if o.disclose || trusted || o.traced || o.passthru || o.transparent {
 		w := wamp.StartDict(s.Format(), c.details[:0])
 		if o.disclose {
 			w.Uint("publisher", uint64(s.ID))
@@ -107,6 +107,9 @@ func (c *Client) describe(e *cluster.Event, o *options, given wamp.Dict) {
 		}
 		if o.passthru || o.transparent {
 			copyOptions(&w, given, "ppt_", "enc_")
+		}
+		if o.traced {
+			copyOptions(&w, given, "_traceparent", "_tracestate", "traceparent", "tracestate")
 		}
 		e.Details = w.Dict()
 		c.details = e.Details.Raw

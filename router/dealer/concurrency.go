@@ -144,7 +144,7 @@ func (cl *Client) dispatch(reg *registration) (failed []failedDelivery) {
 		err := cl.forbidden(w)
 		if !w.since.IsZero() {
 			_, parent := traceOf(w.delivery.Details)
-			cl.dealer.tracer.Queued(parent, cl.dealer.name, calledURI(reg, &w.delivery), w.since)
+			cl.dealer.tracerFor(w.delivery.Details).Queued(parent, cl.dealer.name, calledURI(reg, &w.delivery), w.since)
 		}
 		if err == nil {
 			err = cl.invoke(reg, &w.delivery, w.delivery.Payload)

@@ -84,7 +84,7 @@ func (c *call) Is(callee cluster.Callee) bool { return callee == c.client }
 func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
 	if d := c.client.dealer; d.tracer != nil {
 		_, parent := traceOf(details)
-		d.tracer.Queued(parent, d.name, strings.Clone(uri), since)
+		d.tracerFor(details).Queued(parent, d.name, strings.Clone(uri), since)
 	}
 }
 

@@ -5,12 +5,18 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // SetTracer sets where the spans of calls go. It is called before the first session joins.
 func (d *Dealer) SetTracer(t *tracing.Tracer) { d.tracer = t }
+
+// tracerFor returns the tracer for the spans of a message with these options or details.
+func (d *Dealer) tracerFor(details wamp.Dict) *tracing.Tracer {
+	return d.tracer.WithState(tracecontext.State(details))
+}
 
 // traceKey is the option of CALL, and the detail of INVOCATION, with the trace context.
 const traceKey = "_traceparent"
@@ -43,7 +49,7 @@ func withTrace(f wamp.Format, details wamp.Dict, key, context string) wamp.Dict 
 // trace begins the span of a call. The callee gets its context.
 func (cl *Client) trace(c *call, m *wamp.Message) {
 	key, parent := traceOf(m.Dict)
-	span := cl.dealer.tracer.Call(parent, cl.dealer.name, strings.Clone(m.URI))
+	span := cl.dealer.tracerFor(m.Dict).Call(parent, cl.dealer.name, strings.Clone(m.URI))
 	if span == nil {
 		return
 	}
@@ -57,7 +63,7 @@ func (cl *Client) trace(c *call, m *wamp.Message) {
 // traceInvocation begins the span of an invocation, and returns its details with the context.
 func (cl *Client) traceInvocation(inv *invocation, d *cluster.Delivery, details wamp.Dict) wamp.Dict {
 	key, parent := traceOf(details)
-	if inv.span = cl.dealer.tracer.Invocation(parent, cl.dealer.name, calledURI(inv.registration, d)); inv.span == nil {
+	if inv.span = cl.dealer.tracerFor(details).Invocation(parent, cl.dealer.name, calledURI(inv.registration, d)); inv.span == nil {
 		return details
 	}
 	return withTrace(cl.session.Format(), details, key, inv.span.Context())

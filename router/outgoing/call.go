@@ -44,7 +44,7 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	if err != nil {
 		return failure(wamp.ErrInvalidArgument, "%v", err)
 	}
-	r.id = rand.Text()
+	r.id, r.details = rand.Text(), call.details
 	body := responseBody{limit: spec.maxResponse, memory: c.cfg.Memory}
 	defer body.release()
 	a := c.sendWithRetries(ctx, spec, r, &body)

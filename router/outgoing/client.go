@@ -18,7 +18,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -87,6 +89,7 @@ type request struct {
 	method, url string
 	header      http.Header // those of the target replace them
 	body        []byte
+	details     wamp.Dict // of the event or call, for its trace context
 }
 
 // attempt is the outcome of sending a request once.
@@ -137,6 +140,7 @@ func (c *Client) send(ctx context.Context, t *target, r *request, read func(*htt
 func (c *Client) headerOf(t *target, r *request) http.Header {
 	now := strconv.FormatInt(time.Now().Unix(), 10)
 	h := http.Header{"User-Agent": {c.agent}, "Webhook-Id": {r.id}, "Webhook-Timestamp": {now}}
+	tracecontext.Inject(h, r.details)
 	maps.Copy(h, r.header)
 	maps.Copy(h, t.header)
 	if t.secret != nil {

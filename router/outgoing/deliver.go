@@ -16,18 +16,29 @@ const (
 	maxWebhookPause = 30 * time.Second
 	maxAskedPause   = 5 * time.Minute
 	maxDrainPause   = time.Second
+	// gonePause is how long a URL gets no request after the status 410.
+	gonePause = 5 * time.Minute
+	// maxRejections is how often an event is sent that its receiver rejects.
+	maxRejections = 3
 	// maxDiscarded is how much of a response is read so that its connection can be used again.
 	maxDiscarded = 64 << 10
 )
 
-// rejections are the statuses that concern the event itself. Repeating it would only delay later events.
+// rejections are the statuses that concern the event itself. Standard Webhooks counts them as failures,
+// but repeating such an event until maxAge would block later ones.
 var rejections = []int{
-	http.StatusBadRequest, http.StatusConflict, http.StatusGone, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
+	http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
+}
+
+// retirement records that a URL answered with 410 Gone.
+type retirement struct {
+	url   string
+	until time.Time
 }
 
 // deliver sends an event until it is accepted, rejected or too old, or the webhook is closed.
 func (w *webhook) deliver(e *event) {
-	pauses := newBackoff(maxWebhookPause)
+	pauses, rejected := newBackoff(maxWebhookPause), 0
 	for w.ctx.Err() == nil {
 		w.logOverflows()
 		spec, changed := w.current()
@@ -37,13 +48,23 @@ func (w *webhook) deliver(e *event) {
 			warn(w.log, &w.lines, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
 			return
 		}
+		if gone := w.gone.Load(); gone != nil && gone.url == spec.url && time.Now().Before(gone.until) && !w.draining.Load() {
+			pause(w.ctx, min(time.Until(gone.until), time.Until(expires)), changed)
+			continue
+		}
 		a := w.send(spec, e)
 		w.requests.add(a)
+		if a.status == http.StatusGone {
+			w.gone.Store(&retirement{spec.url, time.Now().Add(gonePause)})
+		}
+		if slices.Contains(rejections, a.status) {
+			rejected++
+		}
 		switch {
 		case a.succeeded():
 			w.delivered.Add(1)
 			return
-		case slices.Contains(rejections, a.status):
+		case a.status == http.StatusGone, rejected == maxRejections:
 			w.rejected.Add(1)
 			warn(w.log, &w.lines, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
 			return
@@ -66,7 +87,7 @@ func (w *webhook) send(spec *webhookSpec, e *event) *attempt {
 	}
 	w.memory.Force(len(body))
 	defer w.memory.Give(len(body))
-	r := &request{id: strconv.FormatUint(uint64(e.publication), 10), method: spec.method, url: spec.url, header: jsonHeader, body: body}
+	r := &request{id: strconv.FormatUint(uint64(e.publication), 10), method: spec.method, url: spec.url, header: jsonHeader, body: body, details: e.details}
 	return w.client.send(w.ctx, &spec.target, r, discardBody)
 }
 

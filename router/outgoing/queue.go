@@ -22,7 +22,8 @@ type webhook struct {
 	log    *slog.Logger
 	lines  lines.Limit
 	spec   atomic.Pointer[webhookSpec]
-	ctx    context.Context // ends in close
+	gone   atomic.Pointer[retirement] // nil until a response has the status 410
+	ctx    context.Context            // ends in close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
@@ -103,6 +104,7 @@ func (w *webhook) next() *event {
 // update applies a declaration. After a change, failed requests are repeated at once.
 func (w *webhook) update(spec *webhookSpec) {
 	if !reflect.DeepEqual(w.spec.Swap(spec), spec) {
+		w.gone.Store(nil)
 		w.wake()
 	}
 }

@@ -112,10 +112,13 @@ func TestEventsSurviveAnOutageInOrder(t *testing.T) {
 }
 
 func TestEventsAreRejectedOrExpire(t *testing.T) {
-	withHooks(t, 422, func(_ *testing.T, h *hooks) {
+	withHooks(t, 422, func(t *testing.T, h *hooks) {
 		h.publish("a", 2)
+		time.Sleep(time.Second)
 		h.want("rejected", 2)
-		h.answer(500)
+		if ids := strings.Join(h.answer(500), ""); ids != "111222" {
+			t.Errorf("sent %s, want each event three times", ids)
+		}
 		h.publish("a", 3)
 		time.Sleep(time.Hour - time.Second)
 		h.want("expired", 0)
@@ -156,5 +159,21 @@ func TestRetryAfterChangesAndDrain(t *testing.T) {
 		h.answer(200)
 		drain()
 		h.want("delivered", 3)
+	})
+}
+
+func TestGoneSuspendsAWebhook(t *testing.T) {
+	t.Parallel()
+	withHooks(t, http.StatusGone, func(t *testing.T, h *hooks) {
+		h.publish("a", 3)
+		time.Sleep(gonePause - time.Second)
+		if ids := h.answer(http.StatusGone); len(ids) != 1 {
+			t.Errorf("sent %v to a URL that is gone", ids)
+		}
+		time.Sleep(time.Second)
+		h.want("rejected", 2)
+		h.answer(http.StatusOK)
+		h.declare(2, "a")
+		h.want("delivered", 1)
 	})
 }

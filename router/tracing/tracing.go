@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel"
@@ -33,6 +34,7 @@ type Tracer struct {
 	provider   *trace.TracerProvider
 	tracer     api.Tracer
 	perMillion int
+	state      string
 }
 
 // Start returns a Tracer. It connects to the collector when there are spans, and drops spans while it
@@ -43,14 +45,33 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 		return nil, err
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("sending spans failed", "error", err) }))
+	about, err := describe(ctx, c)
+	if err != nil { // the valid attributes are still there
+		c.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES is malformed", "error", err)
+	}
 	provider := trace.NewTracerProvider(
 		trace.WithBatcher(exporter, trace.WithBatchTimeout(time.Second)), trace.WithSampler(trace.AlwaysSample()),
-		trace.WithResource(resource.NewSchemaless(
-			attribute.String("service.name", "wamp-router"), attribute.String("service.namespace", c.Cluster),
-			attribute.String("service.instance.id", c.Replica), attribute.String("service.version", c.Version),
-		)),
+		trace.WithResource(about),
 	)
-	return &Tracer{provider, provider.Tracer("github.com/wamp-operator/wamp-operator/router"), c.PerMillion}, nil
+	return &Tracer{provider: provider, tracer: provider.Tracer("github.com/wamp-operator/wamp-operator/router"), perMillion: c.PerMillion}, nil
+}
+
+// describe returns the resource of all spans. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES have precedence.
+func describe(ctx context.Context, c Config) (*resource.Resource, error) {
+	return resource.New(ctx, resource.WithTelemetrySDK(), resource.WithAttributes(
+		attribute.String("service.name", "wamp-router"), attribute.String("service.namespace", c.Cluster),
+		attribute.String("service.instance.id", c.Replica), attribute.String("service.version", c.Version),
+	), resource.WithFromEnv())
+}
+
+// WithState returns a Tracer for spans whose parent has a tracestate.
+func (t *Tracer) WithState(state string) *Tracer {
+	if state == "" {
+		return t
+	}
+	with := *t
+	with.state = strings.Clone(state) // spans outlive the frame of their message
+	return &with
 }
 
 // Close sends the remaining spans, until ctx ends. A nil Tracer has none.
@@ -75,7 +96,7 @@ func (t *Tracer) Call(parent, realm, uri string) *Span {
 	if parent == "" && rand.IntN(1e6) >= t.perMillion {
 		return nil
 	}
-	return t.begin(parent, realm, uri, api.WithSpanKind(api.SpanKindServer))
+	return t.begin(parent, realm, uri, uri, api.WithSpanKind(api.SpanKindServer))
 }
 
 // Invocation begins the span of a call at its callee, from INVOCATION to YIELD or ERROR.
@@ -83,26 +104,28 @@ func (t *Tracer) Invocation(parent, realm, uri string) *Span {
 	if parent == "" {
 		return nil
 	}
-	return t.begin(parent, realm, uri, api.WithSpanKind(api.SpanKindClient))
+	return t.begin(parent, realm, uri, uri, api.WithSpanKind(api.SpanKindClient))
 }
 
 // Queued adds the span of a call that waited for the concurrency of its callee.
 func (t *Tracer) Queued(parent, realm, uri string, since time.Time) {
 	if parent != "" {
-		t.begin(parent, realm, uri+" queued", api.WithTimestamp(since)).End("")
+		t.begin(parent, realm, uri, uri+" queued", api.WithTimestamp(since)).End("")
 	}
 }
 
-func (t *Tracer) begin(parent, realm, name string, options ...api.SpanStartOption) *Span {
+func (t *Tracer) begin(parent, realm, uri, name string, options ...api.SpanStartOption) *Span {
 	ctx := context.Background()
 	if parent != "" {
-		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent})
+		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent, "tracestate": t.state})
 		if !api.SpanContextFromContext(ctx).IsSampled() {
 			return nil
 		}
 	}
 	options = append(options, api.WithAttributes(
-		attribute.String("rpc.system", "wamp"), attribute.String("rpc.service", realm), attribute.String("rpc.method", name)))
+		attribute.String("rpc.system.name", "wamp"), attribute.String("rpc.method", uri), attribute.String("wamp.realm", realm),
+		// Semantic conventions before 1.39 have these two.
+		attribute.String("rpc.system", "wamp"), attribute.String("rpc.service", realm)))
 	ctx, span := t.tracer.Start(ctx, name, options...)
 	carrier := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, carrier)

@@ -8,14 +8,47 @@ import (
 	"strings"
 )
 
-// Sign returns the value of the header Webhook-Signature. A secret is a key in base64, with or without
-// whsec_ before it. Any other secret is the key itself.
+const secretPrefix = "whsec_"
+
+// Sign returns the value of the header Webhook-Signature, with a signature for each key of the secret.
 func Sign(secret []byte, id, timestamp string, body []byte) string {
-	if key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(secret), "whsec_")); err == nil {
-		secret = key
+	var signatures []string
+	for _, key := range keys(string(secret)) {
+		h := hmac.New(sha256.New, key)
+		h.Write([]byte(id + "." + timestamp + "."))
+		h.Write(body)
+		signatures = append(signatures, "v1,"+base64.StdEncoding.EncodeToString(h.Sum(nil)))
 	}
-	h := hmac.New(sha256.New, secret)
-	h.Write([]byte(id + "." + timestamp + "."))
-	h.Write(body)
-	return "v1," + base64.StdEncoding.EncodeToString(h.Sum(nil))
+	return strings.Join(signatures, " ")
+}
+
+// Verify reports whether the header Webhook-Signature has a signature by a key of the secret.
+func Verify(secret []byte, id, timestamp string, body []byte, header string) bool {
+	for want := range strings.FieldsSeq(Sign(secret, id, timestamp, body)) {
+		for got := range strings.FieldsSeq(header) {
+			if hmac.Equal([]byte(got), []byte(want)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// keys returns the keys of a secret. During a rotation it has several, each as whsec_ and base64 with optional
+// padding. A single one may lack the prefix. Any other secret is the key itself.
+func keys(secret string) (all [][]byte) {
+	fields := strings.Fields(secret)
+	for _, field := range fields {
+		text, prefixed := strings.CutPrefix(field, secretPrefix)
+		if key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "=")); prefixed && err == nil && len(key) > 0 {
+			all = append(all, key)
+		}
+	}
+	if len(all) > 0 && len(all) == len(fields) {
+		return all
+	}
+	if key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix)); err == nil {
+		return [][]byte{key}
+	}
+	return [][]byte{[]byte(secret)}
 }

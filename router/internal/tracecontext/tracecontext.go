@@ -1,0 +1,35 @@
+// Package tracecontext finds the W3C Trace Context in the options or details of a message.
+package tracecontext
+
+import (
+	"context"
+	"net/http"
+
+	"go.opentelemetry.io/otel/propagation"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// IsKey reports whether an option belongs to the trace context. The underscore is optional, since some clients
+// cannot set such names.
+func IsKey(key string) bool {
+	return key == "_traceparent" || key == "_tracestate" || key == "traceparent" || key == "tracestate"
+}
+
+// State returns tracestate, or "".
+func State(d wamp.Dict) string { return field(d, "_tracestate") }
+
+// Inject sets the headers of the trace context in d. It sets none for a malformed one.
+func Inject(h http.Header, d wamp.Dict) {
+	var w3c propagation.TraceContext
+	ctx := w3c.Extract(context.Background(), propagation.MapCarrier{"traceparent": field(d, "_traceparent"), "tracestate": State(d)})
+	w3c.Inject(ctx, propagation.HeaderCarrier(h))
+}
+
+func field(d wamp.Dict, key string) string {
+	text, ok := d.Str(key)
+	if !ok {
+		text, _ = d.Str(key[1:])
+	}
+	return text
+}

@@ -1,0 +1,13 @@
+package tracing
+
+import "testing"
+
+func TestEnvironmentHasPrecedence(t *testing.T) {
+	t.Setenv("OTEL_SERVICE_NAME", "shop-router")
+	about, err := describe(t.Context(), Config{Replica: "demo-0"})
+	name, _ := about.Set().Value("service.name")
+	instance, _ := about.Set().Value("service.instance.id")
+	if err != nil || name.AsString() != "shop-router" || instance.AsString() != "demo-0" {
+		t.Errorf("%v, %v", about, err)
+	}
+}

@@ -79,8 +79,8 @@ func (q *request) credentials() (c *Credentials, why string) {
 	if r.URL.RawQuery != "" {
 		query := r.URL.Query()
 		if authID := query.Get(webhookParameter); authID != "" {
-			if q.operation.field == "" {
-				return nil, "the signature of a webhook is valid only for a call or a publication"
+			if !q.isWebhook() {
+				return nil, "the signature of a webhook is valid only for a call or a publication with its URI in the path"
 			}
 			return webhookOf(r, authID, time.Now())
 		}

@@ -22,7 +22,7 @@ func (q *request) parse(body []byte) (*input, error) {
 	if q.operation.field == "" {
 		return in, nil
 	}
-	if q.uri != "" && q.r.URL.RawQuery != "" && q.r.URL.Query().Has(webhookParameter) {
+	if q.isWebhook() {
 		return q.webhook(body)
 	}
 	if len(body) == 0 {

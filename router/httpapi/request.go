@@ -41,6 +41,7 @@ func (q *request) serve() {
 	if q.server.cfg.Stopping() {
 		q.w.Header().Set("Connection", "close")
 	}
+	q.adaptSender()
 	if why := q.r.AllowOrigin(q.w); why != "" {
 		q.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, why)
 		return
@@ -55,11 +56,9 @@ func (q *request) serve() {
 		h := q.w.Header()
 		h.Set("Allow", methods)
 		h.Set("Access-Control-Allow-Methods", methods)
-		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, traceparent, tracestate, baggage")
 		h.Set("Access-Control-Max-Age", "600")
-		if sender := q.r.Header.Get("WebHook-Request-Origin"); sender != "" { // CloudEvents, "HTTP 1.1 Web Hooks"
-			h.Set("WebHook-Allowed-Origin", sender)
-		}
+		q.allowSender()
 		q.w.WriteHeader(http.StatusNoContent)
 		return
 	case !slices.Contains(strings.Split(methods, ", "), q.r.Method):
@@ -71,7 +70,7 @@ func (q *request) serve() {
 		q.refuse(http.StatusMethodNotAllowed, wamp.ErrInvalidArgument, "the method "+q.r.Method+" is not supported here: "+use)
 		return
 	}
-	if why := unsupportedType(q.r.Header.Get("Content-Type")); why != "" {
+	if why := unsupportedType(q.r.Header.Get("Content-Type")); why != "" && q.eventMode() == ordinaryMode {
 		q.refuse(http.StatusUnsupportedMediaType, wamp.ErrInvalidArgument, why)
 		return
 	}
@@ -201,7 +200,7 @@ func (q *request) wait() *answer {
 	}
 }
 
-// withTrace adds the context of the client's trace to the options, which callees get (W3C Trace Context).
+// withTrace adds the context of the client's trace to the options, which callees and subscribers get (W3C Trace Context).
 func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 	if h.Get("Traceparent") == "" {
 		return options
@@ -243,10 +242,30 @@ func (q *request) call(in *input) {
 		return
 	}
 	q.server.results.Add(1)
+	if q.eventMode() == binaryMode {
+		q.replyWithEvent(a.payload)
+		return
+	}
 	q.answer(http.StatusOK, resultParts(a.payload)...)
 }
 
 func (q *request) publish(in *input) {
+	mode := q.eventMode()
+	if mode == batchMode {
+		q.publishBatch(in)
+		return
+	}
+	switch a := q.publishOne(in); {
+	case a == nil:
+	case mode == binaryMode:
+		q.acknowledge()
+	default:
+		q.answer(http.StatusOK, fmt.Appendf(nil, `{"id":%d}`, a.id))
+	}
+}
+
+// publishOne returns the acknowledgement of a publication, or nil when it has answered with an error.
+func (q *request) publishOne(in *input) *answer {
 	w := wamp.StartDict(wamp.JSON, nil)
 	for key, value := range in.options.All() {
 		if key != "acknowledge" {
@@ -254,7 +273,7 @@ func (q *request) publish(in *input) {
 		}
 	}
 	w.Bool("acknowledge", true)
-	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: w.Dict(), Payload: in.payload}
+	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(w.Dict(), q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
 	q.realm.Broker.Join(q.session).Publish(m)
 	switch a := q.wait(); {
@@ -262,6 +281,7 @@ func (q *request) publish(in *input) {
 	case a.error != "":
 		q.fail(a)
 	default:
-		q.answer(http.StatusOK, fmt.Appendf(nil, `{"id":%d}`, a.id))
+		return a
 	}
+	return nil
 }

@@ -36,7 +36,7 @@ var webhookProofs = []struct {
 }
 
 // secretHeaders are not passed on with a webhook.
-var secretHeaders = []string{"Authorization", "Cookie", "X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}
+var secretHeaders = []string{"Authorization", "Proxy-Authorization", "Cookie", "X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}
 
 // webhookOf returns the credentials of a webhook, or why they are not well-formed.
 func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
@@ -111,8 +111,7 @@ func standardProof(r *http.Request, value string, now time.Time) (proof, string)
 		return nil, why
 	}
 	return func(secret, body []byte) bool {
-		want := webhooksig.Sign(secret, id, stamp, body)
-		return slices.ContainsFunc(strings.Fields(value), func(signature string) bool { return hmac.Equal([]byte(signature), []byte(want)) })
+		return webhooksig.Verify(secret, id, stamp, body, value)
 	}, ""
 }
 
@@ -131,6 +130,10 @@ func checkStamp(header, stamp string, now time.Time) string {
 // webhook returns the input for the payload of a webhook: it is the only argument, and the keyword argument headers
 // has the headers of the request.
 func (q *request) webhook(body []byte) (*input, error) {
+	if data, ok := q.opaqueData(body); ok {
+		payload, err := wamp.NewPayload(wamp.MessagePack, []any{data}, q.webhookKeywords())
+		return &input{uri: q.uri, payload: payload}, err
+	}
 	value, err := wamp.ParseValue(wamp.JSON, body)
 	if err != nil {
 		if strings.HasPrefix(q.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
@@ -138,16 +141,22 @@ func (q *request) webhook(body []byte) (*input, error) {
 		}
 		return nil, fmt.Errorf("the payload of the webhook is not valid JSON: %w", err)
 	}
-	headers := map[string]any{}
-	for name, values := range q.r.Header {
-		if !slices.Contains(secretHeaders, name) {
-			headers[strings.ToLower(name)] = strings.ToValidUTF8(strings.Join(values, ", "), "?")
-		}
-	}
-	payload, err := wamp.NewPayload(wamp.JSON, nil, map[string]any{"headers": headers})
+	payload, err := wamp.NewPayload(wamp.JSON, nil, q.webhookKeywords())
 	payload.Args = slices.Concat([]byte("["), value.Raw, []byte("]"))
 	if _, deep := wamp.ParseValue(wamp.JSON, payload.Args); deep != nil {
 		return nil, fmt.Errorf("the payload of the webhook cannot be an argument: %w", deep)
 	}
 	return &input{uri: q.uri, payload: payload}, err
+}
+
+// webhookKeywords returns the keyword arguments of a webhook: its headers without credentials.
+func (q *request) webhookKeywords() map[string]any {
+	headers := map[string]any{}
+	for name, values := range q.r.Header {
+		// Proxies copy the query into headers such as X-Original-URI.
+		if value := strings.Join(values, ", "); !slices.Contains(secretHeaders, name) && !strings.Contains(value, tokenParameter+"=") {
+			headers[strings.ToLower(name)] = strings.ToValidUTF8(decodeAttribute(name, value), "?")
+		}
+	}
+	return map[string]any{"headers": headers}
 }

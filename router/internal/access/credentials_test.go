@@ -53,6 +53,7 @@ func TestSignaturesHaveOnePurpose(t *testing.T) {
 			{"webhook", "POST publish/a.push?webhook=hook", "{}", 200},
 			{"webhook for another topic", "POST publish/a.other?webhook=hook", "{}", 401},
 			{"webhook as a call", "POST call/a.push?webhook=hook", "{}", 401},
+			{"webhook that names its own target", "POST call?webhook=shared", call, 400},
 			{"webhook as a stream", "GET events/a.push?webhook=shared", "{}", 400},
 			{"webhook nested too deeply", "POST publish/a.push?webhook=hook", strings.Repeat("[", wamp.MaxDepth) + strings.Repeat("]", wamp.MaxDepth), 400},
 			{"webhook with wampcra", "POST publish/a.push?webhook=shared", "{}", 200},

@@ -128,7 +128,7 @@ func TestEventStreams(t *testing.T) {
 			again.want("com.example.stored", float64(i+1))
 		}
 		// An event that is no longer stored leads to those of its time.
-		_, at, _ := strings.Cut(one.lastID, "-")
+		at := strings.Split(one.lastID, "-")[1]
 		newWeb(t, replica(2), "streams").listen("events/com.example.stored", "17-"+at).want("com.example.stored", float64(0))
 
 		metric(t, dev.Routers[0], `wamp_router_calls_in_flight{realm="streams"} 0`)

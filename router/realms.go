@@ -108,7 +108,7 @@ func (r *realms) serve(access map[string]*auth.Realm, history map[string][]broke
 			found = &realm{name: name, handle: handle}
 			found.broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.access, Limits: r.limits.broker, Logger: r.log})
 			crossbar := func() bool { return found.access.Load().Crossbar() }
-			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.broker, Sessions: r, Crossbar: crossbar})
+			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.broker, Sessions: r, Crossbar: crossbar, Replicas: r.node.Members})
 			found.dealer = dealer.New(name, handle, found.meta, r.limits.dealer)
 			found.dealer.SetTracer(r.tracer)
 			found.http = httpapi.Realm{Name: name, Dealer: found.dealer, Broker: found.broker, Access: &found.access}

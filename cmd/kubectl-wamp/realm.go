@@ -29,7 +29,7 @@ import (
 func realmCommands(p *plugin) []*cobra.Command {
 	e := &entry{p: p}
 	all := verbs.Some("kubectl wamp", &verbs.First{Word: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
-		"call", "register", "publish", "subscribe", "switchover", "bench")
+		"call", "register", "publish", "subscribe", "rebalance", "switchover", "bench")
 	for _, cmd := range all {
 		cmd.GroupID = realmGroup
 		p.realmFlag(cmd, &e.at.Realm, "realm to join; can be omitted if the cluster has only one")

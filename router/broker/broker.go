@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 
@@ -58,6 +59,7 @@ type Broker struct {
 	history  atomic.Pointer[history]
 	memory   *budget.Budget // of retained events and history
 	clock    clock
+	journal  journal
 	counts   counts
 	log      *slog.Logger
 	lines    [reasons]lines.Limit // of the log
@@ -71,6 +73,7 @@ func New(c Config) *Broker {
 	}
 	b.memory = b.limits.Store.join(b)
 	b.retained.init(b.limits, &b.counts, b.memory)
+	b.journal.origin = rand.Uint32() | 1
 	b.SetHistory(nil)
 	return b
 }
@@ -104,7 +107,8 @@ type Client struct {
 	details []byte
 	options []byte
 
-	testaments testaments
+	testaments    testaments
+	hasTestaments atomic.Bool // for other goroutines
 
 	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets
 	// those of one session in order.

@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -19,6 +20,8 @@ type delivery struct {
 	except    *Client // the publisher, when it is excluded from its own event
 	publisher *Client // nil when it is connected to another replica
 	broker    *Broker
+	recorded  bool // see options
+	after     *position.Position
 
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT, except for what is in encoded
@@ -66,6 +69,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) (slow *su
 	defer largeDeliveries.Take(e.Payload.Size())()
 	d := deliveries.Get().(*delivery)
 	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.from, b
+	d.recorded, d.after = o.recorded, o.after
 	d.m = wamp.Message{Type: wamp.Event, Publication: e.Publication}
 	for _, t := range topics {
 		d.to(t)
@@ -115,6 +119,10 @@ func (d *delivery) to(t *topic) {
 		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s) {
 			continue
 		}
+		if d.after != nil {
+			d.writeToFollower(s)
+			continue
+		}
 		d.write(s, t.match != wamp.Exact, len(subscribers) > 1)
 	}
 }
@@ -128,6 +136,10 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	switch {
 	case s.ended || !pattern && !s.permitted():
 		s.mu.Unlock()
+		return
+	case d.recorded && s.follower != nil:
+		s.mu.Unlock()
+		d.checkRoom(s)
 		return
 	case !s.ready:
 		d.keepEarly(s)
@@ -150,7 +162,12 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 		return
 	}
 	d.delivered++
-	if to.Full() {
+	d.checkRoom(s)
+}
+
+// checkRoom records whether the publisher has to wait for a subscriber.
+func (d *delivery) checkRoom(s *subscription) {
+	if s.client.session.Full() {
 		d.slow = s
 	} else {
 		s.throttle.Reset()

@@ -26,10 +26,11 @@ type earlyEvents struct {
 	bytes  int
 }
 
-// keepEarly keeps an event until SUBSCRIBED is sent. Called with s.mu held.
-func (d *delivery) keepEarly(s *subscription) {
+// keepEarly keeps an event until SUBSCRIBED is sent. It reports false if the event is lost. Called with
+// s.mu held.
+func (d *delivery) keepEarly(s *subscription) bool {
 	if s.beginning && s.client == d.publisher { // published before the SUBSCRIBE, which is not handled yet
-		return
+		return true
 	}
 	if d.own == nil {
 		d.own = cloneEvent(d.event)
@@ -37,9 +38,10 @@ func (d *delivery) keepEarly(s *subscription) {
 	size := eventSize(d.own)
 	if len(s.early.events) >= maxEarlyEvents || s.early.bytes+size > maxEarlyBytes || s.client.broker.limits.Lasting.Take(size) != nil {
 		d.broker.undelivered(Lost, d.event.Topic, s.client.session, errEarly)
-		return
+		return false
 	}
 	s.early.events, s.early.bytes = append(s.early.events, d.own), s.early.bytes+size
+	return true
 }
 
 // dropAnswered drops events that are part of the answer to SUBSCRIBE. Called with s.mu held.
@@ -47,8 +49,15 @@ func (s *subscription) dropAnswered(answered []*cluster.Event) {
 	if len(s.early.events) == 0 || len(answered) == 0 {
 		return
 	}
+	s.dropEarly(func(e *cluster.Event) bool {
+		return slices.ContainsFunc(answered, func(o *cluster.Event) bool { return o.Publication == e.Publication })
+	})
+}
+
+// dropEarly drops the events that are sent in another way. Called with s.mu held.
+func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
 	s.early.events = slices.DeleteFunc(s.early.events, func(e *cluster.Event) bool {
-		known := slices.ContainsFunc(answered, func(o *cluster.Event) bool { return o.Publication == e.Publication })
+		known := sent(e)
 		if known {
 			size := eventSize(e)
 			s.early.bytes -= size

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -39,10 +40,16 @@ type topicHistory struct {
 	events []*cluster.Event
 	bytes  int
 	full   bool // older events were dropped
+
+	dropped position.Position // those events, and the ones before the rule
+	since   uint64            // when the rule began, on any replica whose history this one has
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
 func (b *Broker) SetHistory(rules []HistoryRule) {
+	defer b.limits.Store.makeRoom()
+	b.journal.mu.Lock()
+	defer b.journal.mu.Unlock()
 	next := &history{memory: b.memory}
 	if len(rules) > 0 {
 		next.bytes = b.limits.HistoryBytes / len(rules)
@@ -51,16 +58,30 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 		if rule.Limit <= 0 {
 			rule.Limit = defaultHistory
 		}
-		next.topics = append(next.topics, &topicHistory{rule: rule})
+		next.topics = append(next.topics, &topicHistory{rule: rule, dropped: b.journal.admitted, since: b.clock.next()})
 	}
 	last := b.history.Swap(next)
 	if last == nil {
 		return
 	}
-	for _, e := range last.close() {
+	events := last.close()
+	next.inherit(last)
+	for _, e := range events {
 		b.remember(e)
 	}
-	b.limits.Store.makeRoom()
+}
+
+// inherit copies the bounds of the rules that a closed history had too.
+func (h *history) inherit(last *history) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, t := range h.topics {
+		for _, old := range last.topics {
+			if old.rule.Match == t.rule.Match && old.rule.URI == t.rule.URI {
+				t.dropped, t.since = old.dropped, old.since
+			}
+		}
+	}
 }
 
 // remember adds an event to the history, if a rule covers its topic.
@@ -153,6 +174,7 @@ func (t *topicHistory) forget(n int) {
 	}
 	for _, e := range t.events[:n] {
 		t.bytes -= eventSize(e)
+		t.dropped = t.dropped.With(e.Origin, place(e))
 	}
 	clear(t.events[:n])
 	t.events, t.full = t.events[n:], true
@@ -257,16 +279,19 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		if len(events) == limit || bytes > b.limits.HistoryReplyBytes {
 			break
 		}
-		if !f.wants(e) || !access.Receives(to.Role(), e.Topic, f.Answer) {
-			continue
-		}
-		if o, err := parseForwarded(e.Options); err != nil || !o.audience.admits(to) {
+		if !f.wants(e) || !mayRead(to, e, f.Answer) {
 			continue
 		}
 		bytes += eventSize(e)
 		events = append(events, e)
 	}
 	return events, full
+}
+
+// mayRead reports whether a session may get a stored event.
+func mayRead(to *session.Session, e *cluster.Event, answer *access.Answer) bool {
+	o, err := parseForwarded(e.Options)
+	return err == nil && o.audience.admits(to) && access.Receives(to.Role(), e.Topic, answer)
 }
 
 // of returns the stored events of a topic, or of the topics that match a pattern.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -95,11 +96,11 @@ type curious struct {
 	look func()
 }
 
-func (c *curious) Send(m *wamp.Message) error {
+func (c *curious) SendVia(_ *backlog.Via, m *wamp.Message) error {
 	if m.Type == wamp.Event {
 		c.look()
 	}
-	return c.Conn.Send(m)
+	return c.Send(m)
 }
 
 // Who has an event finds it in the history.

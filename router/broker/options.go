@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -14,6 +15,8 @@ import (
 type subscribeOptions struct {
 	match    wamp.Match
 	retained bool
+	follow   bool               // with positions,
+	after    *position.Position // from this one, or else from now
 }
 
 // parseSubscribe reads SUBSCRIBE.Options. A null option counts as not given: some clients send
@@ -31,6 +34,18 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 			}
 			if o.match, err = wamp.ParseMatch(name); err != nil {
 				return o, err
+			}
+		case position.Key:
+			text, ok := value.Str()
+			if o.follow = ok; !ok {
+				return o, wrongType(key, "a string", value)
+			}
+			if text != "" {
+				after, err := position.Parse(text)
+				if err != nil {
+					return o, err
+				}
+				o.after = &after
 			}
 		case "get_retained":
 			if o.retained, err = boolean(key, value); err != nil {
@@ -54,8 +69,10 @@ type options struct {
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
 	publisher wamp.ID
-	from      *Client        // the client on this replica that published the event, if any
-	answer    *access.Answer // of the authorizer that allowed it, if any
+	recorded  bool               // in the journal, which delivers it to followers
+	after     *position.Position // set for that delivery
+	from      *Client            // the client on this replica that published the event, if any
+	answer    *access.Answer     // of the authorizer that allowed it, if any
 }
 
 // publisherOption is the option that holds the publisher of a retained event between replicas.
@@ -88,6 +105,7 @@ func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 // parseForwarded reads the options of an event from another replica, or of a stored event.
 func parseForwarded(d wamp.Dict) (o options, err error) {
 	o, err = parseOptions(d)
+	_, o.recorded = d.Get(originOption)
 	if err != nil || !o.audience.choosesAttributes() {
 		return o, err
 	}

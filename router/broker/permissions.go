@@ -71,16 +71,6 @@ func (c *Client) RecheckGrant(r access.Request) {
 	}
 }
 
-// History is [Broker.History] for a subscription of the session. It is empty when that has ended.
-func (c *Client) History(match wamp.Match, uri string, f Filter) (events []*cluster.Event, full bool) {
-	s := c.subscriptionTo(match, uri)
-	if s == nil {
-		return nil, false
-	}
-	f.Answer = s.answer.Load()
-	return c.broker.History(c.session, match, uri, f)
-}
-
 func (c *Client) subscriptionTo(match wamp.Match, uri string) *subscription {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -158,26 +158,25 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) (
 		e.Everywhere = true
 		w.call()
 	}
-	remember := !o.audience.bySession() && b.history.Load().wants(e.Topic)
-	if !o.retain && !remember {
+	o.recorded = o.recorded || !o.audience.bySession() && b.history.Load().wants(e.Topic)
+	if !o.retain && !o.recorded {
 		return b.deliver(e, o, except)
 	}
 	defer b.limits.Store.makeRoom()
 	e.Everywhere = true
+	var newest uint64
 	if o.retain {
 		b.retained.mu.Lock()
 		defer b.retained.mu.Unlock()
-		if e.Stamp == 0 {
-			e.Stamp = b.clock.after(b.retained.newest(e.Topic))
-		}
-		if b.served() {
-			b.retained.put(e)
-		}
-	} else if e.Stamp == 0 {
-		e.Stamp = b.clock.next()
+		newest = b.retained.newest(e.Topic)
 	}
-	if remember {
-		b.remember(e)
+	if o.recorded {
+		b.record(e, newest)
+	} else if e.Stamp == 0 {
+		e.Stamp = b.clock.after(newest)
+	}
+	if o.retain && b.served() {
+		b.retained.put(e)
 	}
 	return b.deliver(e, o, except)
 }

@@ -49,16 +49,20 @@ func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
 			return
 		}
 	}
-	for _, e := range b.history.Load().all() {
+	for _, e := range b.historyWithSummary() {
 		if !yield(e) {
 			return
 		}
 	}
 }
 
-// Keep stores an event of another replica, unless this one has it or a newer one. It is not
-// delivered.
+// Keep stores an event of another replica, unless this one has it or a newer one. It is delivered
+// only to followers.
 func (b *Broker) Keep(e *cluster.Event) {
+	if e.Topic == summaryTopic {
+		b.applySummary(e.Options)
+		return
+	}
 	o, err := parseForwarded(e.Options)
 	if err != nil {
 		return
@@ -72,7 +76,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 		b.retained.mu.Unlock()
 	}
 	if !o.audience.bySession() {
-		b.remember(e)
+		b.recordKept(e)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,6 +43,7 @@ type subscription struct {
 	waiting              []request   // to be answered when ready
 	early                earlyEvents
 	throttle             session.Throttle
+	follower             *follower // nil unless it gets positions
 }
 
 // request is a SUBSCRIBE without an answer.
@@ -50,6 +52,8 @@ type request struct {
 	retained bool             // with retained events,
 	events   []*cluster.Event // these
 	answer   *access.Answer
+	follow   bool // see subscribeOptions
+	after    *position.Position
 }
 
 // Subscribe handles SUBSCRIBE.
@@ -71,7 +75,7 @@ func (c *Client) Subscribe(m *wamp.Message) {
 		s.NotAuthorized(wamp.Subscribe, m.Request, auth.Subscribe, m.URI)
 		return
 	}
-	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained, answer: answer}); err != nil {
+	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained, answer: answer, follow: o.follow, after: o.after}); err != nil {
 		if errors.Is(err, budget.ErrFull) {
 			c.broker.counts.full.Add(1)
 		} else {
@@ -152,12 +156,19 @@ func (c *Client) begin(id wamp.ID, uri string, match wamp.Match, r *request) (*s
 func (b *Broker) addRequest(s *subscription, r request) {
 	b.retained.mu.RLock() // an event is either retained when the subscription begins, or new
 	defer b.retained.mu.RUnlock()
+	if r.follow {
+		b.journal.mu.Lock()
+		defer b.journal.mu.Unlock()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.answer.Store(r.answer)
 	if r.retained {
 		r.events = b.retained.matching(s.match, s.uri)
 		s.dropAnswered(r.events)
+	}
+	if r.follow {
+		b.follow(s, &r)
 	}
 	s.waiting = append(s.waiting, r)
 	if s.topic == nil && !s.ended {
@@ -175,12 +186,14 @@ func (b *Broker) answer(s *subscription) {
 	}
 	for _, r := range s.waiting {
 		_ = s.client.session.Send(&wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
+		b.resume(s)
 		b.replay(s, r.events)
 	}
 	s.waiting = nil
 	if !s.ready {
 		s.ready = true
 		b.writeEarly(s)
+		s.sendFirstPosition()
 		s.client.session.EndChange()
 		if s.revoking.Load() { // Revoke has no effect before SUBSCRIBED
 			go s.client.RecheckGrant(s.request())
@@ -245,6 +258,9 @@ func (b *Broker) end(s *subscription, always bool) bool {
 		return false
 	}
 	s.ended = true
+	if f := s.follower; f != nil && f.stop != nil {
+		f.stop()
+	}
 	b.removeSubscriber(s)
 	s.takeEarly()
 	return true

@@ -78,6 +78,7 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
 	t.last++
+	c.hasTestaments.Store(true)
 	t.bytes += size
 	number := firstNumber[scope] + t.last
 	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own, answer: o.answer})
@@ -101,8 +102,12 @@ func (c *Client) FlushTestaments(scope Scope) int {
 		c.broker.realm.RemoveTestament(c.session.ID, x.number)
 		return true
 	})
+	c.hasTestaments.Store(len(t.list) > 0)
 	return before - len(t.list)
 }
+
+// HasTestaments reports whether the session has testaments. It may be called from any goroutine.
+func (c *Client) HasTestaments() bool { return c.hasTestaments.Load() }
 
 // publishTestaments publishes the testaments of the session.
 func (c *Client) publishTestaments() {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -16,6 +17,8 @@ type binding struct {
 	what    wamp.MessageType
 	uri     string
 	options Options
+	// resumeOptions, if set, returns the options for the next session.
+	resumeOptions func() Options
 	// bound is called when it is in place, with s.mu held; remove asks the router to end it.
 	bound  func(s *session, id wamp.ID)
 	remove func(ctx context.Context, s *session, id wamp.ID) error
@@ -54,7 +57,7 @@ func (b *binding) Err() error {
 // key names a topic with the way in which it matches.
 func (b *binding) key() string {
 	match, _ := b.options["match"].(string)
-	return match + " " + b.uri
+	return cmp.Or(match, "exact") + " " + b.uri
 }
 
 func (b *binding) end(err error) {
@@ -96,7 +99,11 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 		s.asks(b.key(), 1)
 		defer s.asks(b.key(), -1)
 	}
-	w, err := s.ask(ctx, order{what: b.what, uri: b.uri}, &content{options: b.options}, func(s *session, id wamp.ID) {
+	options := b.options
+	if b.resumeOptions != nil {
+		options = b.resumeOptions()
+	}
+	w, err := s.ask(ctx, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		b.mu.Lock()
@@ -114,6 +121,10 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 // keep puts a new binding in place, where the client is connected, and has it restored from then on.
 func (c *Client) keep(ctx context.Context, b *binding) error {
 	c.mu.Lock()
+	if c.conflicts(b) {
+		c.mu.Unlock()
+		return errFollowed
+	}
 	c.kept[b] = struct{}{}
 	c.mu.Unlock()
 	for {

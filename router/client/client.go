@@ -79,6 +79,7 @@ type Client struct {
 	changed  chan struct{} // closed when there is another session
 	sessions map[*session]struct{}
 	kept     map[*binding]struct{}
+	follows  bool // Follow was called
 }
 
 // Dial connects to the first of the addresses where the client is admitted. The context is for this alone.

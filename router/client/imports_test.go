@@ -12,7 +12,7 @@ func TestImports(t *testing.T) {
 	allowed := []string{
 		own + "client", own + "transport", own + "wamp",
 		own + "internal/backlog", own + "internal/budget", own + "internal/password", own + "internal/socket", own + "internal/turns",
-		own + "internal/eventloop", own + "internal/scan",
+		own + "internal/eventloop", own + "internal/scan", own + "internal/position", own + "internal/liveness",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",
 		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}

@@ -29,15 +29,23 @@ type Subscription struct {
 	events  []*Event
 	running bool
 	dropped uint64
+
+	following *following // nil unless it is of Follow
 }
 
 // Subscribe subscribes to a topic, until Unsubscribe or the end of the client. The handler gets one event after the
 // other, in their order. Options are those of SUBSCRIBE: {"match": "prefix"}, {"get_retained": true}.
 // A panic in the handler is logged with log/slog, and the subscription goes on.
 func (c *Client) Subscribe(ctx context.Context, topic string, handler func(*Event), options ...Options) (*Subscription, error) {
-	sub := &Subscription{handler: handler}
+	return c.subscribe(ctx, &Subscription{handler: handler}, topic, options)
+}
+
+func (c *Client) subscribe(ctx context.Context, sub *Subscription, topic string, options []Options) (*Subscription, error) {
 	sub.init(c, wamp.Subscribe, topic, options)
-	sub.bound = func(s *session, id wamp.ID) { s.topics[id] = append(s.topics[id], sub) }
+	sub.bound = func(s *session, id wamp.ID) {
+		s.topics[id] = append(s.topics[id], sub)
+		sub.subscribedAgain()
+	}
 	sub.remove = sub.unsubscribe
 	if err := c.keep(ctx, &sub.binding); err != nil {
 		return nil, err
@@ -118,10 +126,19 @@ func (s *session) event(m *wamp.Message) {
 func (sub *Subscription) add(e *Event) {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
-	if len(sub.events) >= mostEvents {
-		sub.dropped++
+	if sub.following != nil && !sub.track(e) {
 		return
 	}
+	if len(sub.events) >= mostEvents {
+		sub.dropped++
+		sub.queueGap()
+		return
+	}
+	sub.enqueue(e)
+}
+
+// enqueue is called with queue held.
+func (sub *Subscription) enqueue(e *Event) {
 	sub.events = append(sub.events, e)
 	if !sub.running {
 		sub.running = true
@@ -152,8 +169,12 @@ func (sub *Subscription) run() {
 func (sub *Subscription) deliver(e *Event) {
 	defer func() {
 		if value := recover(); value != nil {
-			logPanic(e.Topic, value)
+			logPanic(sub.uri, value)
 		}
 	}()
+	if e == nil {
+		sub.following.onGap()
+		return
+	}
 	sub.handler(e)
 }

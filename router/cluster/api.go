@@ -253,6 +253,10 @@ type Event struct {
 	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's
 	// replica.
 	Stamp uint64
+	// Origin and Previous place an event of the history: the broker of its publisher, and the stamp of that
+	// broker's event before it. They are not sent to other replicas.
+	Origin   uint32
+	Previous uint64
 	// Details are EVENT.Details, except for what depends on the subscription.
 	Details wamp.Dict
 	// Options are the PUBLISH.Options that other replicas need: who is eligible or excluded, and

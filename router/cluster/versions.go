@@ -15,3 +15,13 @@ const (
 	// protocolTickets is the first version with tickets, recalls and audits.
 	protocolTickets = 5
 )
+
+// Mixed reports whether a linked replica has an older protocol than this one.
+func (n *Node) Mixed() bool {
+	for _, m := range n.table.AllMembers() {
+		if m != n.self && m.Link.Load() != nil && m.Protocol.Load() < linkProtocol {
+			return true
+		}
+	}
+	return false
+}

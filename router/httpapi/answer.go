@@ -62,6 +62,9 @@ var bodyErrors = map[int]string{
 
 // answer writes a JSON text. It has parts, so that a large payload is not copied.
 func (q *request) answer(status int, parts ...[]byte) {
+	if q.postponeStream(status) {
+		return
+	}
 	parts = append(parts, []byte("\n"))
 	length := 0
 	for _, part := range parts {

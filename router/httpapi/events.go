@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/broker"
-	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -23,8 +23,6 @@ const (
 	// minRetry is the shortest time until browsers connect again. Up to the same time is added, so that the
 	// clients of a router that stops do not all come at once.
 	minRetry = 500 * time.Millisecond
-	// clockMargin is subtracted from the time of the last event, since the clocks of replicas differ.
-	clockMargin = time.Second
 )
 
 // subscription is what a request for events asks for.
@@ -32,9 +30,7 @@ type subscription struct {
 	topic    string
 	match    wamp.Match
 	retained bool
-	// last is the last event that the client got, and at its time. They are zero for a new client.
-	last wamp.ID
-	at   time.Time
+	position string // empty for a new client
 }
 
 // eventsQuery parses the query of a request for events. Besides credentials it may have match and get_retained.
@@ -72,8 +68,7 @@ func (q *request) subscription() (s subscription, err error) {
 		return s, fmt.Errorf("the query parameter get_retained is %.20q: write true or false", text)
 	}
 	if id := q.r.Header.Get("Last-Event-ID"); id != "" {
-		s.last, s.at, err = parseEventID(id)
-		s.retained = false
+		s.position, err = q.positionOf(id, &s)
 	}
 	return s, err
 }
@@ -95,7 +90,7 @@ func (q *request) events(*input) {
 		q.stream.close()
 		q.r.LimitAnswer(q.w) // for the end of the body
 	}()
-	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained})
+	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained, position.Key: s.position})
 	m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: s.topic, Dict: options}
 	q.subscriber.Subscribe(m)
 	switch a := q.wait(); {
@@ -105,64 +100,40 @@ func (q *request) events(*input) {
 		q.fail(a)
 		return
 	}
+	q.beginStream()
+	if q.write(appendRetry(nil, minRetry)) {
+		q.sendEvents(&s)
+	}
+}
+
+func (q *request) beginStream() {
 	h := q.w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("X-Accel-Buffering", "no") // nginx would wait for more
 	q.w.WriteHeader(http.StatusOK)
-	retry := minRetry + rand.N(minRetry)
-	if !q.write(fmt.Appendf(nil, "retry: %d\n\n", retry.Milliseconds())) {
-		return
-	}
-	if known, ok := q.sendMissed(&s); ok {
-		q.sendEvents(known)
-	}
 }
 
-// sendMissed sends the stored events after the last one that the client got, and returns their ids, since the
-// stream can have them too.
-func (q *request) sendMissed(s *subscription) (known map[wamp.ID]bool, ok bool) {
-	known = map[wamp.ID]bool{}
-	if s.last == 0 {
-		return known, true
-	}
-	known[s.last] = true
-	history := func(f broker.Filter) []*cluster.Event {
-		events, _ := q.subscriber.History(s.match, s.topic, f)
-		return events
-	}
-	last, at := s.last, s.at
-	for events := eventsAfter(history, last, at); len(events) > 0; events = eventsAfter(history, last, at) {
-		for i, e := range events {
-			events[i] = nil
-			last, at = e.Publication, time.UnixMicro(int64(e.Stamp))
-			details, err := e.Details.In(wamp.JSON)
-			payload, failed := e.Payload.In(wamp.JSON)
-			if err == nil && failed == nil && !known[last] {
-				text := appendEvent(nil, last, at, e.Topic, details, payload)
-				if !q.unread.take(cap(text)) || !q.write(text) {
-					return nil, false
-				}
-				q.unread.give(cap(text))
-			}
-			known[last] = true
-		}
-	}
-	return known, true
+func appendRetry(b []byte, least time.Duration) []byte {
+	return fmt.Appendf(b, "retry: %d\n\n", (least + rand.N(least)).Milliseconds())
 }
 
-// eventsAfter returns the next stored events after one from this time. When that one is no longer stored,
-// some before it can be among them.
-func eventsAfter(history func(broker.Filter) []*cluster.Event, last wamp.ID, at time.Time) []*cluster.Event {
-	events := history(broker.Filter{AfterPublication: last})
-	if len(events) == 0 && len(history(broker.Filter{FromPublication: last, UntilPublication: last})) == 0 {
-		return history(broker.Filter{AfterTime: at.Add(-clockMargin)})
+// postponeStream answers a temporary refusal of EventSource with a stream that ends at once, and reports whether
+// it did. EventSource never connects again after a status other than 200.
+func (q *request) postponeStream(status int) bool {
+	temporary := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
+	if !temporary || q.r.Method != http.MethodGet || q.r.Header.Get("Accept") != "text/event-stream" {
+		return false
 	}
-	return events
+	seconds, _ := strconv.Atoi(q.w.Header().Get("Retry-After"))
+	q.r.LimitAnswer(q.w)
+	q.beginStream()
+	comment := fmt.Appendf(nil, ": %d %s\n", status, http.StatusText(status))
+	q.output.write(context.Background(), appendRetry(comment, time.Duration(max(seconds, 1))*time.Second))
+	return true
 }
 
-// sendEvents sends events, except for known ones, until the client leaves, may no longer have them, or is to
-// connect elsewhere.
-func (q *request) sendEvents(known map[wamp.ID]bool) {
+// sendEvents sends events until the client leaves, may no longer have them, or is to connect elsewhere.
+func (q *request) sendEvents(s *subscription) {
 	alive := time.NewTicker(aliveEvery)
 	defer alive.Stop()
 	for q.output.flush(q.ctx) {
@@ -170,26 +141,32 @@ func (q *request) sendEvents(known map[wamp.ID]bool) {
 		case <-q.ctx.Done():
 			return
 		case <-q.server.leave:
+			q.subscriber.SendPosition(s.match, s.topic)
+			q.sendWaiting()
 			return
 		case <-alive.C:
-			known = nil // the stream is beyond the history by now
+			q.subscriber.SendPosition(s.match, s.topic)
 			if !q.write([]byte(":\n\n")) {
 				return
 			}
 		case <-q.stream.ready:
-			events, ok := q.stream.take()
-			if !ok {
+			if !q.sendWaiting() {
 				return
-			}
-			for i, e := range events {
-				if !known[e.publication] && !q.write(e.text) {
-					return
-				}
-				events[i].text = nil
-				q.unread.give(cap(e.text))
 			}
 		}
 	}
+}
+
+func (q *request) sendWaiting() bool {
+	events, ok := q.stream.take()
+	for i, text := range events {
+		if !q.write(text) {
+			return false
+		}
+		events[i] = nil
+		q.unread.give(cap(text))
+	}
+	return ok
 }
 
 // write writes a part of a stream, without flushing it.
@@ -198,28 +175,32 @@ func (q *request) write(text []byte) bool {
 	return q.output.write(q.ctx, text)
 }
 
-// parseEventID reads the id of an event: that of the publication, and its time in microseconds since 1970 for
-// when it is no longer stored.
-func parseEventID(text string) (id wamp.ID, at time.Time, err error) {
-	publication, stamp, _ := strings.Cut(text, "-")
+// positionOf returns the position of an event id. The id has the publication, its time in microseconds since 1970 and,
+// for a topic with a history, the position.
+func (q *request) positionOf(id string, s *subscription) (string, error) {
+	publication, rest, _ := strings.Cut(id, "-")
+	stamp, at, _ := strings.Cut(rest, "-")
 	n, errID := strconv.ParseUint(publication, 10, 64)
 	micros, errTime := strconv.ParseInt(stamp, 10, 64)
 	if errID != nil || errTime != nil || n == 0 {
-		return 0, at, errors.New("the Last-Event-ID is not that of an event of this router: leave it out")
+		return "", errors.New("the Last-Event-ID is not that of an event of this router: leave it out")
 	}
-	return wamp.ID(n), time.UnixMicro(micros), nil
+	if at == "" {
+		at = q.realm.Broker.EstimatePosition(s.match, s.topic, wamp.ID(n), time.UnixMicro(micros))
+	}
+	return at, nil
 }
 
-// appendEvent writes an event in the format of server-sent events.
-func appendEvent(b []byte, publication wamp.ID, at time.Time, topic string, details wamp.Dict, payload wamp.Payload) []byte {
-	b = fmt.Appendf(b, "id: %d-%d\ndata: ", publication, at.UnixMicro())
+// appendData writes an event in the format of server-sent events, without its id.
+func appendData(b []byte, topic string, details wamp.Dict, payload wamp.Payload) []byte {
+	b = append(b, "data: "...)
 	w := wamp.StartDict(wamp.JSON, nil)
 	w.Str("topic", topic)
 	w.Value("args", wamp.Value{Format: wamp.JSON, Raw: orElse(payload.Args, "[]")})
 	w.Value("kwargs", wamp.Value{Format: wamp.JSON, Raw: orElse(payload.Kwargs, "{}")})
 	others, some := wamp.StartDict(wamp.JSON, nil), false
 	for key, value := range details.All() {
-		if key != "topic" {
+		if key != "topic" && key != position.Key {
 			others.Value(key, value)
 			some = true
 		}

@@ -56,6 +56,8 @@ type Config struct {
 	MaxBody int
 	// Stopping reports whether clients are to send their next request elsewhere.
 	Stopping func() bool
+	// Mixed reports whether the cluster has older routers, which refuse an event id with a position. Nil is false.
+	Mixed func() bool
 }
 
 // Server serves the HTTP requests of all realms.

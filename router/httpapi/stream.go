@@ -2,10 +2,13 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,22 +20,19 @@ type stream struct {
 	topic      string // of events that name none, since they match exactly
 	endRequest func(cause error)
 	soft, hard int
+	mixed      func() bool   // see Config
+	position   string        // the last one; the broker sends one event at a time
 	ready      chan struct{} // signals that events wait, or that the stream has ended
 
 	mu      sync.Mutex
-	waiting []waitingEvent
+	waiting [][]byte
 	bytes   int           // of their texts
 	ended   bool          // too many waited, or the client has left
 	room    chan struct{} // closed when there is room again; nil when nothing waits for that
 }
 
-type waitingEvent struct {
-	publication wamp.ID
-	text        []byte
-}
-
 func newStream(x *exchange, topic string, cfg *Config, end func(error)) *stream {
-	return &stream{exchange: x, topic: topic, endRequest: end, soft: cfg.Backlog, hard: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
+	return &stream{exchange: x, topic: topic, endRequest: end, mixed: cfg.Mixed, soft: cfg.Backlog, hard: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
 }
 
 // Send implements session.Conn.
@@ -44,11 +44,7 @@ func (s *stream) Send(m *wamp.Message) error {
 	if m.Type != wamp.Event {
 		return s.exchange.Send(m)
 	}
-	topic, ok := m.Dict.Str("topic")
-	if !ok {
-		topic = s.topic
-	}
-	text := appendEvent(nil, m.Publication, time.Now(), topic, m.Dict, m.Payload)
+	text := s.format(m)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
@@ -59,10 +55,34 @@ func (s *stream) Send(m *wamp.Message) error {
 		s.end()
 		return transport.ErrOverflow
 	}
-	s.waiting = append(s.waiting, waitingEvent{m.Publication, text})
+	s.waiting = append(s.waiting, text)
 	s.bytes += len(text)
 	s.signal()
 	return nil
+}
+
+// format returns an event or a notice as text.
+func (s *stream) format(m *wamp.Message) (text []byte) {
+	if at, ok := m.Dict.Str(position.Key); ok {
+		s.position = strings.Clone(at)
+	}
+	notice, isNotice := m.Dict.Str(position.NoticeKey)
+	if s.position != "" && (s.mixed == nil || !s.mixed()) {
+		text = fmt.Appendf(text, "id: %d-%d-%s\n", m.Publication, time.Now().UnixMicro(), s.position)
+	} else if !isNotice {
+		text = fmt.Appendf(text, "id: %d-%d\n", m.Publication, time.Now().UnixMicro())
+	}
+	topic, ok := m.Dict.Str("topic")
+	if !ok {
+		topic = s.topic
+	}
+	switch notice {
+	case position.Start:
+		return append(text, '\n')
+	case position.Gap:
+		return append(text, "event: gap\ndata: {}\n\n"...)
+	}
+	return appendData(text, topic, m.Dict, m.Payload)
 }
 
 // SendVia implements session.Conn.
@@ -113,7 +133,7 @@ func (s *stream) signal() {
 
 // take returns the events that wait, or false when the stream has ended. Their memory counts until
 // they are written.
-func (s *stream) take() (events []waitingEvent, ok bool) {
+func (s *stream) take() (events [][]byte, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	events, ok = s.waiting, !s.ended

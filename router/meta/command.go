@@ -7,6 +7,7 @@ import (
 // Commands for a session on another replica.
 const (
 	doKill        = "kill"
+	doMove        = "move"
 	doRevoke      = "revoke"
 	doUnsubscribe = "unsubscribe"
 )
@@ -54,6 +55,8 @@ func (m *Meta) Message(id wamp.ID, message []byte) {
 	switch o := decodeCommand(message); o.Do {
 	case doKill:
 		s.Kill(o.Reason, o.Message)
+	case doMove:
+		m.move(id)
 	case doRevoke:
 		callee.Revoke(o.ID, o.Reason)
 	case doUnsubscribe:

@@ -35,17 +35,40 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 		return result{}, err
 	}
 	filter.Answer = answer
+	if _, given := a.get(named, "position"); given {
+		return m.eventsAfter(a, id, match, uri, filter)
+	}
 	if m.crossbar() {
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}
 	events, full := m.broker.History(a.caller, match, uri, filter)
-	r := result{args: []any{}, kwargs: map[string]any{"is_limit_reached": full}}
+	return result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}, nil
+}
+
+// eventsAfter is getEvents with the keyword argument position.
+func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri string, f broker.Filter) (result, error) {
+	after, _, err := a.str(named, "position", false)
+	if err != nil {
+		return result{}, err
+	}
+	if f != (broker.Filter{Answer: f.Answer}) {
+		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "position cannot be combined with other filters"}
+	}
+	events, next, gap, err := m.broker.HistoryAfter(a.caller, match, uri, after, f)
+	if err != nil {
+		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
+	}
+	return result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}, nil
+}
+
+func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.Match) []any {
+	args := []any{}
 	for _, e := range events {
-		if said := eventArgument(e, id, match); said != nil {
-			r.args = append(r.args, said)
+		if said := eventArgument(e, subscription, match); said != nil {
+			args = append(args, said)
 		}
 	}
-	return r, nil
+	return args
 }
 
 // filter reads the selection of events. The limit may also be the second argument.

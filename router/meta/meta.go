@@ -44,6 +44,8 @@ type Config struct {
 	Sessions ConnectedSessions
 	// Crossbar reports whether clients get the answers of Crossbar.io. Nil is false.
 	Crossbar func() bool
+	// Replicas returns the names of all replicas. If nil, only those with sessions are known.
+	Replicas func() []string
 }
 
 // Meta is the meta API of one realm on this replica. It implements dealer.MetaProcedures.
@@ -53,6 +55,7 @@ type Meta struct {
 	connected ConnectedSessions
 	// crossbar is that of Config.
 	crossbar func() bool
+	replicas func() []string
 }
 
 // New returns the meta API of a realm.
@@ -60,7 +63,7 @@ func New(c Config) *Meta {
 	if c.Crossbar == nil {
 		c.Crossbar = func() bool { return false }
 	}
-	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar}
+	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas}
 }
 
 // result is the result of a procedure.
@@ -85,6 +88,7 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.session.kill_by_authid":   (*Meta).killByAuthID,
 	"wamp.session.kill_by_authrole": (*Meta).killByAuthRole,
 	"wamp.session.kill_all":         (*Meta).killAll,
+	"wamp.session.rebalance":        (*Meta).rebalance,
 
 	addTestament:    (*Meta).addTestament,
 	flushTestaments: (*Meta).flushTestaments,

@@ -66,7 +66,8 @@ func subscribeCommand(t *tool, name string) *cobra.Command {
 		Aliases: []string{"sub"},
 		Short:   "Print the events of a topic",
 		Long: `Prints each event of a topic, until it is interrupted. When the connection is lost it
-connects again and subscribes again; events that were published meanwhile are missed.`,
+connects again. It then prints the missed events if the topic is in the realm's eventHistory,
+and otherwise reports a gap on standard error.`,
 		Example: `  ` + name + ` subscribe com.example.news
   ` + name + ` subscribe com.example. --match prefix
   ` + name + ` subscribe com.example.news -o json | jq .args`,
@@ -88,7 +89,7 @@ connects again and subscribes again; events that were published meanwhile are mi
 			seen := 0
 			ctx, cancel := t.within(cmd)
 			defer cancel()
-			sub, err := c.Subscribe(ctx, args[0], func(e *client.Event) {
+			sub, err := c.Follow(ctx, args[0], func(e *client.Event) {
 				if most > 0 && seen >= most {
 					return
 				}
@@ -98,7 +99,7 @@ connects again and subscribes again; events that were published meanwhile are mi
 				if seen++; seen == most {
 					end(nil)
 				}
-			}, asked)
+			}, func() { fmt.Fprintln(cmd.ErrOrStderr(), "gap: events may be missing") }, asked)
 			if err != nil {
 				return err
 			}

@@ -81,7 +81,7 @@ func (f *First) prepend(cmd *cobra.Command, name string) {
 func (t *tool) commands(name string) []*cobra.Command {
 	all := []*cobra.Command{
 		callCommand(t, name), registerCommand(t, name), publishCommand(t, name), subscribeCommand(t, name),
-		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), switchoverCommand(t, name),
+		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
 	}
 	for _, cmd := range all {
 		cmd.Flags().StringVarP(&t.output, "output", "o", "text", "text or json")

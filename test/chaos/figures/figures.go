@@ -75,6 +75,7 @@ func All() []Figure {
 		{"single", 2 * time.Minute, single},
 		{"heal", 4 * time.Minute, heal},
 		{"rolling", 4 * time.Minute, rolling},
+		{"resume", 6 * time.Minute, resume},
 		{"crash", 2 * time.Minute, crash},
 		{"planned", 3 * time.Minute, planned},
 		{"silent", 3 * time.Minute, silent},

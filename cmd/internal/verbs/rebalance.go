@@ -1,0 +1,131 @@
+package verbs
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+const (
+	// returnWait is how long clients may take to connect again.
+	returnWait = 15 * time.Second
+	// maxIdleRounds is the number of rounds without gain after which rebalancing ends.
+	maxIdleRounds = 5
+)
+
+// spread is the answer of wamp.session.rebalance.
+type spread struct {
+	Sessions map[string]int `json:"sessions"`
+	Asked    int            `json:"asked"`
+}
+
+func (s spread) total() (n int) {
+	for _, sessions := range s.Sessions {
+		n += sessions
+	}
+	return n
+}
+
+// excess returns how many sessions are more than 5 % above the mean of the routers.
+func (s spread) excess() (n int) {
+	for _, sessions := range s.Sessions {
+		mean := (s.total() + len(s.Sessions) - 1) / len(s.Sessions)
+		n += max(0, sessions-mean-mean/20)
+	}
+	return n
+}
+
+func (s spread) String() string {
+	var words []string
+	for _, name := range slices.Sorted(maps.Keys(s.Sessions)) {
+		words = append(words, fmt.Sprintf("%s: %d", clean(name), s.Sessions[name]))
+	}
+	return strings.Join(words, "  ")
+}
+
+func rebalanceCommand(t *tool, name string) *cobra.Command {
+	rate := 0
+	cmd := &cobra.Command{
+		Use:   "rebalance",
+		Short: "Spread the clients of a realm evenly over the routers",
+		Long: `Disconnects clients of the fullest routers as a rolling update does, until no router has more
+than 5 % above the mean. Sessions with registrations, open calls or testaments stay. It stops
+if clients do not connect again. The role needs the permission to call wamp.session.rebalance.`,
+		Example:           `  ` + name + ` rebalance --rate 20`,
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if rate < 1 {
+				return fmt.Errorf("--rate %d: must be at least 1", rate)
+			}
+			c, err := t.quiet(cmd)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			move := func(limit int) (s spread, err error) {
+				ctx, cancel := t.within(cmd)
+				defer cancel()
+				var args []any
+				if limit > 0 {
+					args = append(args, limit)
+				}
+				r, err := c.Call(ctx, "wamp.session.rebalance", args...)
+				if err == nil {
+					err = r.DecodeKwargs(&s)
+				}
+				return s, err
+			}
+			return rebalance(cmd.Context(), rate, move, func(s spread) error {
+				if t.output == "json" {
+					return printJSON(cmd.OutOrStdout(), map[string]any{"sessions": s.Sessions})
+				}
+				return printLine(cmd.OutOrStdout(), s.String())
+			})
+		},
+	}
+	cmd.Flags().IntVar(&rate, "rate", 50, "maximum number of clients to move each second")
+	t.timeoutFlag(cmd)
+	return cmd
+}
+
+// rebalance works in rounds, since a load balancer sends some clients back to where they were.
+func rebalance(ctx context.Context, rate int, move func(limit int) (spread, error), show func(spread) error) error {
+	now, err := move(0)
+	if err != nil {
+		return err
+	}
+	for best, idle := now.excess(), 0; ; idle++ {
+		if err := show(now); err != nil || now.excess() == 0 {
+			return err
+		}
+		if now.excess() < best {
+			best, idle = now.excess(), 0
+		}
+		if idle == maxIdleRounds {
+			return fmt.Errorf("%d clients could not be moved: they are callees or busy, or return to the same router", now.excess())
+		}
+		before, err := move(rate)
+		if err != nil {
+			return err
+		}
+		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < before.total()-before.Asked/10; waited += time.Second {
+			if waited == returnWait {
+				return fmt.Errorf("stopped: %d clients did not connect again within %v", before.total()-now.total(), returnWait)
+			}
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(time.Second):
+			}
+			if now, err = move(0); err != nil {
+				return err
+			}
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package verbs
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRebalanceRounds(t *testing.T) {
+	const rate = 20
+	for name, c := range map[string]struct {
+		arrive   func(n int, from string) string // empty for a client that stays away
+		want     string
+		maxMoves int
+	}{
+		"load balancer":  {func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
+		"sticky clients": {func(_ int, from string) string { return from }, "could not be moved", rate * maxIdleRounds},
+		"no reconnect":   {func(int, string) string { return "" }, "did not connect again", rate},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			sessions, moves, began := map[string]int{"a": 0, "b": 119, "c": 181}, 0, time.Now()
+			err := rebalance(t.Context(), rate, func(limit int) (spread, error) {
+				s := spread{Sessions: maps.Clone(sessions)}
+				for _, from := range []string{"c", "b"} {
+					for range min(s.Sessions[from]-100, limit-s.Asked) {
+						s.Asked, moves = s.Asked+1, moves+1
+						sessions[from]--
+						if to := c.arrive(moves, from); to != "" {
+							sessions[to]++
+						}
+					}
+				}
+				return s, nil
+			}, func(spread) error { return nil })
+			if !strings.Contains(fmt.Sprint(err), c.want) || err == nil && sessions["a"] < 90 {
+				t.Errorf("%s: ended at %v with %v, want %s", name, sessions, err, c.want)
+			}
+			if moves > min(c.maxMoves, rate*int(time.Since(began).Seconds())) {
+				t.Errorf("%s: %d moves in %v", name, moves, time.Since(began))
+			}
+		})
+	}
+}

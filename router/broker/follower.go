@@ -1,0 +1,196 @@
+package broker
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// follower is the state of a subscription that gets the events of the history from the journal, each with the
+// position after it. One that resumes reads the history until it has caught up, and is live from then on. It is
+// guarded by subscription.mu.
+type follower struct {
+	at   position.Position // after the last event or notice
+	live bool
+	gap  bool               // there was a gap before SUBSCRIBED
+	stop context.CancelFunc // of catching up
+}
+
+// follow makes s a follower if its topic has a history. Called with journal.mu and s.mu held, before SUBSCRIBED.
+func (b *Broker) follow(s *subscription, r *request) {
+	h := b.history.Load()
+	if _, since := h.bounds(s.match, s.uri); since == 0 || s.ready || s.follower != nil {
+		return
+	}
+	b.journal.followed = true
+	if r.after == nil {
+		s.follower = &follower{at: b.present(), live: true}
+		return
+	}
+	s.follower = &follower{at: *r.after}
+	s.dropEarly(func(e *cluster.Event) bool { return place(e) != 0 })
+	r.events = slices.DeleteFunc(slices.Clone(r.events), func(e *cluster.Event) bool { return h.wants(e.Topic) })
+}
+
+// resume begins to catch up, directly after SUBSCRIBED. Called with s.mu held.
+func (b *Broker) resume(s *subscription) {
+	f := s.follower
+	if f == nil || f.live || f.stop != nil {
+		return
+	}
+	s.notify(position.Start)
+	ctx, stop := context.WithCancel(s.client.session.Context())
+	f.stop = stop
+	from := f.at
+	go func() {
+		defer stop()
+		b.awaitHistory(ctx, s.match, s.uri, from)
+		for more := true; more && s.client.session.WaitRoom(ctx) == nil; {
+			more = b.catchUp(s)
+		}
+	}()
+}
+
+// sendFirstPosition is for a follower that does not resume, behind its early events. Called with s.mu held.
+func (s *subscription) sendFirstPosition() {
+	switch f := s.follower; {
+	case f == nil || !f.live:
+	case f.gap:
+		s.notify(position.Gap)
+	default:
+		s.notify(position.Start)
+	}
+}
+
+// catchUp sends stored events until the connection is full. It reports false when s is live or has ended.
+func (b *Broker) catchUp(s *subscription) (more bool) {
+	b.journal.mu.Lock()
+	defer b.journal.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended {
+		return false
+	}
+	f, to := s.follower, s.client.session
+	p := b.pageAfter(to, s.match, s.uri, f.at, s.answer.Load())
+	if f.at = p.start; p.gap {
+		s.notify(position.Gap)
+	}
+	for _, e := range p.events {
+		f.at = f.at.With(e.Origin, place(e))
+		b.sendWithPosition(s, e)
+		if to.Full() {
+			return true
+		}
+	}
+	f.at, f.live = p.end, !p.more
+	return p.more
+}
+
+// deliverToFollowers sends an event that was just admitted. Called with journal.mu held.
+func (b *Broker) deliverToFollowers(e *cluster.Event) {
+	if !b.journal.followed {
+		return
+	}
+	o, err := parseForwarded(e.Options)
+	if err != nil {
+		return
+	}
+	o.after = new(b.present())
+	b.deliver(e, &o, nil)
+}
+
+// writeToFollower is write for an admitted event.
+func (d *delivery) writeToFollower(s *subscription) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f, e := s.follower, *d.event
+	if f == nil || !f.live || s.ended || s.match == wamp.Exact && !s.permitted() || e.Origin != 0 && e.Stamp <= f.at.Of(e.Origin) {
+		return
+	}
+	f.at = d.after.Union(f.at)
+	if !s.ready {
+		f.gap = !d.keepEarly(s) || f.gap
+		return
+	}
+	if in := d.encodedIn(s.client.session.Format()); in.err == nil {
+		e.Payload = in.payload
+	}
+	d.broker.sendWithPosition(s, &e)
+}
+
+// sendWithPosition is called with s.mu held.
+func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
+	if err := s.write(e, func(w *wamp.DictWriter) { w.Str(position.Key, s.follower.at.String()) }); err != nil {
+		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
+		s.notify(position.Gap)
+		return
+	}
+	b.counts.delivered.Add(1)
+}
+
+// notify sends a notice with the position. Called with s.mu held.
+func (s *subscription) notify(kind string) {
+	to := s.client.session
+	w := wamp.StartDict(to.Format(), nil)
+	w.Str(position.NoticeKey, kind)
+	w.Str(position.Key, s.follower.at.String())
+	_ = to.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()})
+}
+
+// reportGaps notifies live followers before the journal skips events that they may need. Called with journal.mu held.
+func (b *Broker) reportGaps() {
+	if !b.journal.followed {
+		return
+	}
+	b.mu.Lock()
+	topics := slices.Collect(maps.Values(b.byID))
+	b.mu.Unlock()
+	for _, t := range b.topics.Range {
+		topics = append(topics, t.(*topic))
+	}
+	for _, t := range topics {
+		for _, s := range t.list() {
+			b.reportGap(s)
+		}
+	}
+}
+
+func (b *Broker) reportGap(s *subscription) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.follower
+	if f == nil || !f.live || s.ended {
+		return
+	}
+	dropped, _ := b.history.Load().bounds(s.match, s.uri)
+	missing := dropped.Union(b.journal.lost).Beyond(b.journal.admitted)
+	if f.at.Includes(missing) {
+		return
+	}
+	f.at, f.gap = b.present().Union(f.at).Union(missing), true
+	if s.ready {
+		s.notify(position.Gap)
+	}
+}
+
+// SendPosition sends the present position to a live follower. Without that, the position of a quiet topic falls
+// behind a history that it shares with busy ones.
+func (c *Client) SendPosition(match wamp.Match, uri string) {
+	s := c.subscriptionTo(match, uri)
+	if s == nil {
+		return
+	}
+	c.broker.journal.mu.Lock()
+	defer c.broker.journal.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.follower; f != nil && f.live && s.ready && !s.ended {
+		f.at = c.broker.present().Union(f.at)
+		s.notify(position.Start)
+	}
+}

@@ -1,0 +1,138 @@
+package broker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// clockMargin is how much the clocks of replicas, and the arrivals of one event at them, may differ.
+const clockMargin = uint64(time.Second / time.Microsecond)
+
+// overlaps reports whether the rule may store events of a topic or pattern.
+func (r HistoryRule) overlaps(match wamp.Match, uri string) bool {
+	switch {
+	case match == wamp.Exact:
+		return pattern.Matches(r.Match, r.URI, uri)
+	case r.Match == wamp.Exact:
+		return pattern.Matches(match, uri, r.URI)
+	case match == wamp.Prefix && r.Match == wamp.Prefix:
+		return strings.HasPrefix(uri, r.URI) || strings.HasPrefix(r.URI, uri)
+	}
+	return true
+}
+
+// bounds returns what was dropped from the history of a topic or pattern, and when that history began: 0 if there
+// is none.
+func (h *history) bounds(match wamp.Match, uri string) (dropped position.Position, since uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, t := range h.topics {
+		if t.rule.overlaps(match, uri) {
+			dropped, since = t.dropped.Union(dropped), max(since, t.since)
+		}
+	}
+	return dropped, since
+}
+
+// awaitHistory waits while a replica that has just started may still get the events after a position.
+func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from position.Position) {
+	ctx, cancel := context.WithTimeout(ctx, holeWait)
+	defer cancel()
+	for from.Issuer != 0 && ctx.Err() == nil {
+		if _, since := b.history.Load().bounds(match, uri); since <= from.Time || time.Since(time.UnixMicro(int64(since))) > holeWait {
+			return
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
+
+// page is the next events after a position.
+type page struct {
+	gap        bool // events before start may be missing
+	more       bool // there are events after end
+	start, end position.Position
+	events     []*cluster.Event
+}
+
+// pageAfter returns admitted events that a session may receive. Called with journal.mu held.
+func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, from position.Position, answer *access.Answer) page {
+	j, h := &b.journal, b.history.Load()
+	events, _ := h.of(match, uri)
+	missing, since := h.bounds(match, uri)
+	missing = missing.Union(j.lost).With(0, since)
+	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
+	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
+		if e.Origin != 0 {
+			return e.Stamp <= p.start.Of(e.Origin) || e.Stamp > j.admitted.Of(e.Origin)
+		}
+		// Another replica may have received the event on the other side of the position.
+		p.gap = p.gap || from.Issuer != j.origin && max(place(e), from.Time)-min(place(e), from.Time) < clockMargin
+		return place(e) <= from.Time
+	})
+	slices.SortStableFunc(events, func(x, y *cluster.Event) int { return cmp.Compare(place(x), place(y)) })
+	p.gap = p.gap && from.Issuer != 0
+	p.start.Issuer = j.origin
+	p.end = p.start
+	bytes := 0
+	for _, e := range events {
+		if len(p.events) == b.limits.HistoryReply || bytes > b.limits.HistoryReplyBytes {
+			p.more = true
+			return p
+		}
+		p.end = p.end.With(e.Origin, place(e))
+		if mayRead(to, e, answer) {
+			p.events, bytes = append(p.events, e), bytes+eventSize(e)
+		}
+	}
+	p.end.Time = 0 // the clock of another replica may be ahead
+	p.end = b.present().Union(p.end)
+	return p
+}
+
+// HistoryAfter returns the next stored events after a position, and the position after them. An empty position
+// is the present. gap reports whether events may be missing. Of the filter only Answer is used.
+func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after string, f Filter) (events []*cluster.Event, next string, gap bool, err error) {
+	if _, since := b.history.Load().bounds(match, uri); since == 0 {
+		return nil, "", false, errNoHistory
+	}
+	var from position.Position
+	if after != "" {
+		if from, err = position.Parse(after); err != nil {
+			return nil, "", false, err
+		}
+		b.awaitHistory(to.Context(), match, uri, from)
+	}
+	b.journal.mu.Lock()
+	defer b.journal.mu.Unlock()
+	if after == "" {
+		return nil, b.present().String(), false, nil
+	}
+	p := b.pageAfter(to, match, uri, from, f.Answer)
+	return p.events, p.end.String(), p.gap, nil
+}
+
+var errNoHistory = errors.New("the topic has no history: add it to eventHistory of the WampRealm")
+
+// EstimatePosition returns a position near an event that a subscriber got at some time, for one that has no position.
+func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp.ID, at time.Time) string {
+	stamp := max(uint64(max(at.UnixMicro(), 0)), clockMargin) - clockMargin
+	events, _ := b.history.Load().of(match, uri)
+	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
+		stamp = place(events[i])
+	}
+	return position.Position{Time: stamp, Floor: stamp}.String()
+}

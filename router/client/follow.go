@@ -1,0 +1,91 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/position"
+)
+
+var errFollowed = errors.New("a client that follows a topic can have no other subscription to it")
+
+// following is the state of a subscription of Follow. It is guarded by Subscription.queue.
+type following struct {
+	onGap      func()
+	position   string
+	subscribed bool // in some session
+	resuming   bool // the router has not confirmed the position yet
+}
+
+// Follow is Subscribe for events that must not be missed unnoticed. After a reconnect, the handler gets the events
+// that were published meanwhile, each once, if the topic is in the realm's eventHistory. Where events may be
+// missing, onGap is called in their place: the history is too short, there is none, or the handler is too slow.
+//
+// The client's own events of a topic with a history are included. The client can have no other subscription to
+// the same topic or pattern.
+func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event), onGap func(), options ...Options) (*Subscription, error) {
+	sub := &Subscription{handler: handler, following: &following{onGap: onGap}}
+	sub.resumeOptions = sub.withPosition
+	return c.subscribe(ctx, sub, topic, options)
+}
+
+// conflicts reports whether b would share the router's subscription with a following one. Called with c.mu held.
+func (c *Client) conflicts(b *binding) bool {
+	if c.follows = c.follows || b.resumeOptions != nil; !c.follows {
+		return false
+	}
+	for other := range c.kept {
+		if (b.resumeOptions != nil || other.resumeOptions != nil) && other.what == b.what && other.key() == b.key() {
+			return true
+		}
+	}
+	return false
+}
+
+func (sub *Subscription) withPosition() Options {
+	sub.queue.Lock()
+	defer sub.queue.Unlock()
+	options := Options{}
+	maps.Copy(options, sub.options)
+	options[position.Key] = sub.following.position
+	return options
+}
+
+// subscribedAgain is called for each SUBSCRIBED.
+func (sub *Subscription) subscribedAgain() {
+	sub.queue.Lock()
+	defer sub.queue.Unlock()
+	if f := sub.following; f != nil {
+		if f.resuming = f.position != ""; f.subscribed && !f.resuming {
+			sub.queueGap()
+		}
+		f.subscribed = true
+	}
+}
+
+// track records the position of an event, and reports whether it is a publication. Called with queue held.
+func (sub *Subscription) track(e *Event) bool {
+	f := sub.following
+	notice, isNotice := e.details.Str(position.NoticeKey)
+	if f.resuming && !isNotice { // the router has ignored the position
+		f.position, notice = "", position.Gap
+	}
+	f.resuming = false
+	if at, ok := e.details.Str(position.Key); ok {
+		f.position = strings.Clone(at)
+		e.details = position.Without(e.details)
+	}
+	if notice == position.Gap {
+		sub.queueGap()
+	}
+	return !isNotice
+}
+
+// queueGap queues a call of onGap, as a nil event. Called with queue held.
+func (sub *Subscription) queueGap() {
+	if n := len(sub.events); sub.following != nil && sub.following.onGap != nil && (n == 0 || sub.events[n-1] != nil) {
+		sub.enqueue(nil)
+	}
+}

@@ -1,0 +1,18 @@
+package position
+
+import "github.com/wamp-operator/wamp-operator/router/wamp"
+
+// Without returns EVENT.Details without the position, or the zero Dict if there are no others.
+func Without(details wamp.Dict) wamp.Dict {
+	w, some := wamp.StartDict(details.Format, nil), false
+	for key, value := range details.All() {
+		if key != Key {
+			w.Value(key, value)
+			some = true
+		}
+	}
+	if !some {
+		return wamp.Dict{Format: details.Format}
+	}
+	return w.Dict()
+}

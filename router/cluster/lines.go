@@ -82,9 +82,10 @@ type place struct {
 	number  uint64 // for Realm.Cancel
 	order   *Order
 	chain   chainKey
-	returns int           // how often it was returned
-	timeout uint32        // as it was when the call began to wait
-	left    chan struct{} // closed when it leaves the line; nil unless a piece waits for that
+	buffer  *waiting.Buffer // has the payload, unless the caller keeps a copy
+	returns int             // how often it was returned
+	timeout uint32          // as it was when the call began to wait
+	left    chan struct{}   // closed when it leaves the line; nil unless a piece waits for that
 }
 
 // line returns the line that the call is in, or nil.

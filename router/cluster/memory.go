@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 // copyOverhead is the size that a copy of a call counts in addition to its payload and details.
@@ -31,7 +33,8 @@ func (r *routing) own() Waiter {
 		return full
 	}
 	if r.memory = size; !shared {
-		r.payload = r.payload.Clone()
+		b := waiting.NewBuffer(r.payload.Size())
+		r.place.buffer, r.payload.Args, r.payload.Kwargs = b, b.Add(r.payload.Args), b.Add(r.payload.Kwargs)
 	}
 	r.owned, r.must, r.details, r.uri = true, true, r.details.Clone(), strings.Clone(r.uri)
 	if r.describe != nil { // its results are stored again
@@ -50,7 +53,7 @@ func (r *routing) shareCopy() bool {
 	}
 	payload, ok := c.Copy()
 	if ok {
-		r.payload = payload
+		r.payload, r.place.buffer = payload, nil
 		if r.memory > placeOverhead {
 			r.caller.Memory().Give(r.memory - placeOverhead)
 			r.memory = placeOverhead
@@ -61,6 +64,10 @@ func (r *routing) shareCopy() bool {
 
 // freeMemory returns the memory that own has taken to the budget.
 func (r *routing) freeMemory() {
+	if b := r.place.buffer; b != nil {
+		r.place.buffer = nil
+		b.Free()
+	}
 	if r.memory > 0 {
 		r.caller.Memory().Give(r.memory)
 		r.memory = 0

@@ -9,7 +9,9 @@ import (
 // The session calls the methods in this file for requests that wait: see router/session/inbox.go.
 
 // CallReady reports whether a new CALL can be handled now.
-func (h *handler) CallReady(*wamp.Message) bool { return h.newCalls.Load() != callsHeld }
+func (h *handler) CallReady(*wamp.Message) bool {
+	return h.newCalls.Load() != callsHeld && h.dealer.Ready()
+}
 
 // CallTimeout returns the timeout of a CALL, or 0.
 func (h *handler) CallTimeout(m *wamp.Message) time.Duration { return h.dealer.TimeoutOf(m) }

@@ -49,7 +49,7 @@ func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 			eventually(t, "calls are kept", func() bool { return dev.Routers[0].MemoryUsed() > most*2/3 })
 			time.Sleep(100 * time.Millisecond)
 			for i, r := range dev.Routers {
-				if used := r.MemoryUsed(); used > most+2*size { // and what is being read
+				if used := r.MemoryUsed(); used > most+3*size+1<<20 { // and the call that exceeds it, what is being read, and the session's inbox
 					t.Errorf("replica %d keeps %d bytes", i, used)
 				}
 			}

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -353,5 +356,25 @@ func TestSlowReaderDelaysNoOtherCaller(t *testing.T) {
 			w.Yield(stream)
 			allEndIn(t, "", answer)
 		}
+	})
+}
+
+func TestCallerBeyondItsMemoryIsOnlySlowedDown(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{
+		Replicas: 1, Documents: routertest.OpenRealm + routertest.Procedure(uri, "hold: 1m, concurrency: 1"),
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.CallMemory = ptr(resource.MustParse("64Ki")) },
+	}, func(t *testing.T, c *routertest.Cluster) {
+		caller, began := c.Join(0), time.Now()
+		request, canceled := caller.StartOptions(uri, nil, nil, 99)
+		answers := numberedCalls(caller, 30, 10_000, uri)
+		caller.Cancel(request, nil)
+		if allEndIn(t, wamp.ErrCanceled, canceled); time.Since(began) > 100*time.Millisecond {
+			t.Errorf("CANCEL took %v", time.Since(began))
+		}
+		time.Sleep(30 * time.Second)
+		w := newLineWorker(t, c, 0, time.Millisecond, uri)
+		allEndIn(t, "", answers...)
+		w.gotInOrder(t, 30)
 	})
 }

@@ -111,6 +111,8 @@ type Client struct {
 	throttle       session.Throttle
 	skipCallWait   bool // the last wait for a call to end timed out
 	skipMemoryWait bool // the last wait for memory timed out
+	asksReady      bool // the session asks Ready before each call
+	overdrawn      bool // a call was kept beyond limits.callMemory
 	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
 	lacked backlog.Moment
 	// memory is the budget for copies of calls. Above memoryLimit the next call waits.
@@ -122,6 +124,7 @@ type Client struct {
 	measuredLast *Figures
 
 	callsOpen     atomic.Int64
+	awaitsMemory  atomic.Bool   // see Ready
 	awaitsCallEnd atomic.Bool   // the reading goroutine waits for a call to end,
 	callEnds      chan struct{} // which is signaled here
 	results       atomic.Uint64 // calls that ended in RESULT

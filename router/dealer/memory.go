@@ -69,6 +69,29 @@ func (l *Limits) memoryLimit() int64 {
 	return max(l.CallMemory, l.MessageSize+copyHead)
 }
 
+// Ready reports whether the next call may be passed to Call. After false, the session is woken when that
+// may have changed. For a session that asks, the call that exceeds limits.callMemory is kept instead of
+// blocking the reader, and the next ones wait in the session for as long as it takes.
+func (cl *Client) Ready() bool {
+	cl.asksReady = true
+	used := cl.memory.Used()
+	if cl.overdrawn = used > cl.memoryLimit || cl.overdrawn && used > cl.memory.Limit(); !cl.overdrawn || cl.hasInvocations() {
+		return true
+	}
+	if !cl.awaitsMemory.Swap(true) {
+		go func() {
+			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll) // it may get an invocation
+			defer cancel()
+			if room := cl.memory.Take(0); room != nil {
+				_ = room.WaitRoom(ctx)
+			}
+			cl.awaitsMemory.Store(false)
+			cl.session.Wake()
+		}()
+	}
+	return false
+}
+
 // admitMemory waits while the calls of the session take too much memory. It returns false when the
 // call is to be refused.
 func (cl *Client) admitMemory() bool {
@@ -94,7 +117,17 @@ func (cl *Client) memoryExhausted() bool {
 // was refused. The connection of a session with open invocations is read on, since its answers may
 // free the memory.
 func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
-	if !cl.hasInvocations() {
+	awaited := cl.hasInvocations()
+	if room.Of(cl.memory) && !cl.memoryExhausted() && (awaited || cl.asksReady && !cl.session.Continues()) {
+		// It may exceed its own limit, and not that of the router.
+		size := copyHead + cl.call.Payload.Size()
+		if room = cl.dealer.limits.Calls.Take(size); room == nil {
+			cl.dealer.limits.Calls.Give(size)
+			cl.call.Must, cl.overdrawn = true, true
+			return true
+		}
+	}
+	if !awaited {
 		look, cancel := context.WithTimeout(ctx, memoryPoll)
 		defer cancel()
 		if room.WaitRoom(look) != nil && cl.session.PeerClosed() {
@@ -103,14 +136,6 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 			return false
 		}
 		return true
-	}
-	if room.Of(cl.memory) && !cl.memoryExhausted() { // it may exceed its own limit, and not that of the router
-		size := copyHead + cl.call.Payload.Size()
-		if room = cl.dealer.limits.Calls.Take(size); room == nil {
-			cl.dealer.limits.Calls.Give(size)
-			cl.call.Must = true
-			return true
-		}
 	}
 	if !room.Of(cl.memory) && (cl.lacked == 0 || time.Duration(backlog.Now()-cl.lacked) > callEndWait) {
 		short, cancel := context.WithTimeout(ctx, callEndWait)

@@ -91,6 +91,9 @@ func TestFlood(t *testing.T) {
 	caller := r.pair(t)
 	before := r.resident(t)
 
+	if *floodFrom == 0 {
+		r.floodByHTTP(t)
+	}
 	t.Logf("seed %d", *floodSeed)
 	round, longest := *floodFrom, time.Duration(0)
 	sent := int64(0)
@@ -250,7 +253,7 @@ func floodedRouter(t *testing.T) *replica {
 		path: filepath.Join(dir, "router.yaml"),
 	}
 	for path, content := range map[string]string{
-		filepath.Join(dir, "docs.yaml"): realmYAML("realm1", everything) + floodDocuments,
+		filepath.Join(dir, "docs.yaml"): realmYAML("realm1", everything) + floodDocuments + floodRealms,
 		r.path: fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration
 listen: 127.0.0.1:%d

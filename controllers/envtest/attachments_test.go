@@ -19,6 +19,7 @@ import (
 // Of two procedures for the same key the older one is served; the younger one says which stands
 // in its way, and takes over when that goes.
 func TestRivals(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.create(w.cluster("demo", 0), w.realm("realm1", "realm1", "demo"))
 	older := w.procedure("zzz-older", "com.example.add", "demo", v1alpha1.InvokeFirst)
@@ -44,6 +45,7 @@ func nextSecond(o client.Object) {
 // Whether an object of another namespace is let in is the cluster's decision, and it is made anew
 // when the cluster or the labels of the namespace change.
 func TestNamespaces(t *testing.T) {
+	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)
 	cluster := w.cluster("demo", 0)
@@ -76,6 +78,7 @@ func TestNamespaces(t *testing.T) {
 
 // A cluster in a namespace that the operator does not look at is not there, as far as it can say.
 func TestUnwatchedNamespace(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
 	p.Spec.ClusterRef.Namespace = "kube-system"
@@ -87,6 +90,7 @@ func TestUnwatchedNamespace(t *testing.T) {
 // Any of the objects can be deleted at any time: nothing waits for anything, and what is left says
 // what it misses.
 func TestDeletionInAnyOrder(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	realm := w.realm("realm1", "realm1", "demo")
@@ -121,7 +125,8 @@ func TestDeletionInAnyOrder(t *testing.T) {
 
 // Many procedures applied in a row are a few snapshots, and each of them has a status soon after.
 func TestManyProcedures(t *testing.T) {
-	const n = 400
+	t.Parallel()
+	n := min(*largeProcedures/2, 400)
 	w := newWorld(t)
 	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"))
 	w.startPods("demo", 2)
@@ -168,7 +173,7 @@ func TestManyProcedures(t *testing.T) {
 		t.Errorf("%d snapshots were written, want at most %d", published.Load(), limit)
 	}
 
-	// One procedure more is one snapshot, and nothing is written to the four hundred.
+	// One procedure more is one snapshot, and nothing is written to the others.
 	versions, before := w.versions(), w.snapshot("demo")
 	w.create(w.procedure("one-more", "com.example.more", "demo", v1alpha1.InvokeRoundRobin))
 	one := w.procedure("one-more", "", "demo", "")

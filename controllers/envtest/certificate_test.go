@@ -94,6 +94,7 @@ func TestCertificate(t *testing.T) {
 
 // A running cluster goes on with the certificate that it has until the one that is asked for is there.
 func TestCertificateDoesNotBreakWhatRuns(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "mine"}

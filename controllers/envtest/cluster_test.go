@@ -44,6 +44,7 @@ func (w *world) template(cluster string) corev1.PodTemplateSpec {
 // Scaling, realms, procedures and a restarted operator leave the pod template as it is: no router
 // is restarted. A new image is the counterexample.
 func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	w.create(cluster)
@@ -114,6 +115,7 @@ func (w *world) patch(o client.Object, merge string) {
 // What somebody else changed or deleted comes back; the gossip key with the value that routers
 // have.
 func TestDriftIsUndone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.create(w.cluster("demo", 0))
 	secret := &corev1.Secret{}
@@ -150,6 +152,7 @@ func TestDriftIsUndone(t *testing.T) {
 // A change by hand that contradicts what the operator applies is undone as well: server-side apply
 // by itself would keep both and be refused for ever.
 func TestContradictionIsUndone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	w.create(cluster)
@@ -184,6 +187,7 @@ func TestContradictionIsUndone(t *testing.T) {
 // What the schema lets pass and Kubernetes refuses is a condition that names it, and keeps nobody
 // from hearing the routers that run, an operator that has just started included.
 func TestRefusedByKubernetes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")
 	w.create(cluster, realm)
@@ -218,6 +222,7 @@ func TestRefusedByKubernetes(t *testing.T) {
 
 // A certificate that is not there is named; nothing else tells why no router starts.
 func TestMissingCertificate(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "clients"}
@@ -245,6 +250,7 @@ func TestMissingCertificate(t *testing.T) {
 // An object of somebody else is neither taken over nor overwritten; the condition says so, and the
 // cluster is complete once it is gone.
 func TestNameTaken(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	foreign := &corev1.Service{ObjectMeta: w.meta("demo"), Spec: corev1.ServiceSpec{
 		Selector: map[string]string{"app": "mine"}, Ports: []corev1.ServicePort{{Port: 1234}},
@@ -265,6 +271,7 @@ func TestNameTaken(t *testing.T) {
 // Routers that nobody hears make status unknown, not false, after a time of grace; and an operator
 // that has just started writes nothing before it has heard them.
 func TestRoutersThatAreNotHeard(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster, realm := w.cluster("demo", 2), w.realm("realm1", "realm1", "demo")
 	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
@@ -301,6 +308,7 @@ func TestRoutersThatAreNotHeard(t *testing.T) {
 // A restart of the operator is not seen in the status of a cluster: it stays as it was until every
 // router has been heard again.
 func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)
 	w.create(cluster, w.realm("realm1", "realm1", "demo"))
@@ -331,6 +339,7 @@ func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 
 // Routers that do not agree for a while are a condition that says what to look at.
 func TestDisagreement(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)
 	w.create(cluster)

@@ -15,6 +15,7 @@ import (
 
 // The conditions of webhooks and HTTP services follow the allowed hosts and the Secrets.
 func TestHostsAndSecretsOfRequests(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	target := func(key string) v1alpha1.HTTPTarget {
 		return v1alpha1.HTTPTarget{URL: "https://a.test", SigningSecretRef: &v1alpha1.SecretKeyReference{Name: "backend", Key: key}}

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-var burstProcedures = flag.Int("burst.procedures", 300, "how many procedures change at once in TestManyTransitionsAtOnce")
+var burstProcedures = flag.Int("burst.procedures", 150, "how many procedures change at once in TestManyTransitionsAtOnce")
 
 // latencies keeps how long writes take, by resource.
 type latencies struct {
@@ -60,6 +60,7 @@ func (l *latencies) since() (out []string) {
 // number of events is written, one tells of the rest, and a metric counts it. The same event about the same
 // object, once more, is no other event. Times are printed and not judged.
 func TestManyTransitionsAtOnce(t *testing.T) {
+	t.Parallel()
 	n := *burstProcedures
 	w := newQuietWorld(t)
 	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)

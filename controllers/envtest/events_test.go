@@ -54,6 +54,7 @@ func (w *world) notes(o client.Object, reason string) (out []string) {
 // Events tell of transitions of all kinds, once; an operator that is started anew repeats none; and what
 // is done to pods is told with the pod.
 func TestEventsTellOfTransitions(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes("com.example.add")
 	cluster, realm := w.cluster("demo", 2), w.realm("realm1", "realm1", "demo")

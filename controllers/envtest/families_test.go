@@ -1,14 +1,12 @@
 package envtest
 
 import (
-	"path/filepath"
 	"testing"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
@@ -17,8 +15,7 @@ import (
 // bothFamilies returns a test an API server of its own, whose Services have IPv4 and, when they ask for it, IPv6.
 func bothFamilies(t *testing.T) {
 	t.Helper()
-	environment := &envtest.Environment{CRDDirectoryPaths: []string{filepath.Join("..", "..", "config", "crd")}, ErrorIfCRDPathMissing: true}
-	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/24,fd00::/112")
+	environment := newEnvironment("10.0.0.0/24,fd00::/112")
 	other, err := environment.Start()
 	if err != nil {
 		t.Fatal(err)

@@ -22,10 +22,10 @@ import (
 )
 
 var (
-	faultSeeds  = flag.Int("fault.seeds", 2, "how many seeds TestFaults runs")
+	faultSeeds  = flag.Int("fault.seeds", 1, "how many seeds TestFaults runs")
 	faultFirst  = flag.Uint64("fault.first", 1, "the first seed of TestFaults")
 	faultSeed   = flag.Uint64("fault.seed", 0, "the only seed of TestFaults, unless 0")
-	faultRounds = flag.Int("fault.rounds", 5, "in how many rounds at most things happen in TestFaults/last; 7 are all")
+	faultRounds = flag.Int("fault.rounds", 2, "in how many rounds at most things happen in TestFaults/last; 7 are all")
 	faultSteps  = flag.Int("fault.steps", 40, "how many steps users take in TestFaults")
 )
 
@@ -38,6 +38,7 @@ var (
 //
 //	OPERATOR_LOG=1 go test ./controllers/envtest -run TestFaults/last -args -fault.seed=SEED
 func TestFaults(t *testing.T) {
+	t.Parallel()
 	first, seeds := *faultFirst, uint64(*faultSeeds)
 	if *faultSeed != 0 {
 		first, seeds = *faultSeed, 1

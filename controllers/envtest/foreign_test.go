@@ -36,7 +36,8 @@ spec:
     schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
 `
 
-// install makes a kind of another project known, until the end of the test.
+// install makes a kind of another project known, until the end of the test. All operators see it, so the test
+// must not be parallel.
 func install(w *world, kind schema.GroupVersionKind) {
 	w.t.Helper()
 	crd := &unstructured.Unstructured{}

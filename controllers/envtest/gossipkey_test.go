@@ -54,6 +54,7 @@ func (w *world) requestKey(cluster *v1alpha1.WampCluster, value string) {
 // The key is replaced step by step, each when all routers have done the one before, across a restart
 // of the operator, an edit by hand, a pod that goes, and a second request; no pod is restarted for it.
 func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	w.create(cluster)
@@ -114,6 +115,7 @@ func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 // Where no router runs there is nobody to wait for; a cluster that is made with a request has a new key
 // anyway; and a pod whose router does not run is not waited for either.
 func TestGossipKeyWithoutRouters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	cluster.Annotations = map[string]string{v1alpha1.AnnotationRotateGossipKey: "at once"}
@@ -146,6 +148,7 @@ func TestGossipKeyWithoutRouters(t *testing.T) {
 
 // Routers whose keys are not those of the Secret are told of, with what to do.
 func TestGossipKeyThatRoutersDoNotHave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
 	w.create(cluster)

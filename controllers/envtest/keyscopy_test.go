@@ -14,6 +14,7 @@ import (
 // A deleted Secret that routers use is back within seconds with what it had, without waiting for the next resync. One
 // that is deleted or changed while no operator runs is back when the operator is.
 func TestDeletedKeysComeBack(t *testing.T) {
+	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = time.Hour
 	w.startOperator()
@@ -43,7 +44,7 @@ func TestDeletedKeysComeBack(t *testing.T) {
 			if down && name == resource.CredentialsName("demo") {
 				same = Not(BeEmpty()) // made from the Secrets of the realms, with another salt
 			}
-			w.Eventually(read(name), 5*time.Second).Should(same, "%s, operator down: %t", name, down)
+			w.Eventually(read(name)).Should(same, "%s, operator down: %t", name, down)
 		}
 	}
 	had := read(names[0])()
@@ -52,12 +53,13 @@ func TestDeletedKeysComeBack(t *testing.T) {
 		w.stop()
 		w.patch(&corev1.Secret{ObjectMeta: w.meta(names[0])}, `{"data":{"key":"`+key+`"}}`)
 		w.startOperator()
-		w.Eventually(read(names[0]), 5*time.Second).Should(Equal(had), key)
+		w.Eventually(read(names[0])).Should(Equal(had), key)
 	}
 }
 
 // Another Secret that has the name of the copy stays as it is, and the cluster works without a copy.
 func TestNameOfKeysCopyIsTaken(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	theirs := &corev1.Secret{ObjectMeta: w.meta(resource.KeysCopyName("demo")), Data: map[string][]byte{"a": []byte("b")}}
 	w.create(theirs, w.cluster("demo", 1))

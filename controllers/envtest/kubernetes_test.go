@@ -37,6 +37,9 @@ type kubernetes struct {
 	// no other time, as if a kubelet looked by itself but rarely.
 	slow    bool
 	mounted map[types.UID]mount
+	// seen is changesIn at the last full step, and skipped the number of steps since.
+	seen    int64
+	skipped int
 }
 
 // lookPause is how long it rests before it looks around again.
@@ -59,6 +62,7 @@ func (w *world) startKubernetes(uris ...string) *kubernetes {
 func (k *kubernetes) start() {
 	w := k.world
 	ctx, cancel := context.WithCancel(w.ctx)
+	k.seen = -1
 	k.mounted = map[types.UID]mount{}
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -79,6 +83,14 @@ func (k *kubernetes) start() {
 }
 
 func (k *kubernetes) step(ctx context.Context) error {
+	// Routers change without the API server, so every tenth step is a full one.
+	now := changesIn(k.namespace).Load()
+	if now == k.seen && k.skipped < 9 {
+		k.skipped++
+		// A request all the same: looks has to slow down with the API server.
+		return admin.Get(ctx, client.ObjectKey{Name: k.namespace}, &corev1.Namespace{})
+	}
+	k.seen, k.skipped = now, 0
 	if err := k.collect(ctx); err != nil {
 		return err
 	}
@@ -106,7 +118,7 @@ func (k *kubernetes) collect(ctx context.Context) error {
 	// Owners are read after what they own: what is made meanwhile is not taken for an orphan.
 	var owned []client.Object
 	for _, list := range append(ownedLists(), &corev1.PodList{}) {
-		if err := admin.List(ctx, list, client.InNamespace(k.namespace)); err != nil {
+		if err := cached.List(ctx, list, client.InNamespace(k.namespace)); err != nil {
 			return err
 		}
 		owned = append(owned, items(list)...)

@@ -25,7 +25,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-var largeProcedures = flag.Int("large.procedures", 5000, "how many procedures TestThousandsOfProcedures declares")
+var largeProcedures = flag.Int("large.procedures", 200, "how many procedures TestThousandsOfProcedures declares")
 
 // writes counts what an operator writes, by resource, but for the Leases that it renews all the time. What the API
 // server refused changed nothing and is counted by itself.
@@ -80,9 +80,10 @@ func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) {
 // Thousands of procedures in one cluster: what is there when the operator starts is published with one
 // write for each part of the snapshot, and each status is written a bounded number of times; an operator
 // that starts anew changes nothing at all; a change of one procedure is one snapshot and one status; and
-// many changes at once are few snapshots. The snapshot is larger than a ConfigMap. Times are printed and
-// not judged.
+// many changes at once are few snapshots. With the 5000 of `make test-long` the snapshot is larger than a
+// ConfigMap. Times are printed and not judged.
 func TestThousandsOfProcedures(t *testing.T) {
+	t.Parallel()
 	n := *largeProcedures
 	w := newQuietWorld(t)
 	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)

@@ -18,6 +18,7 @@ import (
 // From nothing to a procedure with callees: the objects that are made, the snapshot that is
 // published, the nudge, and the columns of kubectl get.
 func TestFromClusterToCallees(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	realm := w.realm("realm1", "realm1", "demo")

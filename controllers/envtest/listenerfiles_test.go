@@ -37,6 +37,7 @@ func (w *world) tlsSecret(name string) *corev1.Secret {
 // A certificate that cannot be used is told before somebody needs it, while the routers go on with the one
 // that they have; and no router that serves is stopped for one that is not there.
 func TestUnusableCertificate(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	k := w.startKubernetes("com.example.add")
 	defer k.stop()

@@ -14,6 +14,7 @@ import (
 
 // A renewed certificate makes the kubelets of all routers look at once, and the pod template stays.
 func TestRenewedCertificateReachesRouters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "certificate"}

@@ -15,6 +15,7 @@ import (
 // With partitionPolicy Majority the routers are told how many they are, those that still have to be
 // stopped included; the condition names those that are cut off; and nothing of it restarts a pod.
 func TestMajority(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	w.create(cluster, w.realm("realm1", "realm1", "demo"))

@@ -15,6 +15,7 @@ import (
 // they are heard, what they are told to serve, and how many procedures are ready, however many there are
 // without a series for each. It goes when the cluster does.
 func TestMetricsOfClusters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	w.create(cluster, w.cluster("other", 1), w.realm("realm1", "realm1", "demo"))

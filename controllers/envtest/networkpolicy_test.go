@@ -14,6 +14,7 @@ import (
 // The NetworkPolicy comes and goes with its mode, follows the spec, and comes back when somebody
 // deletes it.
 func TestNetworkPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	w.create(cluster)
@@ -45,6 +46,7 @@ func TestNetworkPolicy(t *testing.T) {
 
 // With mode: None a NetworkPolicy of somebody else stays, whatever its name is.
 func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	mine := &networkingv1.NetworkPolicy{ObjectMeta: w.meta("demo-router")}
 	cluster := w.cluster("demo", 0)
@@ -60,6 +62,7 @@ func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
 
 // What Kubernetes finds wrong in a peer is said in the status: the schema does not look into it.
 func TestNetworkPolicyThatIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	cluster.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/99"}}}

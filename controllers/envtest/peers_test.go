@@ -16,6 +16,7 @@ import (
 // Routers are told how many they are before there are more, and after there are fewer; and where they meet
 // without DNS. Nothing of it restarts a pod, or is a new snapshot.
 func TestRoutersAreToldOfOneAnother(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
 	w.create(cluster)

@@ -25,6 +25,7 @@ func admitted(t *testing.T, namespace string, template corev1.PodTemplateSpec) e
 // A namespace that enforces the Restricted Pod Security Standard takes the operator and its routers, with
 // all that a WampCluster can ask for. That the standard is enforced here is seen by a pod that it refuses.
 func TestRestrictedPodSecurity(t *testing.T) {
+	t.Parallel()
 	restricted := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
 	namespace := newNamespace(t, restricted)
 	g := NewWithT(t)

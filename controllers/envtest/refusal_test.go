@@ -13,6 +13,7 @@ import (
 // A list with an entry twice is answered by the API server as its own failure. It is told as what it is, and goes away
 // with a corrected spec. Another refusal is another event.
 func TestRepeatedEntryIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	cluster.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "one"}, {Name: "one"}}

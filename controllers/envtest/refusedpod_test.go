@@ -14,6 +14,7 @@ import (
 // Why Kubernetes does not make a pod stands in the WampCluster, in Kubernetes's words: nobody looks for the
 // StatefulSet's events at night. The operator may read them with the role that an installation gives it.
 func TestRefusedPod(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)
 	w.create(cluster, w.realm("realm1", "realm1", "demo"))

@@ -53,6 +53,7 @@ func (w *world) watchRights(user string, namespaces ...string) *rights.Watch {
 // An operator with a list of namespaces, one of which is gone with the operator's role, works in the others. It ends, to
 // be started anew, when it has its rights there again.
 func TestOneWatchedNamespaceIsGone(t *testing.T) {
+	t.Parallel()
 	w := newQuietWorld(t)
 	w.user = "operator-of-some"
 	gone := w.namespace + "-gone"
@@ -82,6 +83,7 @@ func TestOneWatchedNamespaceIsGone(t *testing.T) {
 // An operator that lost its ClusterRole is not ready, and names the rights that are missing; with its role it is ready
 // again.
 func TestWithoutRightsIsNotReady(t *testing.T) {
+	t.Parallel()
 	w := newQuietWorld(t)
 	user := "operator-of-all"
 	may := w.watchRights(user)

@@ -58,6 +58,7 @@ func (w *world) ready(cluster *v1alpha1.WampCluster) {
 // agree; an operator that is started in the middle goes on; and an image that cannot be had costs one
 // pod, which a corrected image replaces at once.
 func TestRollout(t *testing.T) {
+	t.Parallel()
 	const second, third = "example.com/wamp-router:2", "example.com/wamp-router:3"
 	w := newWorld(t)
 	k := w.startKubernetes("com.example.add")
@@ -117,6 +118,7 @@ func TestRollout(t *testing.T) {
 // A StatefulSet of an operator that left the replacement to Kubernetes is taken over: no pod is touched,
 // and what somebody else wrote into its template stays.
 func TestStatefulSetIsTakenOver(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
 	cluster := w.cluster("demo", 2)
@@ -146,6 +148,7 @@ func TestStatefulSetIsTakenOver(t *testing.T) {
 // Another version of the operator with the same router image touches nothing; with another router image
 // of its own the routers are replaced, of clusters that name none.
 func TestUpgradeOfTheOperator(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
 	cluster, named := w.cluster("demo", 2), w.cluster("named", 1)

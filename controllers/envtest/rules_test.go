@@ -44,6 +44,7 @@ func apply(t *testing.T, u *unstructured.Unstructured, namespace string, options
 
 // Every rule of the schema refuses what it is there for, and says what to write instead.
 func TestTheServerRefuses(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t, nil)
 	refused := documents(t, filepath.Join(testdata, "refused.yaml"))
 	for _, u := range refused {
@@ -61,6 +62,7 @@ func TestTheServerRefuses(t *testing.T) {
 }
 
 func TestTheServerAccepts(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t, nil)
 	var files []string
 	for _, folder := range []string{"", "people"} {
@@ -81,6 +83,7 @@ func TestTheServerAccepts(t *testing.T) {
 
 // What the chart's notes tell people to apply works as it stands there.
 func TestTheServerAcceptsTheNotes(t *testing.T) {
+	t.Parallel()
 	data, err := os.ReadFile(filepath.Join("..", "..", "charts", "wamp-operator", "templates", "NOTES.txt"))
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +108,7 @@ func TestTheServerAcceptsTheNotes(t *testing.T) {
 
 // The defaults of the schema are those of Default: a document means the same in a file.
 func TestDefaultsOfTheServer(t *testing.T) {
+	t.Parallel()
 	g := NewWithT(t)
 	namespace := newNamespace(t, nil)
 	for _, u := range documents(t, filepath.Join(testdata, "accepted.yaml")) {
@@ -157,6 +161,7 @@ func TestDefaultsOfTheServer(t *testing.T) {
 
 // What identifies a procedure or a realm stays; the sentence says how to get another one.
 func TestWhatCannotBeChanged(t *testing.T) {
+	t.Parallel()
 	g := NewWithT(t)
 	namespace := newNamespace(t, nil)
 	procedure := &v1alpha1.WampProcedure{
@@ -196,6 +201,7 @@ func TestWhatCannotBeChanged(t *testing.T) {
 
 // kubectl scale and autoscalers work on a WampCluster.
 func TestScale(t *testing.T) {
+	t.Parallel()
 	g := NewWithT(t)
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "scaled", Namespace: newNamespace(t, nil)}}
 	g.Expect(admin.Create(t.Context(), cluster)).To(Succeed())

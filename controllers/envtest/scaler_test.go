@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	. "github.com/onsi/gomega"
 	"google.golang.org/grpc"
@@ -121,6 +120,7 @@ func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error
 
 // The scaler answers KEDA with the calls of all routers, and reports the first one that waits at once.
 func TestScaler(t *testing.T) {
+	t.Parallel()
 	k := newKEDA(t)
 	add := k.procedure("add", "com.example.add", "demo", v1alpha1.InvokeRandom)
 	add.Spec.Concurrency = ptr.To[int32](4)
@@ -192,6 +192,7 @@ func TestScaler(t *testing.T) {
 
 // What is wrong in a trigger is named.
 func TestScalerRefusesTriggers(t *testing.T) {
+	t.Parallel()
 	k := newKEDA(t)
 	k.create(k.cluster("demo", 0), k.realm("realm1", "realm1", "demo"),
 		k.procedure("add", "com.example.add", "demo", v1alpha1.InvokeRandom),
@@ -224,6 +225,7 @@ func TestScalerRefusesTriggers(t *testing.T) {
 
 // A ScaledObject reads a procedure of another namespace only if the WampCluster allows its own.
 func TestScalerAcrossNamespaces(t *testing.T) {
+	t.Parallel()
 	other := newNamespace(t, nil)
 	k := newKEDA(t, other)
 	cluster := k.cluster("demo", 1)
@@ -245,6 +247,7 @@ func TestScalerAcrossNamespaces(t *testing.T) {
 
 // The Service of the scaler leads to the operator that leads, and nowhere when that has stopped.
 func TestScalerService(t *testing.T) {
+	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -274,7 +277,7 @@ func TestScalerService(t *testing.T) {
 	w.Expect(slice.OwnerReferences).To(HaveLen(1))
 	w.Expect(*slice.Ports[0].Port).To(Equal(int32(9443)))
 	w.stop()
-	w.Eventually(addresses, time.Second).Should(BeEmpty())
+	w.Eventually(addresses).Should(BeEmpty())
 
 	// A leader that stops late keeps the address of its successor.
 	w.scaler.Listener, err = net.Listen("tcp", "127.0.0.1:0")

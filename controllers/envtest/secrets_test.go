@@ -51,6 +51,7 @@ func (w *world) principals(name, uri, cluster string, tickets map[string]v1alpha
 // The keys that a realm names reach the routers, nothing else of the Secret does, and a change of it
 // is published and told of at once, without a restart of any router.
 func TestSecretsReachRouters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const hush, changed = "open-sesame", "open-barley"
 	secret := &corev1.Secret{ObjectMeta: w.meta("people"), StringData: map[string]string{"alice": hush, "other": "unasked"}}
@@ -122,6 +123,7 @@ func (w *world) expectNowhere(secrets ...string) {
 // What is missing is said in the realm's status, and goes away as soon as it is there; other realms
 // and the rest of the realm are served meanwhile.
 func TestMissingSecret(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	realm := w.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{
 		"alice": {Name: "people", Key: "alice"}, "bob": {Name: "Not A Name/..", Key: "bob"}})
@@ -162,6 +164,7 @@ func TestMissingSecret(t *testing.T) {
 // A realm of another namespace takes its Secrets from there, and another Secret of the same name is
 // none of its business.
 func TestSecretsOfTheRealmsNamespace(t *testing.T) {
+	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)
 	cluster := w.cluster("demo", 0)
@@ -181,6 +184,7 @@ func TestSecretsOfTheRealmsNamespace(t *testing.T) {
 
 // Callees of a pattern are those of the WampProcedure with that match, and of no other.
 func TestPatterns(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	exact := w.procedure("exact", "com.example", "demo", v1alpha1.InvokeFirst)
 	prefix := w.procedure("prefix", "com.example", "demo", v1alpha1.InvokeFirst)

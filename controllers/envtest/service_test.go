@@ -12,6 +12,7 @@ import (
 
 // A Service can be made one for load balancers and back again.
 func TestServiceForLoadBalancers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	cluster.Spec.Service = v1alpha1.ServiceShape{Type: corev1.ServiceTypeLoadBalancer,
@@ -39,6 +40,7 @@ func TestServiceForLoadBalancers(t *testing.T) {
 // Two families are taken where the Kubernetes cluster has them; asking for what it has not is a
 // condition that says so. The API server of these tests has IPv4 alone.
 func TestServiceFamilies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	cluster.Spec.Service.IPFamilyPolicy = corev1.IPFamilyPolicyPreferDualStack

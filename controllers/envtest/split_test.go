@@ -19,6 +19,7 @@ import (
 // others put beside a part is removed; an operator that starts anew finds all as it left it; and when the
 // snapshot fits into one ConfigMap again, the second is empty and the first as it was before.
 func TestSplitSnapshot(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
 	w.create(cluster, w.largeRealm("a", "demo"), w.largeRealm("b", "demo"))

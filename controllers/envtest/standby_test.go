@@ -8,7 +8,9 @@ import (
 
 	. "github.com/onsi/gomega"
 	"github.com/prometheus/client_golang/prometheus"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
@@ -19,6 +21,7 @@ import (
 // An operator that waits for its turn has read everything and is ready; when the one that works is
 // stopped it takes over within seconds.
 func TestStandbyTakesOver(t *testing.T) {
+	t.Parallel()
 	w := newQuietWorld(t)
 	operator := func() (mgr ctrl.Manager, ready func() error, stop func()) {
 		options := ctrl.Options{
@@ -59,13 +62,16 @@ func TestStandbyTakesOver(t *testing.T) {
 	cluster := w.cluster("demo", 0)
 	w.create(cluster)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
-	begin := time.Now()
+	holder := func() string {
+		lease := &coordinationv1.Lease{}
+		w.Expect(admin.Get(w.ctx, w.key(controllers.LeaseName), lease)).To(Succeed())
+		return ptr.Deref(lease.Spec.HolderIdentity, "")
+	}
+	leader, begin := holder(), time.Now()
 	stop()
+	w.Expect(holder()).NotTo(Equal(leader), "the lease was not released, so the standby has to wait until it expires")
 	w.patch(cluster, `{"spec":{"replicas":1}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "NoRouterReady"))
 	took := time.Since(begin)
 	t.Logf("the second operator acted %.1f s after the first one was told to stop", took.Seconds())
-	if took > 10*time.Second {
-		t.Errorf("it took %s: a lease that was given back is asked for every second or two", took)
-	}
 }

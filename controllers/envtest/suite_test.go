@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -29,13 +30,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
 const (
 	operatorUser = "wamp-operator-under-test"
 	routerImage  = "example.com/wamp-router:test"
 	// patient is for what takes a few reconciliations, also on a busy machine.
-	patient = 20 * time.Second
+	patient = 2 * time.Minute
 )
 
 var (
@@ -56,11 +58,15 @@ func run(m *testing.M) int {
 		fmt.Println("skipped: KUBEBUILDER_ASSETS does not name a folder with etcd and kube-apiserver; `make test-operator` builds both")
 		return 0
 	}
-	ctrl.SetLogger(logr.Discard())
-	environment := &envtest.Environment{
-		CRDDirectoryPaths:     []string{filepath.Join("..", "..", "config", "crd")},
-		ErrorIfCRDPathMissing: true,
+	testrun.Parallel(10)
+	// Trade memory for processor time, here and in the API server.
+	debug.SetGCPercent(300)
+	if err := os.Setenv("GOGC", "300"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
 	}
+	ctrl.SetLogger(logr.Discard())
+	environment := newEnvironment("10.0.0.0/16")
 	// As OpenShift does: who changes the owners of an object needs the right to delete it.
 	environment.ControlPlane.GetAPIServer().Configure().Append("enable-admission-plugins", "OwnerReferencesPermissionEnforcement")
 	var err error
@@ -73,7 +79,7 @@ func run(m *testing.M) int {
 			fmt.Fprintln(os.Stderr, "stopping the API server:", err)
 		}
 	}()
-	config.QPS, config.Burst = 500, 1000
+	config.QPS, config.DisableCompression = -1, true
 	if admin, err = client.New(config, client.Options{Scheme: controllers.NewScheme()}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -82,7 +88,27 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, "granting the operator its role:", err)
 		return 1
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	if err := startCache(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "watching the API server:", err)
+		return 1
+	}
 	return m.Run()
+}
+
+// newEnvironment returns an API server with the CRDs, whose Services get addresses of these ranges.
+func newEnvironment(services string) *envtest.Environment {
+	environment := &envtest.Environment{
+		CRDDirectoryPaths:        []string{filepath.Join("..", "..", "config", "crd")},
+		ErrorIfCRDPathMissing:    true,
+		CRDInstallOptions:        envtest.CRDInstallOptions{MaxTime: patient},
+		ControlPlaneStartTimeout: patient,
+		ControlPlaneStopTimeout:  patient,
+	}
+	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", services).
+		Set("enable-priority-and-fairness", "false") // the operators of all tests are one user
+	return environment
 }
 
 // grant returns the operator under test exactly the role that an installation gives it.
@@ -160,7 +186,8 @@ func newQuietWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{WithT: NewWithT(t), t: t, ctx: t.Context(), namespace: newNamespace(t, nil), routers: newRouters(t)}
 	w.SetDefaultEventuallyTimeout(patient)
-	w.SetDefaultEventuallyPollingInterval(20 * time.Millisecond)
+	w.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
+	w.SetDefaultConsistentlyPollingInterval(100 * time.Millisecond)
 	return w
 }
 

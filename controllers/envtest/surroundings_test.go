@@ -85,6 +85,7 @@ func (w *world) observed(cluster string) {
 // Sidecars leave alone what routers say to one another. The pods of a cluster that an earlier operator has made get the
 // annotations with the next image.
 func TestBesideSidecars(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
 	cluster.Spec.Pod.Annotations = map[string]string{"config.linkerd.io/skip-outbound-ports": "7946,7947,5432"}

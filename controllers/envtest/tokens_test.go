@@ -53,6 +53,7 @@ func newLoginServer(t *testing.T) *loginServer {
 // The keys of issuers reach the routers, also new ones, and stay there while an issuer is down and an
 // operator is replaced.
 func TestIssuerKeysReachRouters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	login := newLoginServer(t)
 	realm := w.realm("realm1", "realm1", "demo")
@@ -84,6 +85,7 @@ func TestIssuerKeysReachRouters(t *testing.T) {
 
 // What the routers are given verifies a token that the API server signs for a ServiceAccount.
 func TestServiceAccountKeysReachRouters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	realm := w.realm("realm1", "realm1", "demo")
 	realm.Spec.Roles = []v1alpha1.Role{{Name: "user"}}

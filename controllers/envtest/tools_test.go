@@ -20,6 +20,7 @@ type seen struct{ kstatus, argo string }
 // Tools that know nothing of this API read new objects as under way, those that are ready as such, and
 // those that somebody has to change as failed, of all kinds.
 func TestToolsReadTheConditions(t *testing.T) {
+	t.Parallel()
 	w := newQuietWorld(t)
 	inProgress, current, failed := seen{"InProgress", "Progressing"}, seen{"Current", "Healthy"}, seen{"Failed", "Degraded"}
 	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")

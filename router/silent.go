@@ -82,6 +82,9 @@ func (c watchedCallee) SetUnreachable(unreachable bool) {
 	}
 }
 
-func (c watchedCallee) PassOver() {
-	c.dealer.GiveUpCalls(func(registration wamp.ID) bool { return c.realm.handle.CanResend(registration, c.session.ID) })
+func (c watchedCallee) Replaceable() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
+func (c watchedCallee) PassOver()         { c.dealer.GiveUpCalls(c.canResend) }
+
+func (c watchedCallee) canResend(registration wamp.ID) bool {
+	return c.realm.handle.CanResend(registration, c.session.ID)
 }

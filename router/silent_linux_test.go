@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
@@ -19,14 +21,14 @@ import (
 )
 
 // joinOverLine returns a session, and a function that makes its socket drop all segments, or accept them again.
-func joinOverLine(t *testing.T, r *router.Router) (c *wamptest.Client, cut func(bool)) {
+func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Client, cut func(bool)) {
 	t.Helper()
 	nc, err := net.Dial("tcp", r.Address())
 	if err != nil {
 		t.Fatal(err)
 	}
 	dialer := transport.Dialer{NetDial: func(context.Context, string, string) (net.Conn, error) { return nc, nil }}
-	conn, err := dialer.Dial(t.Context(), "tcp://"+r.Address(), wamp.JSON)
+	conn, err := dialer.Dial(t.Context(), scheme+"://"+r.Address(), wamp.JSON)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +72,7 @@ func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 		t.Run("idempotent "+idempotent, func(t *testing.T) {
 			t.Parallel()
 			dev := startDeclaring(t, "invoke: first, idempotent: "+idempotent)
-			primary, cut := joinOverLine(t, dev.Routers[0])
+			primary, cut := joinOverLine(t, dev.Routers[0], "tcp")
 			registerBlocking(t, primary, "primary", 0)
 			near, far := join(t, dev, 0), join(t, dev, 1)
 			cut(true)
@@ -95,10 +97,33 @@ func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 	}
 }
 
+// No further call reaches the callee, so only pings or probes can show that its host is gone.
+func TestUnreachableDuringALongCall(t *testing.T) {
+	t.Parallel()
+	for _, scheme := range []string{"ws", "tcp"} {
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			dev := startDeclaring(t, "invoke: first, idempotent: true, concurrency: 1")
+			primary, cut := joinOverLine(t, dev.Routers[0], scheme)
+			invoked := make(chan *wamptest.Message, 2)
+			if _, err := primary.Register(uri, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { invoked <- m }); err != nil {
+				t.Fatal(err)
+			}
+			registerBlocking(t, join(t, dev, 1), "standby", 0)
+			caller := join(t, dev, 1)
+			running, waiting := caller.StartCall(uri), caller.StartCall(uri)
+			wamptest.Receive(t, invoked)
+			cut(true)
+			wantAnswerOf(t, caller, running, "standby")
+			wantAnswerOf(t, caller, waiting, "standby")
+		})
+	}
+}
+
 func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
 	t.Parallel()
 	dev := startDeclaring(t, "failover: {unreachableAfter: 2s}")
-	holder, cut := joinOverLine(t, dev.Routers[0])
+	holder, cut := joinOverLine(t, dev.Routers[0], "tcp")
 	if _, err := holder.Register(uri, nil, func(*wamptest.Message) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -118,5 +143,8 @@ func startDeclaring(t *testing.T, fields string) *router.Dev {
 	if err := os.WriteFile(path, []byte(routertest.OpenRealm+routertest.Procedure(uri, fields)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return start(t, 2, func(c *router.DevConfig) { c.Documents = []string{path} })
+	return start(t, 2, func(c *router.DevConfig) {
+		c.Documents = []string{path}
+		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.KeepAlive = &metav1.Duration{} } // must not help
+	})
 }

@@ -37,7 +37,7 @@ func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	cl.mu.Lock()
 	for id := range cl.invocations.All() {
 		inv := cl.invocations.Get(id)
-		if inv.pinned || !inv.caller.Open() || !canResend(inv.registration.id) {
+		if !inv.resendable(canResend) {
 			continue
 		}
 		if c := localState(inv.caller); c != nil {
@@ -53,6 +53,22 @@ func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 		answer.Lost = true
 		caller.Answer(answer)
 	}
+}
+
+// CanGiveUpCalls reports whether GiveUpCalls would find a call.
+func (cl *Client) CanGiveUpCalls(canResend func(registration wamp.ID) bool) bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			return true
+		}
+	}
+	return false
+}
+
+func (i *invocation) resendable(canResend func(registration wamp.ID) bool) bool {
+	return !i.pinned && i.caller.Open() && canResend(i.registration.id)
 }
 
 // WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.

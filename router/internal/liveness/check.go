@@ -9,6 +9,8 @@ const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
 	// counts from the ping, so a handler may block for all of it.
 	pingAfter = interval * 3 / 2
+	// elicitAfter is how long a replaceable callee goes without anything to acknowledge.
+	elicitAfter = 500 * time.Millisecond
 	// limitsEvery is how often the limits of a callee are read again.
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
@@ -21,7 +23,9 @@ type check struct {
 	limits    Limits
 	limitsAge time.Duration
 	acks      acks
-	received  uint32 // see socket.TCPState
+	received  uint32        // see socket.TCPState
+	idle      time.Duration // since a replaceable callee had something to acknowledge
+	probes    time.Duration // the last argument of ProbeEvery
 	pinged    bool
 	quiet     time.Duration // since the ping, or else since the last input
 }
@@ -29,7 +33,8 @@ type check struct {
 // run checks the callee once, and reports whether it needs another check.
 func (c *check) run(elapsed time.Duration) bool {
 	if c.conn.Watch() != c.Watch {
-		c.setLimits(Limits{}) // the connection may get another session
+		c.acks = acks{}
+		c.probeEvery(0) // the connection may get another session
 		return false
 	}
 	// The order matters: output that the next lines miss wakes the Watch again.
@@ -38,9 +43,11 @@ func (c *check) run(elapsed time.Duration) bool {
 	state, isTCP := c.conn.TCPState()
 	pending := wasWoken || isTCP && (queued || state.InFlight || state.Unsent)
 	if c.limitsAge += elapsed; c.limitsAge >= limitsEvery || !pending && c.limits == (Limits{}) {
-		c.setLimits(c.callee.Limits())
+		c.limits, c.limitsAge = c.callee.Limits(), 0
 	}
+	replaceable := isTCP && !pending && c.callee.Replaceable()
 	if isTCP {
+		c.elicit(replaceable, elapsed)
 		before := c.acks.unreachable
 		if c.acks.observe(state, elapsed); c.acks.unreachable != before {
 			c.callee.SetUnreachable(c.acks.unreachable)
@@ -57,14 +64,33 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.conn.Drop(why)
 		return false
 	}
-	return pending || c.acks.unreachable || c.limits != (Limits{}) || !c.state.CompareAndSwap(checked, resting)
+	return pending || replaceable || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
+		!c.state.CompareAndSwap(checked, resting)
 }
 
-func (c *check) setLimits(next Limits) {
-	if next.Unreachable != c.limits.Unreachable {
-		c.conn.ProbeEvery(next.Unreachable / probesPerLimit)
+// elicit gives the host something to acknowledge. Otherwise it could fail unnoticed while the callee is idle
+// or works on a long call.
+func (c *check) elicit(replaceable bool, elapsed time.Duration) {
+	probes := c.limits.Unreachable / probesPerLimit
+	switch c.idle += elapsed; {
+	case !replaceable:
+		c.idle = 0
+	case c.idle < elicitAfter:
+	case c.conn.CanPing(): // unlike a probe, a ping is retransmitted quickly
+		c.idle = 0
+		c.conn.Ping()
+	default:
+		probes = elicitAfter
 	}
-	c.limits, c.limitsAge = next, 0
+	c.probeEvery(probes)
+}
+
+func (c *check) probeEvery(interval time.Duration) {
+	// With the default count, the kernel would end a connection that has just missed many probes.
+	if interval != c.probes && (interval != 0 || !c.acks.waiting) {
+		c.probes = interval
+		c.conn.ProbeEvery(interval)
+	}
 }
 
 // ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received

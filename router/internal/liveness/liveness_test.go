@@ -70,6 +70,7 @@ func (p *peer) SetRawSocketPings(bool)   {}
 func (p *peer) CanPing() bool            { return !p.noPings }
 func (p *peer) Ping()                    { time.AfterFunc(p.pongAfter, p.Watch().Input) }
 func (p *peer) Limits() Limits           { return p.limits }
+func (p *peer) Replaceable() bool        { return false }
 func (p *peer) PassOver()                {}
 
 func (p *peer) TCPState() (socket.TCPState, bool) {

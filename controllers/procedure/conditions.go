@@ -14,13 +14,16 @@ import (
 
 // Reasons of conditions.
 const (
-	ReasonCalleeRegistered = "CalleeRegistered"
-	ReasonNoCallee         = "NoCallee"
-	ReasonPolicyDiffers    = "PolicyDiffers"
-	ReasonStandbysThere    = "StandbysThere"
-	ReasonStandbyMissing   = "StandbyMissing"
-	ReasonSingleCallee     = "SingleCallee"
-	ReasonReady            = "Ready"
+	ReasonCalleeRegistered   = "CalleeRegistered"
+	ReasonNoCallee           = "NoCallee"
+	ReasonPolicyDiffers      = "PolicyDiffers"
+	ReasonStandbysThere      = "StandbysThere"
+	ReasonStandbyMissing     = "StandbyMissing"
+	ReasonSingleCallee       = "SingleCallee"
+	ReasonCalleesUnreachable = "CalleesUnreachable"
+	ReasonFailoverIgnored    = "FailoverIgnored"
+	ReasonMajorityRequired   = "MajorityRequired"
+	ReasonReady              = "Ready"
 )
 
 // ReasonCalleeEjected is the reason of an event; see ejection.
@@ -31,6 +34,9 @@ type observation struct {
 	attachment.Facts
 	procedure *v1alpha1.WampProcedure
 	live      routerstate.Procedure
+	// These are set for a procedure with spec.failover: a router does not know that field, and the cluster
+	// has partitionPolicy Majority.
+	failoverIgnored, majority bool
 }
 
 // programmed returns whether every router that is ready serves this generation, and the callees have
@@ -41,6 +47,15 @@ func programmed(o observation) conditions.State {
 		return conditions.False(ReasonPolicyDiffers, fmt.Sprintf(
 			"The callees registered with invoke: %s: register them again with invoke: %s, or declare invoke: %s.",
 			o.live.Invoke, declared, o.live.Invoke))
+	}
+	switch f := o.procedure.Spec.Failover; {
+	case f == nil || !state.IsTrue():
+	case o.failoverIgnored:
+		return conditions.False(ReasonFailoverIgnored, fmt.Sprintf(
+			"A router ignores spec.failover: upgrade the routers of WampCluster %s to 0.3.0 or later.", o.Cluster))
+	case f.Exclusive && !o.majority:
+		return conditions.False(ReasonMajorityRequired, fmt.Sprintf(
+			"failover.exclusive does not hold in a split: set partitionPolicy: Majority in WampCluster %s.", o.Cluster))
 	}
 	return state
 }
@@ -56,7 +71,7 @@ func resolvedRefs(o observation) conditions.State {
 	return o.ResolvedRefs
 }
 
-// available returns whether a callee is registered.
+// available returns whether a callee is registered and reachable.
 func available(o observation) conditions.State {
 	switch {
 	case !o.Accepted.IsTrue():
@@ -72,6 +87,9 @@ func available(o observation) conditions.State {
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
 			"No callee has registered %s in the realm %s: start a callee that registers it with %sinvoke: %s.",
 			o.procedure.Spec.URI, o.procedure.Spec.Realm, matchOption(o.procedure), o.procedure.Spec.Invoke))
+	case o.live.Unreachable() == len(o.live.Callees):
+		return conditions.False(ReasonCalleesUnreachable,
+			"No callee's host acknowledges TCP: check the nodes and the network of the callees in status.calleeList.")
 	}
 	return conditions.True(ReasonCalleeRegistered, "A callee is registered.")
 }
@@ -97,6 +115,10 @@ func redundant(o observation) conditions.State {
 		return conditions.True(ReasonSingleCallee,
 			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
 	}
+	if silent := o.live.Unreachable(); silent > 0 && callees-silent <= standbys {
+		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+			"%d of %d callees are reachable: find the unreachable ones in status.calleeList.", callees-silent, 1+standbys))
+	}
 	if missing := 1 + standbys - callees; missing > 0 {
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
 			"%d of %d callees are registered: start %d more.", callees, 1+standbys, missing))
@@ -105,10 +127,10 @@ func redundant(o observation) conditions.State {
 }
 
 // stalled returns whether only a change by the user helps: the procedure is not accepted, a
-// reference is not resolved, or its callees keep another policy.
+// reference is not resolved, its callees keep another policy, or exclusive lacks its partition policy.
 func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 	var differs *conditions.State
-	if programmed.Reason == ReasonPolicyDiffers {
+	if programmed.Reason == ReasonPolicyDiffers || programmed.Reason == ReasonMajorityRequired {
 		differs = &programmed
 	}
 	return conditions.Stalled(conditions.IfFalse(accepted), conditions.IfFalse(resolved), differs)

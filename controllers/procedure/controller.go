@@ -11,7 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
@@ -55,6 +57,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if facts.Accepted.IsTrue() && (facts.Reachability == routerstate.Reachable) {
 		o.live, _ = r.Watcher.Procedure(facts.Cluster, snapshot.ProcedureKeyOf(p))
 	}
+	if p.Spec.Failover != nil && facts.Accepted.IsTrue() {
+		var cluster v1alpha1.WampCluster
+		if err := r.Client.Get(ctx, facts.Cluster, &cluster); err != nil {
+			return ctrl.Result{}, client.IgnoreNotFound(err)
+		}
+		o.majority = cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority
+		o.failoverIgnored = r.Watcher.View(facts.Cluster).IgnoresFailover()
+	}
 	next := status(o, r.Now())
 	if equality.Semantic.DeepEqual(next, p.Status) {
 		return ctrl.Result{}, nil
@@ -64,11 +74,22 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		WithResourceVersion(p.ResourceVersion).
 		WithStatus(ssa.Convert[applyconfiguration.WampProcedureStatusApplyConfiguration](next))
 	result, err := attachment.Write(ctx, r.Client, r.Events, v1alpha1.KindWampProcedure, p, desired, p.Status.Conditions, next.Conditions)
-	if e := ejection(&p.Status, &next); e != nil && err == nil && result.IsZero() {
+	if err != nil || !result.IsZero() {
+		return result, err
+	}
+	if e := ejection(&p.Status, &next); e != nil {
 		conditions.Emit(r.Events, p, nil, *e)
 	}
-	return result, err
+	for _, e := range activeEvents(&p.Status, o.live.ActiveChanges) {
+		conditions.Emit(r.Events, p, nil, e)
+	}
+	return result, nil
 }
+
+// clusterChanged passes the creation and the deletion of a WampCluster, and a change of its partition policy.
+var clusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	return e.ObjectOld.(*v1alpha1.WampCluster).Spec.PartitionPolicy != e.ObjectNew.(*v1alpha1.WampCluster).Spec.PartitionPolicy
+}}
 
 // SetupWithManager wires what wakes the reconciler.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
@@ -78,7 +99,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// Its own writes wake it, too: what it decided from a status that was not the last one, because the
 		// cache lags, is decided again.
 		For(&v1alpha1.WampProcedure{}).
-		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(attachment.ClusterGone)).
+		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(clusterChanged)).
 		WatchesRawSource(r.Resolver.Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
 		Complete(r)
 }

@@ -1,6 +1,7 @@
 package procedure
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -32,6 +33,11 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 		backed = keep(p, v1alpha1.ConditionRedundant, backed)
 	} else {
 		listCallees(&out, o.live)
+		out.ActiveInstance = cmp.Or(out.ActiveInstance, out.ActiveCallee)
+		out.LastActiveChange = p.Status.LastActiveChange.DeepCopy()
+		if changes := newChanges(&p.Status, o.live.ActiveChanges); len(changes) > 0 {
+			out.LastActiveChange = activeChange(changes[len(changes)-1])
+		}
 	}
 	resolved := resolvedRefs(o)
 	out.Conditions = conditions.Merge(p.Status.Conditions, p.Generation, now,
@@ -55,12 +61,18 @@ func listCallees(out *v1alpha1.WampProcedureStatus, live routerstate.Procedure) 
 	}
 	out.Registration = int64(live.Registration)
 	out.Callees = int32(len(live.Callees))
+	out.UnreachableCallees = int32(live.Unreachable())
 	out.EjectedCallees = int32(live.Ejected())
 	for _, callee := range live.Callees[:min(len(live.Callees), v1alpha1.MaxListedCallees)] {
 		one := v1alpha1.CalleeStatus{
-			Replica: callee.Replica,
-			Session: int64(callee.Session),
-			Stamp:   int64(callee.Stamp),
+			Replica:     callee.Replica,
+			Session:     int64(callee.Session),
+			Stamp:       int64(callee.Stamp),
+			Instance:    callee.Instance,
+			AuthID:      callee.AuthID,
+			Address:     callee.Address,
+			Unreachable: callee.Unreachable,
+			Away:        callee.Away,
 		}
 		if callee.EjectedUntil != 0 {
 			one.EjectedUntil = ptr.To(metav1.Unix(callee.EjectedUntil, 0))
@@ -70,6 +82,7 @@ func listCallees(out *v1alpha1.WampProcedureStatus, live routerstate.Procedure) 
 	out.ActiveCallee = "all"
 	if active := live.Active(); active != nil {
 		out.ActiveCallee = fmt.Sprintf("%s/%d", active.Replica, active.Session)
+		out.ActiveInstance, out.Term = active.Name(), int64(live.Term)
 	}
 }
 

@@ -125,8 +125,8 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		if changed, heard = next.fold(line); !heard {
 			return
 		}
-		if !r.connected {
-			// So far its callees were those that others reported: any may differ.
+		if !r.connected || before.Minority != next.replica.Minority || len(before.Members) != len(next.replica.Members) {
+			// Its report has another weight in the merge now: any procedure may differ.
 			changed = append(changed, slices.Collect(maps.Keys(next.procedures))...)
 		}
 		change.Procedures = changed
@@ -160,11 +160,12 @@ func (c *cluster) update(f func(*Change)) {
 		c.mu.Unlock()
 		return
 	}
-	before, hashes := c.reachability, c.hashes()
+	before := c.viewLocked()
 	f(&change)
 	c.updateReachability()
-	after := c.hashes()
-	if c.reachability != before || (len(hashes) == 0) != (len(after) == 0) {
+	now := c.viewLocked()
+	hashes, after := before.ServingHashes(), now.ServingHashes()
+	if now.Reachability != before.Reachability || (len(hashes) == 0) != (len(after) == 0) || now.IgnoresFailover() != before.IgnoresFailover() {
 		change.All, change.Replicas = true, true
 	}
 	change.Hashes = differing(hashes, after)
@@ -212,11 +213,6 @@ func (c *cluster) startDeadline() {
 		})
 	})
 	c.deadline = deadline
-}
-
-// hashes returns the documents that routers serve, by replica.
-func (c *cluster) hashes() map[string]string {
-	return c.viewLocked().ServingHashes()
 }
 
 func (c *cluster) view() View {

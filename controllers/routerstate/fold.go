@@ -93,6 +93,7 @@ func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bo
 	slices.SortFunc(out.Callees, func(a, b v1alpha1.RouterCalleeState) int {
 		return cmp.Or(cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.Replica, b.Replica), cmp.Compare(a.Session, b.Session))
 	})
+	out.mergeActive(key, reports)
 	return out, len(out.Callees) > 0
 }
 
@@ -101,7 +102,8 @@ func keyOf(p v1alpha1.RouterProcedureState) snapshot.ProcedureKey {
 }
 
 func equal(a, b v1alpha1.RouterProcedureState) bool {
-	return a.Invoke == b.Invoke && a.Registration == b.Registration && slices.Equal(a.Callees, b.Callees)
+	return a.Invoke == b.Invoke && a.Registration == b.Registration && slices.Equal(a.Callees, b.Callees) &&
+		a.Active == b.Active && a.Term == b.Term && slices.Equal(a.ActiveChanges, b.ActiveChanges)
 }
 
 func sortedNames(reports map[string]*report) []string {

@@ -73,6 +73,9 @@ type Procedure struct {
 	Invoke       v1alpha1.InvocationPolicy
 	// Callees in the order of the list.
 	Callees []v1alpha1.RouterCalleeState
+	// ActiveStamp, Term and ActiveChanges are Active, Term and ActiveChanges of v1alpha1.RouterProcedureState.
+	ActiveStamp, Term uint64
+	ActiveChanges     []v1alpha1.RouterActiveChange
 }
 
 // Active returns the callee that gets the calls, where the policy chooses one: single, first and last. It
@@ -82,11 +85,14 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 		return nil
 	}
 	callees := slices.Clone(p.Callees)
+	if at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == p.ActiveStamp }); at >= 0 && p.ActiveStamp != 0 {
+		return &callees[at]
+	}
 	if p.Invoke == v1alpha1.InvokeLast {
 		slices.Reverse(callees)
 	}
 	// Routers that have just lost a callee may report that all others are ejected.
-	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 }))]
+	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable }))]
 }
 
 // Ejected returns how many callees are ejected.
@@ -104,8 +110,8 @@ type Change struct {
 	Cluster types.NamespacedName
 	// Replicas reports that the state of a router has changed.
 	Replicas bool
-	// All reports that the Reachability has changed, or whether any router serves. Every status of the
-	// cluster may be affected.
+	// All reports that the Reachability has changed, or whether any router serves or ignores failover.
+	// Every status of the cluster may be affected.
 	All bool
 	// Hashes are hashes of documents that routers serve, or served until now.
 	Hashes []string

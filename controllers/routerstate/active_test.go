@@ -1,0 +1,31 @@
+package routerstate
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+func TestActiveCalleeIsThatOfTheMajority(t *testing.T) {
+	state := func(minority bool, active uint64) *v1alpha1.RouterState {
+		return &v1alpha1.RouterState{Complete: true, Router: &v1alpha1.RouterReplicaState{Minority: minority}, Procedures: []v1alpha1.RouterProcedureState{{
+			Invoke: v1alpha1.InvokeFirst, Active: active, Term: 10 * active,
+			Callees: []v1alpha1.RouterCalleeState{{Stamp: 1, Replica: "a"}, {Stamp: 2, Replica: "c"}},
+		}}}
+	}
+	p := Merge(map[string]*v1alpha1.RouterState{"a": state(true, 1), "b": state(false, 0), "c": state(false, 2)})[snapshot.ProcedureKey{}]
+	if p.Active().Replica != "c" || p.Term != 20 {
+		t.Errorf("%+v is active in term %d, want the callee at c in term 20", p.Active(), p.Term)
+	}
+}
+
+func TestIgnoresFailover(t *testing.T) {
+	const rest = " of procedure a/b is not known to this version of the router and has no effect: upgrade the router"
+	for warnings, want := range map[string]bool{"": false, "spec.other" + rest: false, "spec.other" + rest + "\nspec.failover" + rest: true} {
+		state := &v1alpha1.RouterReplicaState{Ready: true, Documents: v1alpha1.RouterDocumentsState{Warnings: warnings}}
+		if got := (View{Replicas: map[string]Replica{"a": {Believed: true, State: state}}}).IgnoresFailover(); got != want {
+			t.Errorf("%q: %v", warnings, got)
+		}
+	}
+}

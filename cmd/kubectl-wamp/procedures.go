@@ -22,6 +22,7 @@ func proceduresCommand(p *plugin) *cobra.Command {
   ACTIVE   the callee that receives the calls, as router/session; all if the policy shares
            them (roundrobin, random); or none
   ROUTERS  the routers that the callees are connected to, with the number of callees
+  INSTANCE the instance of the active callee, else its authid and address
   NOTE     not declared; no callee; declared with another policy; or the condition of the
            WampProcedure that is not met`,
 		Example: `  kubectl wamp procedures demo --realm realm1
@@ -54,7 +55,9 @@ func calleesCommand(p *plugin) *cobra.Command {
   AUTHID      the authid of the callee
   REGISTERED  the approximate time since the registration
   CALLS       active (receives all calls), standby (takes over), next (receives the next
-              call of the rotation), in turn, or any (random)
+              call of the rotation), in turn, any (random), ejected, unreachable (its host is
+              silent), or away (its place is kept while it reconnects)
+  INSTANCE    the instance of the callee, else its address
 
 The realm and the kind of match can be omitted if only one procedure matches.`,
 		Example: `  kubectl wamp callees demo com.example.add

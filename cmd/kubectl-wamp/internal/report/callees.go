@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -21,6 +22,8 @@ type Callees struct {
 	Registration uint64                    `json:"registration,omitempty"`
 	// Declared is the WampProcedure, as namespace/name.
 	Declared string `json:"declared,omitempty"`
+	// Term is that of the active callee of a procedure with failover.
+	Term uint64 `json:"term,omitempty"`
 	// Dealer is the replica that deals the turns of a rotation; empty when there is none, or it was not
 	// heard.
 	Dealer string   `json:"dealer,omitempty"`
@@ -37,9 +40,13 @@ type Callee struct {
 	Session  uint64 `json:"session"`
 	AuthID   string `json:"authid,omitempty"`
 	AuthRole string `json:"authrole,omitempty"`
+	// Instance is the name of the callee, if it has one, and Address where it connected from.
+	Instance string `json:"instance,omitempty"`
+	Address  string `json:"address,omitempty"`
 	// Registered is about when it did.
 	Registered time.Time `json:"registered"`
-	// Calls is active (it gets all of them), standby, next (the next turn is its), in turn, any, or ejected.
+	// Calls is active (it gets all of them), standby, next (the next turn is its), in turn, any, ejected,
+	// unreachable, or away (its place is kept).
 	Calls string `json:"calls"`
 	// EjectedUntil is when an ejected callee gets calls again.
 	EjectedUntil *time.Time `json:"ejectedUntil,omitempty"`
@@ -82,7 +89,7 @@ func NewCallees(c *routers.Cluster, key snapshot.ProcedureKey, details map[strin
 	p := newProcedure(key, live, declared)
 	out := &Callees{
 		Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: p.Policy, Registration: live.Registration, Declared: p.Declared,
-		Items: []Callee{}, now: now,
+		Term: live.Term, Items: []Callee{}, now: now,
 	}
 	for _, note := range p.Notes {
 		if declared != nil && note != p.ejections() {
@@ -104,6 +111,11 @@ func NewCallees(c *routers.Cluster, key snapshot.ProcedureKey, details map[strin
 	if p.Ejected > 0 {
 		out.Notes = append(out.Notes, "An ejected callee failed several calls in a row (spec.outlierDetection). Look at its log.")
 	}
+	if n := len(live.ActiveChanges); n > 0 && live.ActiveChanges[n-1].From != "" {
+		last := live.ActiveChanges[n-1]
+		out.Notes = append(out.Notes, fmt.Sprintf("Last change of the active callee: from %s to %s (%s), %s ago.",
+			last.From, cmp.Or(last.To, "none"), last.Cause, ago(now, time.UnixMicro(last.At))))
+	}
 	selection := selectionOf(declared)
 	ownRotation := declared != nil && declared.Spec.Rotation == v1alpha1.RotationReplica || selection != ""
 	next, active := nextTurn(live.Callees, lastTurn), live.Active()
@@ -111,13 +123,20 @@ func NewCallees(c *routers.Cluster, key snapshot.ProcedureKey, details map[strin
 		who := sessions[callee.Session]
 		item := Callee{
 			Place: i + 1, Replica: callee.Replica, Session: callee.Session, AuthID: who.AuthID, AuthRole: who.AuthRole,
-			Registered: time.UnixMicro(int64(callee.Stamp)), Calls: "standby",
+			Registered: time.UnixMicro(int64(callee.Stamp)), Calls: "standby", Instance: callee.Instance, Address: callee.Address,
 		}
 		switch {
+		case callee.Away:
+			item.Calls = "away"
+		case callee.Unreachable:
+			item.Calls = "unreachable"
 		case callee.EjectedUntil != 0:
 			until := time.Unix(callee.EjectedUntil, 0)
 			item.EjectedUntil = &until
 			item.Calls = fmt.Sprintf("ejected for %v", max(0, until.Sub(now).Round(time.Second)))
+			if now.Sub(until) > time.Second {
+				item.Calls = "ejected until it responds"
+			}
 		case selection == v1alpha1.SelectByKey:
 			item.Calls = "by key"
 		case selection == v1alpha1.SelectLeastBusy:
@@ -158,7 +177,7 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 // nextTurn is the place of the first callee with a larger stamp than the last turn's, else the first. Ejected
 // callees have no turn.
 func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
-	takes := func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 }
+	takes := func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable }
 	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && takes(c) })
 	if at < 0 {
 		at = slices.IndexFunc(callees, takes)
@@ -184,9 +203,10 @@ func (c *Callees) Write(w io.Writer) error {
 		for _, one := range c.Items {
 			rows = append(rows, []string{
 				fmt.Sprint(one.Place), one.Replica, fmt.Sprint(one.Session), one.AuthID, one.AuthRole, ago(c.now, one.Registered), one.Calls,
+				cmp.Or(one.Instance, one.Address),
 			})
 		}
-		if err := table(w, []string{"PLACE", "ROUTER", "SESSION", "AUTHID", "ROLE", "REGISTERED", "CALLS"}, rows); err != nil {
+		if err := table(w, []string{"PLACE", "ROUTER", "SESSION", "AUTHID", "ROLE", "REGISTERED", "CALLS", "INSTANCE"}, rows); err != nil {
 			return err
 		}
 	}

@@ -44,6 +44,10 @@ type Procedure struct {
 	Ejected int `json:"ejected,omitempty"`
 	// Active is the callee that gets the calls, as replica/session; all where they are shared; none.
 	Active string `json:"active"`
+	// ActiveInstance names that callee: its instance, else authid@address.
+	ActiveInstance string `json:"activeInstance,omitempty"`
+	// Unreachable is the number of callees whose host does not acknowledge TCP.
+	Unreachable int `json:"unreachable,omitempty"`
 	// Hosts are the replicas that callees are connected to.
 	Hosts []Host `json:"hosts,omitempty"`
 	// Declared is the WampProcedure, as namespace/name.
@@ -121,6 +125,12 @@ func newProcedure(key snapshot.ProcedureKey, live routerstate.Procedure, declare
 	slices.SortFunc(p.Hosts, func(a, b Host) int {
 		return cmp.Or(len(a.Replica)-len(b.Replica), strings.Compare(a.Replica, b.Replica))
 	})
+	if c := live.Active(); c != nil {
+		p.ActiveInstance = c.Name()
+	}
+	if p.Unreachable = live.Unreachable(); p.Unreachable > 0 {
+		p.Notes = append(p.Notes, fmt.Sprintf("%d of %s unreachable", p.Unreachable, plural(p.Callees, "callee")))
+	}
 	if declared == nil {
 		p.Notes = append(p.Notes, "not declared")
 		return p
@@ -186,10 +196,10 @@ func (p *Procedures) Write(w io.Writer) error {
 	for _, one := range p.Items {
 		rows = append(rows, []string{
 			one.Realm, one.URI, string(one.Match), string(one.Policy), fmt.Sprint(one.Callees), one.Active, hosts(one.Hosts),
-			one.Declared, strings.Join(one.Notes, ", "),
+			one.Declared, one.ActiveInstance, strings.Join(one.Notes, ", "),
 		})
 	}
-	head := []string{"REALM", "URI", "MATCH", "POLICY", "CALLEES", "ACTIVE", "ROUTERS", "DECLARED", "NOTE"}
+	head := []string{"REALM", "URI", "MATCH", "POLICY", "CALLEES", "ACTIVE", "ROUTERS", "DECLARED", "INSTANCE", "NOTE"}
 	if err := table(w, head, rows); err != nil {
 		return err
 	}

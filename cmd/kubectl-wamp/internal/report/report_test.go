@@ -30,6 +30,12 @@ func TestWhatIsPrinted(t *testing.T) {
 	first := snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.primary", Match: "exact"}
 	rotation := snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
 	billing := &broken().Procedures[1]
+	failedOver := healthy()
+	primary := &failedOver.States["demo-0"].Procedures[0]
+	primary.Callees[0].Instance, primary.Callees[0].Unreachable, primary.Callees[1].Instance = "billing-0", true, "billing-1"
+	primary.Active, primary.ActiveChanges = primary.Callees[1].Stamp, []v1alpha1.RouterActiveChange{
+		{At: now.Add(-time.Minute).UnixMicro(), From: "billing-0", To: "billing-1", Cause: v1alpha1.CauseUnreachable},
+	}
 	ejecting := healthy()
 	ejecting.States["demo-0"].Procedures[0].Callees[0].EjectedUntil = now.Add(25 * time.Second).Unix() // all routers share the list
 	for name, r := range map[string]interface{ Write(io.Writer) error }{
@@ -45,6 +51,9 @@ func TestWhatIsPrinted(t *testing.T) {
 		"status-ejecting":     NewStatus(ejecting, now),
 		"procedures-ejecting": NewProcedures(ejecting, Filter{}),
 		"callees-ejecting":    NewCallees(ejecting, first, details(ejecting, first, 0), now),
+		"status-failover":     NewStatus(failedOver, now),
+		"procedures-failover": NewProcedures(failedOver, Filter{}),
+		"callees-failover":    NewCallees(failedOver, first, details(failedOver, first, 0), now),
 		"callees-none":        NewCallees(broken(), snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.billing", Match: "exact"}, nil, now),
 		"explain-ready":       NewExplanation(&healthy().Procedures[0], healthy(), nil),
 		"explain-nocallee":    NewExplanation(billing, broken(), nil),

@@ -78,10 +78,13 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		p := &c.Procedures[i]
 		s.Procedures.add(p.Namespace+"/"+p.Name, p.Status.Conditions, p.Generation)
 	}
-	var ejected []string
+	var ejected, unreachable []string
 	for _, p := range NewProcedures(c, Filter{}).Items {
 		if p.Ejected > 0 {
 			ejected = append(ejected, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Ejected, p.Callees))
+		}
+		if p.Unreachable > 0 {
+			unreachable = append(unreachable, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Unreachable, p.Callees))
 		}
 		if p.Callees > 0 {
 			s.Registered++
@@ -89,6 +92,9 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 				s.Undeclared++
 			}
 		}
+	}
+	if len(unreachable) > 0 {
+		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See kubectl wamp callees.", some(unreachable, 4)))
 	}
 	if len(ejected) > 0 {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+

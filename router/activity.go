@@ -13,6 +13,9 @@ import (
 // Activity implements admin.Source.
 func (r *Router) Activity(registrations []uint64) v1alpha1.RouterActivity {
 	sum := r.realms.totals()
+	results, failures := r.http.Answered()
+	sum.results += results
+	sum.failures += failures
 	out := v1alpha1.RouterActivity{Replica: r.replica(), Calls: sum.results + sum.failures, Errors: sum.failures}
 	for _, h := range r.realms.all() {
 		calls, _ := h.dealer.OpenCalls()

@@ -290,7 +290,7 @@ func (h *hub) choose() {
 // apply shows a procedure as the speaker has it.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 	last := h.registered[key]
-	if last.Invoke == next.Invoke && slices.Equal(last.Callees, next.Callees) {
+	if last.Invoke == next.Invoke && last.Active == next.Active && slices.Equal(last.Callees, next.Callees) {
 		return
 	}
 	for _, c := range last.Callees {

@@ -26,6 +26,10 @@ type Event struct {
 	Procedure *Key   `json:"procedure,omitempty"`
 	Replica   string `json:"replica"`
 	Session   uint64 `json:"session,omitempty"`
+	// Callee is the one that joined, left or took over.
+	Callee *v1alpha1.RouterCalleeState `json:"callee,omitempty"`
+	// Cause is the reason for a take-over, if the router reports it.
+	Cause v1alpha1.ActiveCause `json:"cause,omitempty"`
 	// From is the callee that had the calls before a take-over.
 	From *v1alpha1.RouterCalleeState `json:"from,omitempty"`
 	// Milliseconds is how long the take-over took: from the first sign that the former callee was gone until
@@ -107,19 +111,22 @@ func (j *journal) prune() {
 func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	for _, c := range last.Callees {
 		if !listed(next.Callees, c) {
-			h.journal.add(Event{Kind: "left", Procedure: &key, Replica: c.Replica, Session: c.Session})
+			h.journal.add(Event{Kind: "left", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})
 		}
 	}
 	for _, c := range next.Callees {
 		if !listed(last.Callees, c) {
-			h.journal.add(Event{Kind: "joined", Procedure: &key, Replica: c.Replica, Session: c.Session})
+			h.journal.add(Event{Kind: "joined", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})
 		}
 	}
 	from, to := active(last), active(next)
-	if from == nil || to == nil || from.Stamp == to.Stamp {
+	if from == nil || to == nil || from.Stamp == to.Stamp || from.Away && from.Instance == to.Instance {
 		return
 	}
-	e := h.journal.add(Event{Kind: "takeover", Procedure: &key, Replica: to.Replica, Session: to.Session, From: from})
+	e := h.journal.add(Event{Kind: "takeover", Procedure: &key, Replica: to.Replica, Session: to.Session, Callee: to, From: from})
+	if n := len(next.ActiveChanges); n > 0 && next.ActiveChanges[n-1].ToStamp == to.Stamp {
+		e.Cause = next.ActiveChanges[n-1].Cause
+	}
 	if !listed(next.Callees, *from) {
 		e.measured, e.Milliseconds = true, h.duration(e)
 	}
@@ -138,6 +145,10 @@ func active(p v1alpha1.RouterProcedureState) *v1alpha1.RouterCalleeState {
 		return nil
 	}
 	order := slices.Clone(p.Callees)
+	if at := slices.IndexFunc(order, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == p.Active }); at >= 0 {
+		return &order[at]
+	}
+	// Routers before 0.3.0 do not report it.
 	if p.Invoke == v1alpha1.InvokeLast {
 		slices.Reverse(order)
 	}

@@ -90,6 +90,8 @@ type procedureView struct {
 	Declared     string                       `json:"declared,omitempty"`
 	Note         string                       `json:"note,omitempty"`
 	Rule         string                       `json:"rule,omitempty"`
+	// Active is the stamp of the callee that gets all calls, or 0.
+	Active uint64 `json:"active,omitempty"`
 }
 
 // activityView is what changes with calls: the counters of the replicas, and the rotations on the screen.
@@ -161,6 +163,9 @@ func (h *hub) procedure(key Key) procedureView {
 	out := procedureView{
 		Key: key, Invoke: state.Invoke, Registration: state.Registration, Callees: state.Callees,
 		Declared: declared.Name, Note: declared.Note, Rule: declared.Rule,
+	}
+	if c := active(state); c != nil {
+		out.Active = c.Stamp
 	}
 	switch {
 	case len(state.Callees) == 0:

@@ -50,7 +50,7 @@ func TestPageIsLive(t *testing.T) {
 	// A replica is lost, and the standby takes over.
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/shop/exact/com.shop.orders"`))
 	active := func(replica string) string {
-		return fmt.Sprintf(`document.querySelector(".callees tr.active td:nth-child(2)")?.textContent === %q`, replica)
+		return fmt.Sprintf(`document.querySelector(".callees tr.active td:last-child")?.textContent === %q`, replica)
 	}
 	b.await(time.Now(), "the active callee", active("dev-0"))
 	began := time.Now()
@@ -59,7 +59,7 @@ func TestPageIsLive(t *testing.T) {
 	took := b.await(began, "the standby is active", active("dev-1"))
 	t.Logf("stopping the replica took %d ms of the %d ms", closed.Milliseconds(), took.Milliseconds())
 	b.Log(value[string](b, `document.querySelector(".banner").textContent`))
-	b.await(began, "the take-over with its duration", `/dev-1 took over from dev-0 in [\d.]+ ms/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
+	b.await(began, "the take-over with its duration", `/bob took over from alice in [\d.]+ ms/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
 	b.await(began, "the lost replica", text(".pill", "2 of 3 replicas ready"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
 	b.await(time.Now(), "what needs attention", text(".problem", "dev-0 is out of reach"))

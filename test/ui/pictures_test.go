@@ -64,7 +64,7 @@ func TestTakeoverPicture(t *testing.T) {
 		t.Skip("no file given: -args -takeover FILE")
 	}
 	s := start(t)
-	b := open(t, 1060, 560)
+	b := open(t, 1180, 600)
 	b.do(chromedp.Navigate(s.page() + "#/procedure/shop/exact/com.shop.orders"))
 	b.await(time.Now(), "the page", text(".rule", "No callee has registered it yet"))
 	for i, name := range people[:3] {

@@ -38,6 +38,7 @@ spec:
   clusterRef: {name: demo}
   realm: shop
   anonymous: {role: guest}
+  http: {}
   roles:
   - name: guest
     permissions:

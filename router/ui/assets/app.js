@@ -1,6 +1,6 @@
 // The frame of the page: which view is shown, and what every view has around it.
 import { plural, setText } from "./dom.js";
-import { connect, store, watch } from "./store.js";
+import { connect, stale, store, watch } from "./store.js";
 import { sentence } from "./events.js";
 import { clusterView } from "./cluster.js";
 import { proceduresView } from "./procedures.js";
@@ -55,6 +55,8 @@ function summary() {
     kind = good ? "good" : "bad";
     text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "replica")} ready`;
   }
+  main.classList.toggle("stale", stale());
+  document.getElementById("stale").hidden = !stale();
   state.className = "pill " + kind;
   setText(state, text);
 }

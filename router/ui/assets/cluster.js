@@ -94,6 +94,7 @@ export function clusterView() {
 const tone = (r) => (r.state === "ready" ? "good" : ["draining", "starting", "connecting"].includes(r.state) ? "wait" : "bad");
 
 function attention(c) {
+  if (!store.live) return [];
   if (!c.problems.length) {
     const ready = c.routers.filter((r) => r.state === "ready").length;
     if (!ready || ready < c.replicas) return [el("p", { class: "quiet" }, `${ready} of ${plural(c.replicas, "replica")} ready.`)];

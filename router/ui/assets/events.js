@@ -1,5 +1,6 @@
 // What has happened, in words.
 import { clock, el, millis } from "./dom.js";
+import { briefNameOf, nameOf } from "./store.js";
 
 const link = (p) => el("a", { href: address(p), class: "uri" }, p.uri || "(all)");
 
@@ -11,19 +12,21 @@ const signs = { lost: "✕", back: "✓", joined: "+", left: "−", takeover: "�
 export function sentence(e, of) {
   const where = of && e.procedure ? [" ", link(e.procedure)] : [];
   const strong = (text) => el("strong", null, text);
+  const name = e.from && briefNameOf(e.from) !== briefNameOf(e.callee) ? briefNameOf : nameOf;
   switch (e.kind) {
     case "lost":
       return [strong(e.replica), " is lost"];
     case "back":
       return [strong(e.replica), " is back"];
     case "joined":
-      return ["a callee at ", strong(e.replica), " joined", ...where];
+      return [strong(nameOf(e.callee)), " joined", ...where, ` at ${e.replica}`];
     case "left":
-      return ["a callee at ", strong(e.replica), " left", ...where];
+      return [strong(nameOf(e.callee)), " left", ...where, ` at ${e.replica}`];
     case "takeover":
       return [
-        strong(e.replica), " took over", ...where, " from ", strong(e.from.replica),
+        strong(name(e.callee)), " took over", ...where, " from ", strong(name(e.from)),
         ...(e.milliseconds ? [" in ", el("strong", { class: "ms" }, millis(e.milliseconds))] : []),
+        e.cause ? ` (${e.cause})` : "",
       ];
   }
   return [e.kind];

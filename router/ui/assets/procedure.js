@@ -1,7 +1,7 @@
 // One procedure: who gets the calls, live, and what has happened to it.
 import { ago, callCells, el, plural, rate, setText } from "./dom.js";
 import { list, sentence } from "./events.js";
-import { activeOf, ask, keyOf, nextOf, store } from "./store.js";
+import { activeOf, ask, briefNameOf, keyOf, nameOf, nextOf, store } from "./store.js";
 import { ring } from "./ring.js";
 
 const ringSize = 16; // more callees are only in the table
@@ -10,8 +10,8 @@ const farewell = 5000; // how long a callee that left stays visible
 
 const rules = {
   single: "One callee in the whole cluster gets every call. Another one is refused while it is registered.",
-  first: "Every call goes to the callee that registered first. The others stand by: when it is gone, the next one takes over.",
-  last: "Every call goes to the callee that registered last. When it is gone, the one before it takes over.",
+  first: "Every call goes to the active callee, by default the first to register. The others stand by: when it is gone, the next one takes over.",
+  last: "Every call goes to the active callee, by default the last to register. When it is gone, the one before it takes over.",
   roundrobin: "Each call goes to the next callee in the circle. All replicas share this one rotation.",
   random: "Each call goes to any one of the callees.",
   Key: "Calls with the same key go to the same callee.",
@@ -29,7 +29,7 @@ export function procedureView([realm, match, uri]) {
   const figureHeads = ["Calls/s", "Errors", "p99", "Waiting"].map((t) => el("th", { class: "number" }, t));
   const figures = el("p", { class: "figures" }, speed, count);
   const table = el("div", { class: "scroll" }, el("table", { class: "callees" },
-    el("thead", null, el("tr", null, el("th", { class: "number" }, "Place"), el("th", null, "Replica"), el("th", null, "State"), ...figureHeads, el("th", null, "Authid"), el("th", null, "Role"), el("th", { class: "number" }, "Session"), el("th", { class: "number" }, "Registered"))), rows), more);
+    el("thead", null, el("tr", null, el("th", { class: "number" }, "Place"), el("th", null, "Callee"), el("th", null, "State"), ...figureHeads, el("th", null, "Replica"))), rows), more);
   const node = el("div", { class: "procedure" },
     el("p", { class: "back" }, el("a", { href: "#/procedures" }, "← Procedures")),
     el("h2", { class: "uri" }, uri || "(all URIs)"), about,
@@ -56,8 +56,8 @@ export function procedureView([realm, match, uri]) {
   function draw() {
     const all = visible(), active = activeOf(p);
     circle.node.hidden = all.length > ringSize || !all.length;
-    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
-    if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: who.get(c.session)?.authid ?? "", state: state(c) })), p.rule ? "" : p.invoke);
+    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.away ? "away" : c.unreachable ? "unreachable" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
+    if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule ? "" : p.invoke);
     calls = [];
     counted.clear();
     for (const head of figureHeads) head.hidden = !p.declared;
@@ -65,18 +65,19 @@ export function procedureView([realm, match, uri]) {
     rows.replaceChildren(...head.map((c) => {
       const s = state(c), cell = el("td", { class: "calls" }, word(s));
       if (s !== "gone") calls[p.callees.indexOf(c)] = cell;
-      const known = who.get(c.session), mine = p.declared ? figureHeads.map(() => el("td", { class: "number" })) : [];
+      const known = { ...who.get(c.session), ...c }, mine = p.declared ? figureHeads.map(() => el("td", { class: "number" })) : [];
       if (s !== "gone") counted.set(c.session, mine);
-      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : p.callees.indexOf(c) + 1), el("td", null, c.replica), cell, ...mine,
-        el("td", null, known?.authid ?? ""), el("td", null, known?.authrole ?? ""), el("td", { class: "number" }, c.session), el("td", { class: "number" }, ago(c.stamp / 1000)));
+      const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`, `for ${ago(c.stamp / 1000)}`].filter(Boolean);
+      const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · ")));
+      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : p.callees.indexOf(c) + 1), name, cell, ...mine, el("td", null, c.replica));
     }));
     table.hidden = !all.length;
-    setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : "");
+    setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : p.declared ? "" : "Errors and latency are counted only for procedures that have a WampProcedure.");
     next = -2;
     turn();
   }
 
-  const word = (s) => ({ gone: "gone", active: "▶ active", standby: "standby", ejected: "ejected", turn: p.invoke === "roundrobin" && !p.rule ? "in turn" : "any" })[s];
+  const word = (s) => ({ gone: "gone", active: "▶ active", standby: "standby", ejected: "ejected", away: "reconnecting", unreachable: "unreachable", turn: p.invoke === "roundrobin" && !p.rule ? "in turn" : "any" })[s];
 
   // turn moves the hand to the callee of the next call.
   let next = -2;

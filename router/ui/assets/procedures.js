@@ -1,7 +1,7 @@
 // The list of procedures. Only the rows in the window exist.
 import { callCells, count, el, plural, rate, setText } from "./dom.js";
 import { address } from "./events.js";
-import { activeOf, keyOf, nextOf, store, watch } from "./store.js";
+import { activeOf, briefNameOf, keyOf, nameOf, nextOf, store, watch } from "./store.js";
 
 const shownCallees = 6;
 const spare = 4; // rows above and below the window
@@ -16,10 +16,11 @@ export function proceduresView() {
   const total = el("span", { class: "quiet", role: "status" });
   const space = el("div", { class: "space" });
   const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: key }, space);
+  const uncounted = el("p", { class: "quiet uncounted" }, "n/a: errors and latency are counted only for procedures that have a WampProcedure.");
   const empty = el("div", { class: "empty" });
   const head = el("div", { class: "row head", "aria-hidden": "true" }, ["Procedure", "Policy", "Callees in their order", "", "Calls/s", "Errors", "p99", "Waiting"].map((t) => el("span", null, t)));
   const node = el("div", { class: "procedures" },
-    el("div", { class: "tools" }, search, realm, el("label", null, problems, " needs attention"), total), head, box, empty);
+    el("div", { class: "tools" }, search, realm, el("label", null, problems, " needs attention"), total), head, box, uncounted, empty);
   search.value = chosen.text;
   problems.checked = chosen.problems;
 
@@ -44,6 +45,7 @@ export function proceduresView() {
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);
     found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => p.uri.toLowerCase().includes(w)));
     chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
+    uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;
     setText(total, found.length === all.length ? plural(all.length, "procedure") : `${count(found.length)} of ${plural(all.length, "procedure")}`);
     empty.replaceChildren(...(found.length || !store.loaded ? [] : nothing(all.length)));
@@ -148,8 +150,8 @@ function row() {
       setText(policy, p.rule ? `${p.invoke}, ${p.rule}` : p.invoke);
       const active = activeOf(p);
       const turns = p.invoke === "roundrobin" && !p.rule ? " turn" : "";
-      r.chips = p.callees.slice(0, shownCallees).map((c, i) => el("span", { class: "chip" + (i === active ? " active" : turns), "data-place": i + 1 }, c.replica));
-      if (active >= shownCallees) r.chips[shownCallees - 1] = el("span", { class: "chip active" }, p.callees[active].replica);
+      r.chips = p.callees.slice(0, shownCallees).map((c, i) => el("span", { class: "chip" + (i === active ? " active" : turns), "data-place": i + 1, title: `${nameOf(c)} at ${c.replica}` }, briefNameOf(c)));
+      if (active >= shownCallees) r.chips[shownCallees - 1] = el("span", { class: "chip active" }, briefNameOf(p.callees[active]));
       const more = p.callees.length - shownCallees;
       callees.replaceChildren(...r.chips, more > 0 ? el("span", { class: "more" }, "+" + count(more)) : "");
       r.next = -1;
@@ -165,8 +167,9 @@ function row() {
       const turns = store.rotations[r.p.registration];
       const cells = callCells(store.figures.get(keyOf(r.p)));
       if (next >= 0 && turns) cells[0] = rate(turns.rate); // it is newer
+      if (!r.p.declared) cells[1] = "n/a";
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
-      figures[1].classList.toggle("bad", !/^(0%)?$/.test(cells[1]));
+      figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));
       setText(said, note(r.p));
     },
   };

@@ -30,7 +30,7 @@ export function ring() {
 
   return {
     node,
-    // show draws the callees: {session, replica, name, state}, with state active, standby, turn or gone.
+    // show draws the callees: {session, replica, name, place, state}, with state active, standby, turn or gone.
     show(callees, invoke) {
       const n = callees.length, small = n > 8;
       const radius = n === 1 ? 0 : small ? 160 : 140, r = small ? 26 : 44;
@@ -42,13 +42,12 @@ export function ring() {
       places = new Map();
       nodes.replaceChildren(...callees.map((c, i) => {
         const at = (i / n) * 360, rad = ((at - 90) * Math.PI) / 180;
-        const mark = c.state === "gone" ? "✕" : c.state === "active" ? "▶" : String(i + 1);
-        const named = !small && c.name && !c.name.startsWith("anonymous-"); // those are random
+        const mark = c.state === "gone" ? "✕" : c.state === "active" ? "▶" : String(c.place);
         const g = svg("g", { class: "callee " + c.state, transform: `translate(${middle + radius * Math.cos(rad)} ${middle + radius * Math.sin(rad)})` },
           svg("title", null, `${c.name} at ${c.replica}, session ${c.session}: ${c.state}`),
           svg("circle", { r }),
-          named ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, short(c.name, 9))] : svg("text", { y: small ? 0 : -3, class: "mark" }, mark),
-          svg("text", { y: small ? 14 : 21, class: "where" }, short(c.replica, small ? 7 : 10)));
+          !small ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, short(c.name, 9))] : svg("text", { y: 0, class: "mark" }, mark),
+          svg("text", { y: small ? 14 : 21, class: "where" }, small ? short(c.name, 7) : "at " + short(c.replica, 8)));
         places.set(c.session, { angle: at, node: g });
         return g;
       }));
@@ -56,7 +55,7 @@ export function ring() {
       const active = callees.find((c) => c.state === "active");
       setText(words, active ? "calls" : invoke === "random" ? "any" : "next");
       node.classList.toggle("alone", n === 1);
-      node.setAttribute("aria-label", `${n} callees` + (active ? `; all calls go to the one at ${active.replica}` : ""));
+      node.setAttribute("aria-label", `${n} callees` + (active ? `; all calls go to ${active.name}` : ""));
       if (active) turnTo(active.session, true, false);
       else hand.style.display = "none";
     },

@@ -28,7 +28,8 @@ export function connect(changed) {
   source.onmessage = (m) => take(JSON.parse(m.data));
   source.onerror = () => {
     store.live = false;
-    listener({ live: true });
+    Object.assign(store, { replicas: {}, rotations: {}, figures: new Map() });
+    listener({ live: true, cluster: true, activity: true });
     if (source.readyState === EventSource.CLOSED) {
       setTimeout(() => connect(listener), 1000);
     }
@@ -132,8 +133,16 @@ export function nextOf(p) {
 
 // activeOf returns the index of the callee that gets all calls, or -1 when they are shared.
 export function activeOf(p) {
-  if (!p.callees.length || p.rule || p.invoke === "roundrobin" || p.invoke === "random") return -1;
-  const takes = (c) => !c.ejectedUntil;
-  if (p.invoke === "last") return p.callees.some(takes) ? p.callees.findLastIndex(takes) : p.callees.length - 1;
-  return Math.max(0, p.callees.findIndex(takes));
+  return p.rule ? -1 : p.callees.findIndex((c) => c.stamp === p.active);
 }
+
+// nameOf returns the instance of a callee, else its authid and address. Anonymous authids are random and left out.
+export function nameOf(c) {
+  return c.instance || [c.authid?.startsWith("anonymous-") ? "" : c.authid, c.address].filter(Boolean).join("@") || `session ${c.session}`;
+}
+
+// briefNameOf is nameOf without the address, if the callee has a name of its own.
+export const briefNameOf = (c) => c.instance || (!c.authid?.startsWith("anonymous-") && c.authid) || nameOf(c);
+
+// stale reports whether the lists are from the past: the server or all routers are out of reach.
+export const stale = () => !!store.cluster && (!store.live || (store.cluster.loaded && !store.cluster.routers.some((r) => r.heard)));

@@ -1,0 +1,13 @@
+"""Prints the events of com.example.greeting."""
+import asyncio
+
+from connection import log, run
+
+
+async def main(session, stopping):
+    await session.subscribe(lambda name, instance: log(instance, "greets", name), "com.example.greeting")
+    log("subscribed")
+    await stopping.wait()
+
+
+asyncio.run(run(main))

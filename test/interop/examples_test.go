@@ -1,0 +1,198 @@
+package interop
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"sigs.k8s.io/yaml"
+
+	own "github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// exampleProcess is a running program with its output.
+type exampleProcess struct {
+	t   *testing.T
+	cmd *exec.Cmd
+
+	mu   sync.Mutex
+	out  string
+	read int
+}
+
+func (p *exampleProcess) Write(b []byte) (int, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.out += string(b)
+	return len(b), nil
+}
+
+func startExampleProcess(t *testing.T, command []string, env ...string) *exampleProcess {
+	t.Helper()
+	p := &exampleProcess{t: t, cmd: exec.CommandContext(t.Context(), command[0], command[1:]...)}
+	p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = append(os.Environ(), env...), p, p
+	if err := p.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = p.cmd.Wait()
+		t.Logf("%s:\n%s", command, p.out)
+	})
+	return p
+}
+
+// prints waits for a text after the last one that was awaited, and returns what came between them.
+func (p *exampleProcess) prints(text string) string {
+	p.t.Helper()
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		p.mu.Lock()
+		before, _, found := strings.Cut(p.out[p.read:], text)
+		p.mu.Unlock()
+		if found {
+			p.read += len(before) + len(text)
+			return before
+		}
+	}
+	p.t.Fatalf("%s did not print %q", p.cmd, text)
+	return ""
+}
+
+func (p *exampleProcess) stop() {
+	p.t.Helper()
+	_ = p.cmd.Process.Signal(syscall.SIGTERM)
+	defer time.AfterFunc(time.Minute, func() { _ = p.cmd.Process.Kill() }).Stop()
+	if err := p.cmd.Wait(); err != nil {
+		p.t.Errorf("%s after SIGTERM: %v", p.cmd, err)
+	}
+}
+
+// exampleCommands returns the commands of a language's Deployments, adapted to this machine, by container.
+func exampleCommands(t *testing.T, language string) map[string][]string {
+	dir, bin := filepath.Join("../../examples", language), t.TempDir()
+	manifests, err := os.ReadFile(filepath.Join(dir, "deployment.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	interpreter := "node"
+	switch language {
+	case "go":
+		if out, err := exec.Command("go", "build", "-C", dir, "-o", bin+"/", "./...").CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	case "python":
+		if interpreter = os.Getenv("EXAMPLES_PYTHON"); interpreter == "" {
+			if interpreter, err = python(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	commands := map[string][]string{}
+	for manifest := range strings.SplitSeq(string(manifests), "\n---\n") {
+		var d appsv1.Deployment
+		if err := yaml.UnmarshalStrict([]byte(manifest), &d); err != nil {
+			t.Fatal(err)
+		}
+		if c := d.Spec.Template.Spec.Containers[0]; language == "go" {
+			commands[c.Name] = []string{filepath.Join(bin, filepath.Base(c.Command[0]))}
+		} else {
+			commands[c.Name] = []string{interpreter, filepath.Join(dir, c.Command[1])}
+		}
+	}
+	return commands
+}
+
+// The examples do what examples/README.md says, with the routers of make dev and with wamp.yaml.
+func TestExamples(t *testing.T) {
+	t.Parallel()
+	for _, language := range []string{"python", "javascript", "go"} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			runExample(t, exampleCommands(t, language))
+		})
+	}
+}
+
+func runExample(t *testing.T, commands map[string][]string) {
+	port, err := freePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	url := func(replica int) string { return fmt.Sprintf("ws://127.0.0.1:%d/ws", port+10*replica) }
+	start := func(name, instance string, replica int) *exampleProcess {
+		return startExampleProcess(t, commands[name], "INSTANCE="+instance, "WAMP_ADDRESS="+url(replica), "WAMP_REALM=realm1",
+			"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1")
+	}
+	startRouters := func(flags ...string) *exampleProcess {
+		p := startExampleProcess(t, append([]string{program, "dev", "--listen", fmt.Sprint("127.0.0.1:", port)}, flags...))
+		p.prints("ready after")
+		return p
+	}
+
+	one := start("service", "one", 0)
+	one.prints("not connected") // pods can start before the routers
+	routers := startRouters()
+	one.prints("one is active")
+	two, subscriber := start("service", "two", 1), start("subscriber", "subscriber", 2)
+	two.prints("two is standby")
+	subscriber.prints("subscribed")
+	caller := start("caller", "caller", 2)
+	answers := func(instance string) {
+		t.Helper()
+		if before := caller.prints("Hello world, from " + instance); strings.Contains(before, "failed") {
+			t.Errorf("before %s answered: %s", instance, before)
+		}
+	}
+	answers("one")
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	admin, err := own.Dial(ctx, own.Config{Addresses: []string{url(2)}, Realm: "realm1"})
+	if err == nil {
+		_, err = admin.Call(ctx, "wamp.registration.switchover", "com.example.greet", own.Kwargs{"to": "two"})
+		admin.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	one.prints("one is standby")
+	two.prints("two is active")
+
+	subscriber.prints("two greets world") // published when the call begins
+	two.stop()
+	answers("two")
+	one.prints("one is active")
+	answers("one")
+
+	routers.stop()
+	one.prints("one is standby")
+	three := start("service", "three", 1)
+	three.prints("not connected")
+	one.stop() // while it is not connected
+	routers = startRouters("-f", "../../examples/wamp.yaml")
+	three.prints("three is active")
+	caller.prints("Hello world, from three")
+	subscriber.prints("three greets world")
+
+	routers.stop()
+	three.prints("three is standby")
+	startRouters("-f", "../../examples/wamp.yaml")
+	three.prints("three is active")
+	four := start("service", "four", 0)
+	four.prints("four is standby")
+	if err := three.cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	four.prints("four is active")
+	caller.prints("Hello world, from four")
+	for _, p := range []*exampleProcess{caller, subscriber, four} {
+		p.stop()
+	}
+}

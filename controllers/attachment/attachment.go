@@ -43,6 +43,9 @@ type Facts struct {
 	Serving, Current int
 	// Decided is when the cluster's reconciler last decided about anything anew.
 	Decided time.Time
+
+	// Deprecated: Use Reachability. Find copies it here.
+	Hearing routerstate.Reachability
 }
 
 // UsualDelay is how long routers usually take to serve a new snapshot.
@@ -67,6 +70,9 @@ type Resolver struct {
 	Watches func(namespace string) bool
 	// Namespaces knows which namespaces belong to other operators.
 	Namespaces *ownership.Namespaces
+
+	// Deprecated: Use Snapshots.
+	Book *snapshot.Store
 }
 
 // Resolve returns the facts about an object; false when they are not known yet, in which case the
@@ -92,17 +98,17 @@ func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapsh
 		facts.Accepted, facts.Reachability = snapshot.OtherOperator(facts.Cluster, owner), routerstate.NoRouters
 		return facts, err == nil, err
 	}
-	entry, decided := r.Snapshots.Entry(facts.Cluster, key)
+	entry, decided := r.snapshots().Entry(facts.Cluster, key)
 	if !decided || entry.UID != object.GetUID() || entry.Generation < object.GetGeneration() {
 		return facts, false, nil
 	}
 	facts.Accepted, facts.ResolvedRefs = entry.Accepted, entry.ResolvedRefs
-	facts.Decided = r.Snapshots.Decided(facts.Cluster)
+	facts.Decided = r.snapshots().Decided(facts.Cluster)
 	view := r.Watcher.View(facts.Cluster)
 	facts.Reachability = view.Reachability
 	for _, hash := range view.ServingHashes() {
 		facts.Serving++
-		if r.Snapshots.Serves(facts.Cluster, hash, key, entry.DocumentHash) {
+		if r.snapshots().Serves(facts.Cluster, hash, key, entry.DocumentHash) {
 			facts.Current++
 		}
 	}

@@ -1,6 +1,7 @@
 package attachment
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -24,7 +25,9 @@ type Finder = Resolver
 //
 // Deprecated: Use Resolve.
 func (r *Resolver) Find(ctx context.Context, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (Facts, bool, error) {
-	return r.Resolve(ctx, object, key, ref)
+	facts, known, err := r.Resolve(ctx, object, key, ref)
+	facts.Hearing = facts.Reachability
+	return facts, known, err
 }
 
 // Soon is the former name of DelayStatus.
@@ -33,3 +36,6 @@ func (r *Resolver) Find(ctx context.Context, object client.Object, key snapshot.
 func (f Facts) Soon(observed, generation int64, now time.Time) time.Duration {
 	return f.DelayStatus(observed, generation, now)
 }
+
+// snapshots returns Snapshots, or the deprecated Book if only that is set.
+func (r *Resolver) snapshots() *snapshot.Store { return cmp.Or(r.Snapshots, r.Book) }

@@ -37,14 +37,14 @@ func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, r
 				}
 			}
 		}
-		r.Snapshots.Subscribe(func(_ types.NamespacedName, changed []snapshot.ObjectKey) { ofKind(changed) })
+		r.snapshots().Subscribe(func(_ types.NamespacedName, changed []snapshot.ObjectKey) { ofKind(changed) })
 		r.Watcher.Subscribe(func(change routerstate.Change) {
 			if change.All {
 				wake(all(ctx, change.Cluster)...)
 				return
 			}
 			for _, hash := range change.Hashes {
-				ofKind(r.Snapshots.Behind(change.Cluster, hash))
+				ofKind(r.snapshots().Behind(change.Cluster, hash))
 			}
 			if extra != nil {
 				wake(extra(ctx, change)...)

@@ -40,7 +40,7 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	}
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
 	m.pace.done(s.now)
-	r.Snapshots.Decide(s.name, compiled)
+	r.snapshots().Decide(s.name, compiled)
 	return nil
 }
 

@@ -70,6 +70,9 @@ type Reconciler struct {
 	constraints constraints
 	// elsewhere has the clusters of other operators for which there is an event, with the operators' names.
 	elsewhere sync.Map
+
+	// Deprecated: Use Snapshots.
+	Book *snapshot.Store
 }
 
 // scope is one pass.
@@ -242,7 +245,7 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Watcher.Forget(name)
 	r.Secrets.Forget(name)
 	r.Issuers.Watch(name, nil)
-	r.Snapshots.Forget(name)
+	r.snapshots().Forget(name)
 	if uid, known := r.memories.forget(name); known {
 		r.applier.Forget(uid)
 		r.foreign.Forget(uid)

@@ -33,7 +33,7 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 		return err
 	}
 	if left := leftBefore(there); len(left) > 0 {
-		r.Snapshots.Recall(s.name, left, s.memory.left)
+		r.snapshots().Recall(s.name, left, s.memory.left)
 		s.memory.left = nil // it is known now, and secrets are kept no longer than they are needed
 	}
 	for part, current := range there {
@@ -100,7 +100,7 @@ func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.C
 		}
 	}
 	if wrote {
-		r.Snapshots.Wrote(s.name)
+		r.snapshots().Wrote(s.name)
 		ctrl.LoggerFrom(ctx).Info("snapshot published", "hash", compiled.Hash, "realms", compiled.Realms,
 			"procedures", compiled.Procedures, "bytes", len(compiled.Content), "parts", len(compiled.Parts))
 	}
@@ -169,8 +169,8 @@ func (r *Reconciler) removeForeignFiles(ctx context.Context, current *corev1.Con
 }
 
 func (r *Reconciler) recordPublished(s *scope, compiled *snapshot.Snapshot) {
-	if !r.Snapshots.Published(s.name, compiled) {
-		r.Snapshots.Publish(s.name, compiled)
+	if !r.snapshots().Published(s.name, compiled) {
+		r.snapshots().Publish(s.name, compiled)
 	}
 }
 

@@ -39,6 +39,9 @@ type Collector struct {
 	// Elected is closed when this operator is the one that works. Before that it shows nothing: the
 	// sums over several operators are right.
 	Elected <-chan struct{}
+
+	// Deprecated: Use Snapshots.
+	Book *snapshot.Store
 }
 
 func desc(name, help string, more ...string) *prometheus.Desc {
@@ -135,7 +138,7 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, realms, pro
 		s.gauge(realmsDesc, float64(realms[name][ready]), string(ready))
 		s.gauge(proceduresDesc, float64(procedures[name][ready]), string(ready))
 	}
-	if size, known := c.Snapshots.Size(name); known {
+	if size, known := c.snapshots().Size(name); known {
 		s.gauge(bytesDesc, float64(size.Bytes))
 		s.gauge(partsDesc, float64(size.Parts))
 		s.emit(publishDesc, prometheus.CounterValue, float64(size.Written))

@@ -35,6 +35,9 @@ type Reconciler struct {
 	Events   events.EventRecorder
 	// Now is the clock.
 	Now func() time.Time
+
+	// Deprecated: Use Resolver.
+	Finder *attachment.Resolver
 }
 
 // Reconcile writes the status of one procedure if it is different.
@@ -46,7 +49,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if !p.DeletionTimestamp.IsZero() {
 		return ctrl.Result{}, nil
 	}
-	facts, known, err := r.Resolver.Resolve(ctx, p, snapshot.ProcedureObjectKey(request.NamespacedName), p.Spec.ClusterRef)
+	facts, known, err := r.resolver().Resolve(ctx, p, snapshot.ProcedureObjectKey(request.NamespacedName), p.Spec.ClusterRef)
 	if err != nil || !known {
 		return ctrl.Result{}, err
 	}
@@ -100,7 +103,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// cache lags, is decided again.
 		For(&v1alpha1.WampProcedure{}).
 		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(clusterChanged)).
-		WatchesRawSource(r.Resolver.Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
 		Complete(r)
 }
 

@@ -30,6 +30,9 @@ type Reconciler struct {
 	Events   events.EventRecorder
 	// Now is the clock.
 	Now func() time.Time
+
+	// Deprecated: Use Resolver.
+	Finder *attachment.Resolver
 }
 
 // Reconcile writes the status of one realm if it is different.
@@ -41,7 +44,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if !realm.DeletionTimestamp.IsZero() {
 		return ctrl.Result{}, nil
 	}
-	facts, known, err := r.Resolver.Resolve(ctx, realm, snapshot.RealmKey(request.NamespacedName), realm.Spec.ClusterRef)
+	facts, known, err := r.resolver().Resolve(ctx, realm, snapshot.RealmKey(request.NamespacedName), realm.Spec.ClusterRef)
 	if err != nil || !known {
 		return ctrl.Result{}, err
 	}
@@ -68,7 +71,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// cache lags, is decided again.
 		For(&v1alpha1.WampRealm{}).
 		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(attachment.ClusterGone)).
-		WatchesRawSource(r.Resolver.Source(v1alpha1.KindWampRealm, r.all, nil)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampRealm, r.all, nil)).
 		Complete(r)
 }
 

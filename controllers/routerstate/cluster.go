@@ -222,7 +222,7 @@ func (c *cluster) view() View {
 }
 
 func (c *cluster) viewLocked() View {
-	v := View{Reachability: c.reachability, Replicas: make(map[string]Replica, len(c.routers))}
+	v := View{Reachability: c.reachability, Hearing: c.reachability, Replicas: make(map[string]Replica, len(c.routers))}
 	believed := c.heard()
 	for name, r := range c.routers {
 		replica := Replica{Connected: r.connected, Trouble: r.trouble}

@@ -53,6 +53,9 @@ type View struct {
 	Reachability Reachability
 	// Replicas by the names of their pods.
 	Replicas map[string]Replica
+
+	// Deprecated: Use Reachability.
+	Hearing Reachability
 }
 
 // ServingHashes gives, for every router that clients may be connected to, the hash of the

@@ -29,6 +29,9 @@ type Entry struct {
 	// DocumentHash stands for the object's document, and for the values in Secrets that it refers
 	// to; empty when it is not accepted.
 	DocumentHash string
+
+	// Deprecated: Use DocumentHash.
+	Document string
 }
 
 // Snapshot is what the routers of a cluster are told to serve. It is compiled first, and then

@@ -78,6 +78,7 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 	for _, o := range s.items {
 		entry := s.Entries[o.key]
 		entry.DocumentHash = s.document(s.values, o.key)
+		entry.Document = entry.DocumentHash
 		entry.ResolvedRefs = resolved(o.references, secrets, s.deniedTargets(o, secrets))
 		s.Entries[o.key] = entry
 	}

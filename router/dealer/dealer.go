@@ -76,6 +76,9 @@ type Counts struct {
 	RefusedURIs                                       uint64 // registrations for which Limits.Lasting had no room
 
 	Queued int // calls that currently wait on this replica until a callee has room
+
+	// Deprecated: Use Resent.
+	Again uint64
 }
 
 // Counts returns the totals for metrics.
@@ -86,7 +89,7 @@ func (d *Dealer) Counts() Counts {
 	}
 	return Counts{
 		Canceled: d.counts.canceled.Load(), TimedOut: d.counts.timedOut.Load(), Rerouted: d.counts.rerouted.Load(),
-		Resent:       d.counts.resent.Load(),
+		Resent: d.counts.resent.Load(), Again: d.counts.resent.Load(),
 		RefusedCalls: d.counts.refusedCalls.Load(), RefusedRegistrations: d.counts.refusedRegistrations.Load(),
 		RefusedMemory: d.counts.refusedMemory.Load(), RefusedURIs: d.counts.refusedURIs.Load(),
 		Queued: queued,

@@ -46,6 +46,9 @@ type Config struct {
 	Crossbar func() bool
 	// Replicas returns the names of all replicas. If nil, only those with sessions are known.
 	Replicas func() []string
+
+	// Deprecated: Use Sessions.
+	Peers ConnectedSessions
 }
 
 // Meta is the meta API of one realm on this replica. It implements dealer.MetaProcedures.
@@ -60,6 +63,9 @@ type Meta struct {
 
 // New returns the meta API of a realm.
 func New(c Config) *Meta {
+	if c.Sessions == nil {
+		c.Sessions = c.Peers
+	}
 	if c.Crossbar == nil {
 		c.Crossbar = func() bool { return false }
 	}

@@ -1,5 +1,5 @@
 # What happens to a cluster when things break. Router processes run in network namespaces of their own,
-# which needs root and nothing else; nothing outside them is touched.
+# which needs root; nothing outside them is touched.
 
 CHAOS_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 CHAOS_BIN := $(CURDIR)/bin/chaos
@@ -8,13 +8,13 @@ CHAOS_BIN := $(CURDIR)/bin/chaos
 CHAOS ?=
 
 .PHONY: chaos-build
-chaos-build:
+chaos-build: $(dir $(CHAOS_SRC))interop/autobahn/node_modules/.package-lock.json python-client
 	@mkdir -p $(CHAOS_BIN)
 	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router
 	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/chaos
 
 .PHONY: chaos
-chaos: chaos-build ## Break clusters of router processes under load, as root, in about 5 minutes (CHAOS='-scenario split -seed 7')
+chaos: chaos-build ## Break clusters of router processes under load, as root, in about 6 minutes (CHAOS='-scenario split -seed 7')
 	@$(CHAOS_BIN)/chaos -router $(CHAOS_BIN)/wamp-router $(CHAOS)
 
 # One figure or some of them: make guarantees ONLY=visible,killed
@@ -23,6 +23,6 @@ ONLY ?=
 GUARANTEES ?=
 
 .PHONY: guarantees
-guarantees: chaos-build ## Measure the figures of docs/guarantees.md, as root, in about 12 minutes (ONLY=visible,killed for some)
+guarantees: chaos-build ## Measure the figures of docs/guarantees.md and failover.md, as root, in about 40 minutes (ONLY=visible,killed for some)
 	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees
 	@$(CHAOS_BIN)/guarantees -router $(CHAOS_BIN)/wamp-router -only '$(ONLY)' $(GUARANTEES)

@@ -4,6 +4,7 @@
 package figures
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -38,12 +39,22 @@ type Bench struct {
 	Registrations int
 	// Clients is how many the figure "comeback" has.
 	Clients int
+	// Repo is the root of the repository, which has the callees of Autobahn.
+	Repo string
+	// Previous is the router that the figure "overhead" compares with. Default: that of the last release.
+	Previous string
+	// Rounds replaces the number of faults, or of minutes, in the figures of docs/failover.md.
+	Rounds int
+	// Loaded reports that other programs keep the processors busy, so the figure "lossy" need not.
+	Loaded bool
 	// Progress is told what is going on.
 	Progress io.Writer
 
 	labs              int
 	calls, unanswered int64
 }
+
+func (b *Bench) rounds(usual int) int { return cmp.Or(b.Rounds, usual) }
 
 // answered keeps the books of all calls that are made.
 func (b *Bench) answered(calls, unanswered int64) {
@@ -85,6 +96,16 @@ func All() []Figure {
 		{"tenfold", 2 * time.Minute, tenfold},
 		{"storm", 6 * time.Minute, storm},
 		{"comeback", 3 * time.Minute, comeback},
+		{"vanished", 5 * time.Minute, vanished},
+		{"freed", 3 * time.Minute, freed},
+		{"frozen", 3 * time.Minute, frozen},
+		{"computing", 3 * time.Minute, computing},
+		{"lossy", 12 * time.Minute, lossy},
+		{"rollouts", 12 * time.Minute, rollouts},
+		{"expiries", 6 * time.Minute, expiries},
+		{"switchovers", 3 * time.Minute, switchovers},
+		{"sites", 2 * time.Minute, sites},
+		{"overhead", 15 * time.Minute, overhead},
 	}
 }
 

@@ -20,6 +20,8 @@ type Config struct {
 	// Router is the wamp-router program.
 	Router   string
 	Replicas int
+	// Hosts is the number of machines for clients; see Host.
+	Hosts int
 	// Dir takes the configurations and the logs; it must exist.
 	Dir string
 	// Seed decides which packets are lost.
@@ -40,6 +42,7 @@ type Config struct {
 // Lab is a cluster of processes and the network between them.
 type Lab struct {
 	Replicas []*Replica
+	Hosts    []*Host
 	Switch   *Switch
 	cfg      Config
 	clients  *namespace
@@ -125,6 +128,13 @@ func (l *Lab) build() (err error) {
 			return err
 		}
 		l.Replicas = append(l.Replicas, r)
+	}
+	for range l.cfg.Hosts {
+		port, err := l.addHost()
+		if err != nil {
+			return err
+		}
+		ports = append(ports, port)
 	}
 	l.Switch = NewSwitch(l.cfg.Seed, ports...)
 	return nil

@@ -28,6 +28,13 @@ func (r *Run) documents() []any {
 	if r.scenario.Majority {
 		all = append(all, resource("WampCluster", "chaos", map[string]any{"replicas": r.cfg.Replicas, "partitionPolicy": "Majority"}))
 	}
+	if r.scenario.Exclusive {
+		for uri, invoke := range exclusivePolicies {
+			all = append(all, resource("WampProcedure", uri, map[string]any{
+				"clusterRef": ours, "realm": load.Realm, "uri": uri, "invoke": invoke, "failover": map[string]any{"exclusive": true},
+			}))
+		}
+	}
 	if r.scenario.Hold == 0 && !r.scenario.Idempotent {
 		return all
 	}

@@ -18,6 +18,8 @@ type Scenario struct {
 	// Idempotent, Hold and Majority say how procedures and cluster are declared.
 	Idempotent, Majority bool
 	Hold                 time.Duration
+	// Exclusive declares further procedures with failover.exclusive.
+	Exclusive bool
 	// NoFailures: no call may end in an error. AnyRotation: replicas pass for lost at any time, so
 	// that nobody can say where a call has to go.
 	NoFailures, AnyRotation bool
@@ -29,6 +31,8 @@ type Scenario struct {
 type Config struct {
 	// Router is the wamp-router program.
 	Router string
+	// Repo is the root of the repository, which has the callees of Autobahn.
+	Repo string
 	// Dir takes logs and histories, in a folder for each scenario.
 	Dir      string
 	Replicas int

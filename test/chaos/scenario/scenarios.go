@@ -17,6 +17,7 @@ func All() []*Scenario {
 		{Name: "split-2-1", About: "3 replicas split 2|1, and heal", Replicas: 3, run: split(2)},
 		{Name: "split-3-2", About: "5 replicas split 3|2, and heal", Replicas: 5, run: split(3)},
 		{Name: "majority", About: "3 replicas split 2|1 with partitionPolicy: Majority", Replicas: 3, Majority: true, run: majority},
+		{Name: "exclusive", About: "the replica of an exclusive callee is cut off, stopped and killed", Replicas: 3, Majority: true, Exclusive: true, run: exclusive},
 		{Name: "one-way", About: "what one replica sends to another is lost", run: oneWay},
 		{Name: "flapping", About: "a replica is cut off for 2 s, every 4 s", run: flapping},
 		{Name: "delay", About: "100 ms from each replica to each other", run: always(lab.Rule{Delay: 100 * time.Millisecond})},

@@ -1,0 +1,58 @@
+package lab
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"os/exec"
+)
+
+// Host is a machine for clients. It is connected to the switch, so its line can fail while all replicas
+// stay healthy.
+type Host struct {
+	lab   *Lab
+	port  int
+	space *namespace
+}
+
+// addHost makes the namespace of the next host, and returns its port.
+func (l *Lab) addHost() (Port, error) {
+	space, err := newNamespace()
+	if err != nil {
+		return Port{}, err
+	}
+	l.spaces = append(l.spaces, space)
+	h := &Host{lab: l, port: len(l.Replicas) + len(l.Hosts), space: space}
+	l.Hosts = append(l.Hosts, h)
+	address := fmt.Sprintf("%s.%d", clusterNet, h.port+1)
+	device, err := space.openTUN(address + "/24")
+	return Port{device, netip.MustParseAddr(address)}, err
+}
+
+// Run starts a program on the host.
+func (h *Host) Run(cmd *exec.Cmd) error { return h.space.do(cmd.Start) }
+
+// AddressOf returns where programs on the host connect to a replica.
+func (h *Host) AddressOf(replica int) string {
+	return fmt.Sprintf("%s.%d:%d", clusterNet, replica+1, clientPort)
+}
+
+// SetLine applies a rule to all packets from and to the host.
+func (h *Host) SetLine(r Rule) {
+	for replica := range h.lab.Replicas {
+		h.lab.Switch.Set(h.port, replica, r)
+		h.lab.Switch.Set(replica, h.port, r)
+	}
+}
+
+// Run starts a program beside the clients of Dial, which no fault of the switch affects.
+func (l *Lab) Run(cmd *exec.Cmd) error { return l.clients.do(cmd.Start) }
+
+// Listen opens a port for the clients of Dial and Run.
+func (l *Lab) Listen() (ln net.Listener, err error) {
+	err = l.clients.do(func() (err error) {
+		ln, err = net.Listen("tcp", "127.0.0.1:0")
+		return err
+	})
+	return ln, err
+}

@@ -41,6 +41,7 @@ const (
 	drainUnready        = "drain-unready"
 	nodeTakeover        = "node"
 	nodeWhole           = "node-whole"
+	calleeNodeTakeover  = "callee-node"
 	powerTakeover       = "power"
 	powerFailed         = "power-failed"
 	powerReplaced       = "power-replaced"
@@ -89,6 +90,7 @@ var Budgets = []Budget{
 	{drainUnready, "pods", 1, "routers that were not ready at the same time, meanwhile; the most"},
 	{nodeTakeover, "s", 2, "the network of a node is cut, until the standby of a callee there answers at the routers of the other node"},
 	{nodeWhole, "s", 15, "the network of the node is back, until all routers agree again"},
+	{calleeNodeTakeover, "s", 1.5, "the network of the active callee's node is cut while its router is on another node, until the standby answers"},
 	{powerTakeover, "s", 2, "all processes of a node are killed and its network is cut, until the standby of a callee there answers at the routers of the other node"},
 	{powerFailed, "calls", 12, "calls that failed then, of 400 a second between clients of the other routers, 12 at a time: those whose turn was dealt on the node"},
 	{powerReplaced, "s", 60, "... the node is declared out of service, until three routers are ready and agree, without it"},

@@ -96,6 +96,7 @@ func broken(t *testing.T, b *bench) {
 		{"The operator is killed", operatorKilled},
 		{"The API server is down", apiServerDown},
 		{"A node is lost", nodeLost},
+		{"The node of a callee is lost", calleeNodeLost},
 		{"A node loses its power", nodeKilled},
 		{"A node is drained", drainNode},
 		{"Tokens after the outages", b.tokens.afterOutages},

@@ -34,9 +34,7 @@ func work(ctx context.Context, routers app.Routers, uri string) error {
 	defer c.Close()
 	_, err = c.Register(ctx, uri, func(ctx context.Context, call *client.Invocation) (any, error) {
 		var ms int
-		if err := call.Decode(&ms); err != nil {
-			return nil, err
-		}
+		_ = call.Decode(&ms) // optional
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()

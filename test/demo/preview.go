@@ -70,7 +70,7 @@ func (d *Demo) Preview(ctx context.Context) error {
 		return err
 	}
 	d.showTakeover(t)
-	return nil
+	return d.Standbys(ctx)
 }
 
 // previewCallees starts a callee at each replica and returns when all have registered. They run until ctx

@@ -21,7 +21,7 @@ func TestPreview(t *testing.T) {
 	if err := d.Preview(ctx); err != nil {
 		t.Fatalf("%v\n%s", err, out.String())
 	}
-	for _, want := range []string{"one rotation for the whole cluster: alice, bob, carol", "bob took over from alice"} {
+	for _, want := range []string{"one rotation for the whole cluster: alice, bob, carol", "bob took over from alice", "billing-0 finished its call", "billing-0 answered that call"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q was not printed:\n%s", want, out.String())
 		}

@@ -252,6 +252,12 @@ func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	<-busy.Done()
+	for _, r := range s.Replicas { // the other cause of a take-over is a router that stood still
+		metrics, _ := s.admin(ctx, r, "/metrics")
+		if !strings.Contains(metrics, "callees_unreachable_total 0\n") {
+			b.say("%s has marked a callee as unreachable", r.Name)
+		}
+	}
 	o, taken := stop(s.streams...), len(autobahn.Calls(s.callees[len(s.callees)-1]))
 	return []Row{{fmt.Sprintf("%d minutes with 2 %% loss and 100 ms delay each way and busy processors, no `failover`: calls at the standby", minutes),
 		"0", fmt.Sprintf("%d; %s", taken, o), taken == 0 && o.failed == 0}}, ctx.Err()

@@ -159,6 +159,8 @@ type world struct {
 	ownership time.Duration
 	// scaler of the operator; none when empty.
 	scaler scaler.Options
+	// readIssuers is how often the operator reads the keys of issuers by itself.
+	readIssuers time.Duration
 	// metrics of the operator that runs.
 	metrics *prometheus.Registry
 }
@@ -220,7 +222,7 @@ func (w *world) startOperator(more ...string) {
 		Resync:             cmp.Or(w.resync, 500*time.Millisecond),
 		Retry:              cmp.Or(w.retry, time.Second),
 		LocalIssuers:       true,
-		ReadIssuers:        100 * time.Millisecond,
+		ReadIssuers:        cmp.Or(w.readIssuers, 100*time.Millisecond),
 		Routers: routerstate.Options{
 			URL:    w.routers.url,
 			Client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},

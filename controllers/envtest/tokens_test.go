@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
@@ -81,6 +82,27 @@ func TestIssuerKeysReachRouters(t *testing.T) {
 	w.Eventually(w.condition(other, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionFalse, "IssuerNotRead"))
 	w.Expect(published()).To(ContainSubstring(`"kid":"second"`))
 	w.Eventually(w.condition(realm, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionTrue, "IssuerKeysStale"))
+}
+
+func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.readIssuers = time.Hour
+	w.startOperator()
+	login := newLoginServer(t)
+	realm := w.realm("realm1", "realm1", "demo")
+	realm.Spec.Tokens = []v1alpha1.TokenIssuer{{
+		Issuer: login.URL, Audience: "wamp", RoleClaim: "groups",
+		CertificateAuthority: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: login.Certificate().Raw})),
+	}}
+	w.create(w.cluster("demo", 1), realm)
+	w.startPods("demo", 1)
+	published := w.credentials("demo", v1alpha1.IssuerKeysName)
+	w.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"first"`)))
+
+	login.key.Store("second")
+	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.UnknownTokenKeys = map[string]int64{login.URL: 1} })
+	w.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"second"`)))
 }
 
 // What the routers are given verifies a token that the API server signs for a ServiceAccount.

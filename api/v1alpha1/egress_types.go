@@ -21,12 +21,12 @@ type EgressRule struct {
 	// below a domain, an IP address, a range such as 10.8.0.0/16, or * for all hosts with a public address.
 	// +required
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self == '*' || self.matches('^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$') || isIP(self) || isCIDR(self)",message="write a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
+	// +kubebuilder:validation:XValidation:rule="self == '*' || self.matches('^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$') || isIP(self) || isCIDR(self)",message="must be a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
 	Host string `json:"host"`
-	// ports that are allowed; all when absent.
+	// ports lists the allowed ports. If unset, all ports are allowed.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
-	// +kubebuilder:validation:XValidation:rule="self.all(p, p >= 1 && p <= 65535)",message="write ports from 1 to 65535"
+	// +kubebuilder:validation:XValidation:rule="self.all(p, p >= 1 && p <= 65535)",message="must be between 1 and 65535"
 	Ports []int32 `json:"ports,omitempty"`
 }

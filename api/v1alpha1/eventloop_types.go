@@ -6,7 +6,7 @@ package v1alpha1
 type EventLoopMode string
 
 const (
-	// EventLoopAuto uses the event loop where the router may use at most 4 processors.
+	// EventLoopAuto uses the event loop unless a CPU limit or GOMAXPROCS gives the router more than 4 processors.
 	EventLoopAuto EventLoopMode = "Auto"
 	// EventLoopEnabled uses it with any number of processors.
 	EventLoopEnabled EventLoopMode = "Enabled"

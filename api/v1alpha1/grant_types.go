@@ -6,13 +6,13 @@ type AuthGrant struct {
 	// procedure is the exact URI.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="write a URI of components with one dot between them, without white space and '#', for example com.example.authenticate"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
 	Procedure string `json:"procedure"`
 	// namespaces of those WampRealms. "*" is every namespace that the WampCluster allows.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="list at least one name of a namespace, or '*' for all"
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="must contain at least one name of a namespace, or '*' for all"
 	Namespaces []string `json:"namespaces"`
 }

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	sayNamespaces = "list at least one name of a namespace, or '*' for all"
+	sayNamespaces = "must contain at least one name of a namespace, or '*' for all"
 
 	maxAuthGrants = 16
 	maxNamespaces = 256

@@ -1,23 +1,22 @@
 package v1alpha1
 
-// EventHistory lets the routers remember the last events of a topic, or of all topics that match a
-// pattern, for wamp.subscription.get_events. Every replica remembers them, in memory: they are
-// there as long as one replica is, and 64 MiB a realm at most, shared evenly by the entries.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact write a URI of components with one dot between them, without white space and '#', for example com.example.add"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix write the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, for example com..add"
+// EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every replica keeps
+// them in memory, so they are lost with the last replica. The entries of a realm share 64 MiB evenly.
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
 type EventHistory struct {
 	// uri or pattern of the topics.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	URI string `json:"uri"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	// +optional
 	// +kubebuilder:default=exact
 	Match PatternMatch `json:"match,omitempty"`
-	// limit is how many events are remembered, the newest. From 1 to 100000.
+	// limit is the number of events to keep, from 1 to 100000.
 	// +optional
 	// +kubebuilder:default=1000
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 100000",message="write a number of events from 1 to 100000"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 100000",message="must be between 1 and 100000"
 	Limit *int32 `json:"limit,omitempty"`
 }

@@ -5,117 +5,109 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Limits bound what clients may use of one router; they are those of a RouterConfiguration. Sizes are
-// in bytes, written as a number or like 512Ki; a number that says so may be 0 for no limit. What
-// limits refuse is counted in the metrics of the routers.
-// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.outboundSoft) ? string(self.outboundSoft) : '1Mi')) >= 0",message="outboundHard (64Mi when absent) must not be below outboundSoft (1Mi when absent): raise the one or lower the other"
-// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.messageSize) ? string(self.messageSize) : '16Mi')) >= 0",message="outboundHard (64Mi when absent) must not be below messageSize (16Mi when absent), or the largest messages could reach nobody: raise the one or lower the other"
-// +kubebuilder:validation:XValidation:rule="!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond) && self.messagesPerSecond > 0)",message="without messagesPerSecond a messageBurst limits nothing: write both, or neither"
+// Limits restricts what clients may use of one router. Sizes are quantities of bytes, such as 512Ki. The routers'
+// metrics count what the limits refuse.
+// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.outboundSoft) ? string(self.outboundSoft) : '1Mi')) >= 0",message="outboundHard (default 64Mi) must not be below outboundSoft (default 1Mi)"
+// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.messageSize) ? string(self.messageSize) : '16Mi')) >= 0",message="outboundHard (default 64Mi) must not be below messageSize (default 16Mi)"
+// +kubebuilder:validation:XValidation:rule="!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond) && self.messagesPerSecond > 0)",message="messageBurst requires messagesPerSecond"
 type Limits struct {
-	// messageSize is the largest message taken from a client, 1Ki to 16Mi; 16Mi when absent. For
-	// a batch and for a compressed message the limit holds for all of it. A RawSocket client is
-	// told the power of two below it. A larger message ends the connection.
+	// messageSize is the maximum size of a message from a client, 1Ki to 16Mi. Defaults to 16Mi. It applies to a whole
+	// batch, and after decompression. RawSocket announces it rounded down to a power of two. A larger message closes
+	// the connection.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('1Ki')) >= 0 && quantity(string(self)).compareTo(quantity('16Mi')) <= 0",message="write a size from 1Ki to 16Mi"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('1Ki')) >= 0 && quantity(string(self)).compareTo(quantity('16Mi')) <= 0",message="must be between 1Ki and 16Mi"
 	MessageSize *resource.Quantity `json:"messageSize,omitempty"`
-	// handshakeSize is the largest message taken from a client that has not joined a realm yet, 1Ki to
-	// 16Mi and never more than messageSize; 64Ki when absent. HELLO and AUTHENTICATE have to fit.
+	// handshakeSize is the maximum size of a message before the client has joined a realm, 1Ki to 16Mi, capped at
+	// messageSize. Defaults to 64Ki. HELLO and AUTHENTICATE must fit.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('1Ki')) >= 0 && quantity(string(self)).compareTo(quantity('16Mi')) <= 0",message="write a size from 1Ki to 16Mi"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('1Ki')) >= 0 && quantity(string(self)).compareTo(quantity('16Mi')) <= 0",message="must be between 1Ki and 16Mi"
 	HandshakeSize *resource.Quantity `json:"handshakeSize,omitempty"`
-	// uriLength is how many bytes a URI from a client may have, 255 to 65535; 4096 when absent. A
-	// request with a longer one gets an ERROR.
+	// uriLength is the maximum length of a URI in bytes, 255 to 65535. Defaults to 4096. A request with a longer URI
+	// gets an ERROR.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 255 && self <= 65535",message="write a number from 255 to 65535"
+	// +kubebuilder:validation:XValidation:rule="self >= 255 && self <= 65535",message="must be between 255 and 65535"
 	URILength *int32 `json:"uriLength,omitempty"`
-	// uriComponents is how many components, separated by dots, it may have, 8 to 1024; 128 when
-	// absent.
+	// uriComponents is the maximum number of dot-separated components of a URI, 8 to 1024. Defaults to 128.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 8 && self <= 1024",message="write a number from 8 to 1024"
+	// +kubebuilder:validation:XValidation:rule="self >= 8 && self <= 1024",message="must be between 8 and 1024"
 	URIComponents *int32 `json:"uriComponents,omitempty"`
-	// connections is how many clients may be connected to one router; 0 for no limit, 50000 when
-	// absent. Others are told so (HTTP 503, RawSocket error 4).
+	// connections is the maximum number of clients per router; 0 means no limit. Defaults to 50000. Further clients
+	// get HTTP 503 or RawSocket error 4.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	Connections *int32 `json:"connections,omitempty"`
-	// connectionsPerAddress is how many of them may come from one IPv4 address or one IPv6 /64
-	// network; 0, as when absent, for no limit: behind a load balancer all clients share an
-	// address, see listener.proxyProtocol.
+	// connectionsPerAddress is the maximum number of connections from one IPv4 address or IPv6 /64 network. Defaults
+	// to 0, no limit. Clients behind a load balancer share its address unless listener.proxyProtocol is set.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	ConnectionsPerAddress *int32 `json:"connectionsPerAddress,omitempty"`
-	// handshakeTimeout is how long a client may take, 100ms to 5m, for TLS and the transport's
-	// handshake, and again until it has joined a realm; 10s when absent.
+	// handshakeTimeout limits the TLS and transport handshakes, and separately the time to join a realm, 100ms to 5m.
+	// Defaults to 10s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="write a duration from 100ms to 5m, for example 10s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="must be a duration between 100ms and 5m, for example 10s"
 	HandshakeTimeout *metav1.Duration `json:"handshakeTimeout,omitempty"`
-	// outboundSoft is how many bytes may wait for a client, 4Ki to 1Gi, until those who send to
-	// it are slowed down; 1Mi when absent.
+	// outboundSoft is the size of a client's outbound queue at which its senders are slowed down, 4Ki to 1Gi. Defaults
+	// to 1Mi.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('1Gi')) <= 0",message="write a size from 4Ki to 1Gi"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('1Gi')) <= 0",message="must be between 4Ki and 1Gi"
 	OutboundSoft *resource.Quantity `json:"outboundSoft,omitempty"`
-	// outboundHard is how many bytes may wait for a client until it is dropped, 4Ki to 4Gi, at
-	// least outboundSoft and messageSize; 64Mi when absent.
+	// outboundHard is the size of a client's outbound queue at which it is disconnected, 4Ki to 4Gi. Must be at least
+	// outboundSoft and messageSize. Defaults to 64Mi.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="write a size from 4Ki to 4Gi"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="must be between 4Ki and 4Gi"
 	OutboundHard *resource.Quantity `json:"outboundHard,omitempty"`
-	// writeTimeout is how long a client may take none of what waits for it, 100ms to 10m, until
-	// it is dropped; 10s when absent.
+	// writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
+	// 10s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('10m')",message="write a duration from 100ms to 10m, for example 10s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('10m')",message="must be a duration between 100ms and 10m, for example 10s"
 	WriteTimeout *metav1.Duration `json:"writeTimeout,omitempty"`
-	// keepAlive is how long a client may be silent until it is pinged, 1s to 1h; after two pings
-	// without an answer it is dropped. 0s sends no pings; 30s when absent.
+	// keepAlive is the idle time after which a client is pinged, 1s to 1h. It is disconnected after two unanswered
+	// pings. 0s disables pings. Defaults to 30s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && (duration(self) == duration('0s') || duration(self) >= duration('1s') && duration(self) <= duration('1h'))",message="write a duration from 1s to 1h, for example 30s, or 0s for no pings"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && (duration(self) == duration('0s') || duration(self) >= duration('1s') && duration(self) <= duration('1h'))",message="must be a duration between 1s and 1h, for example 30s, or 0s for no pings"
 	KeepAlive *metav1.Duration `json:"keepAlive,omitempty"`
-	// messagesPerSecond is how many messages a client may send for long; 0, as when absent, for
-	// no limit. Beyond it the client is read more slowly, and nothing is refused. Pings count as messages.
+	// messagesPerSecond is the sustained message rate per client, including pings. A faster client is throttled; no
+	// message is refused. Defaults to 0, no limit.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`
-	// messageBurst is how many messages it may send at once; those of one second when absent.
+	// messageBurst is the number of messages that a client may send at once. Defaults to messagesPerSecond.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	MessageBurst *int32 `json:"messageBurst,omitempty"`
-	// callsInFlight is how many calls of one session may be unanswered; 0 for no limit, 65536
-	// when absent.
+	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	CallsInFlight *int32 `json:"callsInFlight,omitempty"`
-	// callMemory is how many bytes of one session's calls a router keeps at a time, 64Ki to 4Gi; 32Mi
-	// when absent. Calls are kept while they wait for a callee, or while they may be sent again. A
-	// session that has more is read no further until there is room; one call always fits.
+	// callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
+	// Defaults to 32Mi. Further calls wait until there is room. One call always fits.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="write a size from 64Ki to 4Gi"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="must be between 64Ki and 4Gi"
 	CallMemory *resource.Quantity `json:"callMemory,omitempty"`
-	// registrations is how many procedures one session may have registered; 0 for no limit,
-	// 10000 when absent.
+	// registrations is the maximum number of registrations per session; 0 means no limit. Defaults to 10000.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	Registrations *int32 `json:"registrations,omitempty"`
-	// subscriptions is how many subscriptions one session may have; 0 for no limit, 10000 when
-	// absent.
+	// subscriptions is the maximum number of subscriptions per session; 0 means no limit. Defaults to 10000.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	Subscriptions *int32 `json:"subscriptions,omitempty"`
-	// sessionsPerPrincipal is how many sessions of the cluster may share one authid in a realm; 0,
-	// as when absent, for no limit. Anonymous sessions do not count. Replicas do not wait for each
-	// other: who joins on several within milliseconds may get a session more.
+	// sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0,
+	// no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="write a number from 0, for no limit, to 10000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	SessionsPerPrincipal *int32 `json:"sessionsPerPrincipal,omitempty"`
-	// memory is how many bytes a router keeps for all clients together, 16Mi to 1Ti: large messages
-	// that have arrived in part, calls that wait, messages for clients that read slowly, retained
-	// events, and the URIs of registrations and subscriptions. When absent, 45 % of the memory
-	// limit of the container, or half of the memory of the node. What would need more waits or is refused.
+	// memory limits what a router buffers for all clients together, 16Mi to 1Ti: partly received large messages,
+	// waiting calls, outbound queues, retained events, and the URIs of registrations and subscriptions. Defaults to
+	// 45% of the container's memory limit, or without one to half of the node's memory. Requests beyond it wait or are
+	// refused.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('16Mi')) >= 0 && quantity(string(self)).compareTo(quantity('1Ti')) <= 0",message="write a size from 16Mi to 1Ti"
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('16Mi')) >= 0 && quantity(string(self)).compareTo(quantity('1Ti')) <= 0",message="must be between 16Mi and 1Ti"
 	Memory *resource.Quantity `json:"memory,omitempty"`
 }

@@ -3,12 +3,12 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // HTTPTarget describes the requests of a webhook or a procedure.
-// +kubebuilder:validation:XValidation:rule="has(self.url) != has(self.urlSecretRef)",message="write either url or urlSecretRef"
+// +kubebuilder:validation:XValidation:rule="has(self.url) != has(self.urlSecretRef)",message="exactly one of url and urlSecretRef must be set"
 type HTTPTarget struct {
-	// url of the requests. spec.egress of the WampCluster has to allow its host.
+	// url of the requests. spec.egress of the WampCluster must allow its host.
 	// +optional
 	// +kubebuilder:validation:MaxLength=2048
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/:][^\\\\s?#@/]*([/?][^\\\\s#]*)?$') && isURL(self)",message="write an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/:][^\\\\s?#@/]*([/?][^\\\\s#]*)?$') && isURL(self)",message="must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
 	URL string `json:"url,omitempty"`
 	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
 	// +optional
@@ -23,9 +23,9 @@ type HTTPTarget struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Headers []HTTPHeader `json:"headers,omitempty"`
-	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-	// by a key in base64. Several of them, separated by white space, give one signature each. Without it
-	// requests are not signed.
+	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
+	// in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
+	// signed.
 	// +optional
 	SigningSecretRef *SecretKeyReference `json:"signingSecretRef,omitempty"`
 	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
@@ -33,24 +33,24 @@ type HTTPTarget struct {
 	// +kubebuilder:default="30s"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 30s"
 	Timeout *metav1.Duration `json:"timeout,omitempty"`
 }
 
 // HTTPHeader is a header of a request.
-// +kubebuilder:validation:XValidation:rule="has(self.value) != has(self.secretRef)",message="write either value or secretRef"
+// +kubebuilder:validation:XValidation:rule="has(self.value) != has(self.secretRef)",message="exactly one of value and secretRef must be set"
 type HTTPHeader struct {
 	// name of the header.
 	// +required
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="write a header name of letters, digits, '-', '_' and '.', for example Authorization"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$')",message="the router controls this header: remove it"
 	Name string `json:"name"`
 	// value of the header.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
-	// +kubebuilder:validation:XValidation:rule="!self.matches('[[:cntrl:]]')",message="write one line without control characters"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('[[:cntrl:]]')",message="must be one line without control characters"
 	Value string `json:"value,omitempty"`
 	// secretRef names a value in a Secret that is the whole value of the header.
 	// +optional
@@ -59,21 +59,21 @@ type HTTPHeader struct {
 
 // Webhook sends the events of a topic to a URL. The publisher's router keeps each event in memory and
 // repeats the request until it succeeds.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact write a URI of components with one dot between them, without white space and '#', for example com.example.add"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix write the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, for example com..add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
 type Webhook struct {
 	// name of the webhook in metrics and logs. Queued events survive changes of all other fields.
 	// +required
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",message="write a name of lower-case letters, digits and '-', for example orders"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",message="must be a name of lower-case letters, digits and '-', for example orders"
 	Name string `json:"name"`
 	// uri or pattern of the topics.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="meta events are not sent to webhooks: write a topic that clients publish to"
 	URI string `json:"uri"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	// +optional
 	// +kubebuilder:default=exact
 	Match PatternMatch `json:"match,omitempty"`
@@ -85,19 +85,19 @@ type Webhook struct {
 	// +kubebuilder:default="1h"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 30s"
 	MaxAge *metav1.Duration `json:"maxAge,omitempty"`
 	// queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
 	// 1000000.
 	// +optional
 	// +kubebuilder:default=10000
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="write a number from 1 to 1000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	QueueLength *int32 `json:"queueLength,omitempty"`
 	// concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
 	// order. From 1 to 64.
 	// +optional
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 64",message="write a number from 1 to 64"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 64",message="must be between 1 and 64"
 	Concurrency *int32 `json:"concurrency,omitempty"`
 }
 
@@ -127,11 +127,11 @@ type HTTPService struct {
 	// to 10.
 	// +optional
 	// +kubebuilder:default=2
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10",message="write a number from 0 to 10"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10",message="must be between 0 and 10"
 	Retries *int32 `json:"retries,omitempty"`
 	// maxResponseBytes bounds the body of a response, after decompression. From 1 to 16777216.
 	// +optional
 	// +kubebuilder:default=1048576
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16777216",message="write a number from 1 to 16777216"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16777216",message="must be between 1 and 16777216"
 	MaxResponseBytes *int32 `json:"maxResponseBytes,omitempty"`
 }

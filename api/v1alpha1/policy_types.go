@@ -1,42 +1,46 @@
 package v1alpha1
 
-// InvocationPolicy says which callee of a shared registration gets a call
-// (WAMP advanced profile, "Shared Registration").
+// InvocationPolicy specifies which callee of a shared registration gets a call (WAMP advanced profile, "Shared
+// Registration").
 // +kubebuilder:validation:Enum=single;roundrobin;random;first;last
 type InvocationPolicy string
 
 const (
+	// InvokeSingle allows one callee and refuses others.
 	InvokeSingle     InvocationPolicy = "single"
+	// InvokeRoundRobin sends calls to the callees in turn.
 	InvokeRoundRobin InvocationPolicy = "roundrobin"
+	// InvokeRandom sends each call to a random callee.
 	InvokeRandom     InvocationPolicy = "random"
+	// InvokeFirst sends all calls to the callee that registered first; the others stand by.
 	InvokeFirst      InvocationPolicy = "first"
+	// InvokeLast sends all calls to the callee that registered last; the others stand by.
 	InvokeLast       InvocationPolicy = "last"
 )
 
-// MatchPolicy says how the URI of a registration is matched with that of a call (WAMP advanced
-// profile, "Pattern-based Registrations").
+// MatchPolicy specifies how the URI of a registration is matched with that of a call (WAMP advanced profile,
+// "Pattern-based Registrations").
 // +kubebuilder:validation:Enum=exact;prefix;wildcard
 type MatchPolicy string
 
 const (
-	// MatchExact: the two are the same.
+	// MatchExact matches only the same URI.
 	MatchExact MatchPolicy = "exact"
-	// MatchPrefix: the URI of the call begins with that of the registration, character by
-	// character.
+	// MatchPrefix matches URIs that begin with the pattern, character by character.
 	MatchPrefix MatchPolicy = "prefix"
-	// MatchWildcard: they have as many components, and are the same but for the empty ones of
-	// the registration, each of which stands for any component.
+	// MatchWildcard matches URIs with the same number of components. An empty component of the pattern matches any
+	// value.
 	MatchWildcard MatchPolicy = "wildcard"
 )
 
-// RotationScope says how far a rotation reaches.
+// RotationScope is the scope of a roundrobin rotation.
 // +kubebuilder:validation:Enum=Cluster;Replica
 type RotationScope string
 
 const (
-	// RotationCluster: one rotation for the whole cluster.
+	// RotationCluster uses one rotation for the whole cluster.
 	RotationCluster RotationScope = "Cluster"
-	// RotationReplica: each replica rotates by itself over all callees.
+	// RotationReplica gives each replica its own rotation over all callees.
 	RotationReplica RotationScope = "Replica"
 )
 
@@ -64,19 +68,19 @@ const (
 	BusyKeyWait BusyKeyPolicy = "Wait"
 )
 
-// PartitionPolicy says what replicas do that cannot reach one another.
+// PartitionPolicy is the behavior of replicas during a network partition.
 // +kubebuilder:validation:Enum=Available;Majority
 type PartitionPolicy string
 
 const (
-	// PartitionAvailable: every part of a split cluster serves, each exact in itself.
+	// PartitionAvailable keeps every side serving. Invocation policies hold within each side.
 	PartitionAvailable PartitionPolicy = "Available"
-	// PartitionMajority: only a part with more than half of the replicas registers procedures and
-	// rotates over the cluster; the others refuse both and are not ready.
+	// PartitionMajority allows registrations and cluster-wide rotations only on a side with more than half of the
+	// replicas. Other replicas are not ready.
 	PartitionMajority PartitionPolicy = "Majority"
 )
 
-// EnforcementPolicy says what happens to a REGISTER whose policy is not the declared one.
+// EnforcementPolicy specifies what happens to a REGISTER whose policy is not the declared one.
 // +kubebuilder:validation:Enum=Require;Override
 type EnforcementPolicy string
 

@@ -8,10 +8,10 @@ type ClusterReference struct {
 	// name of the WampCluster.
 	// +required
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.size() > 0",message="write the name of a WampCluster"
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0",message="must be the name of a WampCluster"
 	Name string `json:"name"`
-	// namespace of the WampCluster; the namespace of this object when absent. A WampCluster in
-	// another namespace has to allow this one in its allowedNamespaces.
+	// namespace of the WampCluster. Defaults to the namespace of this object. A WampCluster in another namespace must
+	// allow this one in its allowedNamespaces.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63

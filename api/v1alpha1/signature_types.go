@@ -28,8 +28,8 @@ const (
 	SchemeStandardWebhooks SignatureScheme = "StandardWebhooks"
 )
 
-// SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the
-// principal has to allow the request as well.
+// SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
+// allow the request as well.
 // +kubebuilder:validation:XValidation:rule="self.scheme == 'Crossbar' || has(self.uri)",message="the signature of a webhook does not cover its URL: write the procedure or topic as uri"
 // +kubebuilder:validation:XValidation:rule="self.action == 'call' || self.action == 'publish'",message="write call or publish as the action"
 type SignatureCredential struct {

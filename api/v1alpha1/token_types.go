@@ -7,19 +7,19 @@ package v1alpha1
 // +kubebuilder:validation:XValidation:rule="has(self.role) || has(self.roleClaim)",message="add role, roleClaim, or both: a client needs a role"
 type TokenIssuer struct {
 	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
-	// (/.well-known/openid-configuration) has to name it too.
+	// (/.well-known/openid-configuration) must name it too.
 	// +required
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="write the issuer as an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
 	Issuer string `json:"issuer"`
 	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
 	// Azure AD B2C.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+/[^\\\\s#]*$')",message="write an https URL, for example https://login.example.com/.well-known/openid-configuration"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+/[^\\\\s#]*$')",message="must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
 	DiscoveryURL string `json:"discoveryURL,omitempty"`
-	// audience that the tokens must have in the claim aud. Give these routers an audience of their own,
-	// so that a token that was made for them opens nothing else.
+	// audience is the required value of the aud claim. Use a dedicated audience, so that these tokens are not valid
+	// for other services.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
@@ -30,9 +30,8 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	AudienceClaim string `json:"audienceClaim,omitempty"`
-	// authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
-	// that users cannot change. With email or phone_number, a token that marks the value as not verified is
-	// refused.
+	// authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
+	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
@@ -45,7 +44,7 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	RoleClaim string `json:"roleClaim,omitempty"`
-	// role of clients whose token names no role of this realm. Without it they are refused.
+	// role of clients whose token names no role of this realm. If unset, they are refused.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:MinLength=1
@@ -54,7 +53,7 @@ type TokenIssuer struct {
 	// use it, even where the listener allows every origin.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="write the name of a cookie, for example session"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be the name of a cookie, for example session"
 	Cookie string `json:"cookie,omitempty"`
 	// keysRef names a value in a Secret with the issuer's public keys as a JSON Web Key Set. With it the
 	// operator does not ask the issuer. Routers outside Kubernetes need it.
@@ -75,7 +74,7 @@ type ServiceAccountCredential struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// namespace of the ServiceAccount; that of the WampRealm when absent.
+	// namespace of the ServiceAccount. Defaults to that of the WampRealm.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Namespace string `json:"namespace,omitempty"`

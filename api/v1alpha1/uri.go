@@ -8,16 +8,16 @@ const MaxURILength = 255
 // The sentences are those of the rules in the schema: a person sees the same from the API server
 // and from a router that reads a file.
 const (
-	sayRealmURI         = "write a URI of components with one dot between them, without white space and '#', for example realm1 or com.example.realm"
+	sayRealmURI         = "must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
 	sayRealmReserved    = "URIs that begin with 'wamp.' belong to the protocol: choose another realm, for example realm1"
-	sayProcedureURI     = "write a URI of components with one dot between them, without white space and '#', for example com.example.add"
+	sayProcedureURI     = "must be a URI of dot-separated components, without white space and '#', for example com.example.add"
 	sayProcedurePrivate = "URIs that begin with 'wamp.' belong to the protocol: begin with a domain of your own, for example com.example.add"
-	sayProcedurePrefix  = "with match: prefix write the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)"
-	sayProcedureWild    = "with match: wildcard write a URI in which an empty component stands for any, without white space and '#', for example com..add"
-	sayAuthenticatorURI = "write a URI of components with one dot between them, without white space and '#', for example com.example.authenticate"
-	sayPatternExact     = "with match: exact write a URI of components with one dot between them, without white space and '#', for example com.example.add"
-	sayPatternPrefix    = "with match: prefix write the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-	sayPatternWildcard  = "with match: wildcard write a URI in which an empty component stands for any, for example com..add"
+	sayProcedurePrefix  = "with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)"
+	sayProcedureWild    = "with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add"
+	sayAuthenticatorURI = "must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
+	sayPatternExact     = "with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+	sayPatternPrefix    = "with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+	sayPatternWildcard  = "with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
 )
 
 // validURI follows the loose rule of the WAMP basic profile, "URIs": components that are not

@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	sayClusterName   = "write the name of a WampCluster (a router outside Kubernetes takes any)"
-	sayRoleName      = "write a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
+	sayClusterName   = "must be the name of a WampCluster (a router outside Kubernetes takes any)"
+	sayRoleName      = "must be a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
 	sayRoleTwice     = "two roles have the same name: give each role a name of its own and put all its permissions into one list"
-	sayAnonymousRole = "anonymous.role names no role of this realm: add that role to roles, or write the name of one that is there"
+	sayAnonymousRole = "anonymous.role must be listed in roles"
 	sayNoAllow       = "list what is allowed: call, register, publish, subscribe, disclose; [] for nothing"
-	sayActionTwice   = "list each action once"
-	sayNoDisclose    = "disclose: Always is about calls and publications: add call or publish to allow, or leave disclose out"
-	sayTrustLevel    = "write a trust level from 0 to 1000000"
-	sayStandbys      = "write a number of standbys from 0 to 1000"
-	sayHold          = "write a duration from 0s to 5m, for example 5s"
-	sayTimeout       = "write a duration from 1ms to 24h, for example 30s"
-	sayLatencyTarget = "write a duration from 1ms to 24h, for example 250ms"
-	sayConcurrency   = "write a number of calls from 1 to 1000000"
-	sayHistoryLimit  = "write a number of events from 1 to 100000"
-	sayName          = "write a name for the object"
-	sayReplicas      = "write a number of replicas from 0 to 64"
+	sayActionTwice   = "must not contain duplicates"
+	sayNoDisclose    = "disclose: Always requires call or publish in allow"
+	sayTrustLevel    = "must be between 0 and 1000000"
+	sayStandbys      = "must be between 0 and 1000"
+	sayHold          = "must be a duration between 0s and 5m, for example 5s"
+	sayTimeout       = "must be a duration between 1ms and 24h, for example 30s"
+	sayLatencyTarget = "must be a duration between 1ms and 24h, for example 250ms"
+	sayConcurrency   = "must be between 1 and 1000000"
+	sayHistoryLimit  = "must be between 1 and 100000"
+	sayName          = "must be set"
+	sayReplicas      = "must be between 0 and 64"
 )
 
 // Bounds of the schema.
@@ -262,7 +262,7 @@ func validateName(name string) (errs field.ErrorList) {
 // validateLength counts characters, as the schema does.
 func validateLength(path *field.Path, value string, limit int) (errs field.ErrorList) {
 	if n := utf8.RuneCountInString(value); n > limit {
-		errs = append(errs, field.Invalid(path, value, fmt.Sprintf("has %d characters: write at most %d", n, limit)))
+		errs = append(errs, field.Invalid(path, value, fmt.Sprintf("has %d characters: must have at most %d", n, limit)))
 	}
 	return errs
 }
@@ -275,5 +275,5 @@ func validateEnum[T ~string](path *field.Path, value T, allowed ...T) (errs fiel
 	for i, a := range allowed {
 		names[i] = string(a)
 	}
-	return append(errs, field.Invalid(path, value, "write one of "+strings.Join(names, ", ")))
+	return append(errs, field.Invalid(path, value, "must be one of "+strings.Join(names, ", ")))
 }

@@ -3,7 +3,7 @@ package v1alpha1
 import "k8s.io/apimachinery/pkg/util/validation/field"
 
 // sayAuthorizerURI is the sentence of the rule in the schema.
-const sayAuthorizerURI = "write a URI of components with one dot between them, without white space and '#', for example com.example.authorize"
+const sayAuthorizerURI = "must be a URI of dot-separated components, without white space and '#', for example com.example.authorize"
 
 // maxAuthorizerLength leaves room for the topic PROCEDURE.clear.
 const maxAuthorizerLength = MaxURILength - len(".clear")

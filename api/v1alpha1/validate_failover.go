@@ -31,7 +31,7 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	}
 	within := func(name string, d *metav1.Duration, least, most time.Duration, bounds string) {
 		if d != nil && (d.Duration < least || d.Duration > most) {
-			errs = append(errs, field.Invalid(path.Child(name), d.Duration.String(), "write a duration from "+bounds))
+			errs = append(errs, field.Invalid(path.Child(name), d.Duration.String(), "must be a duration from "+bounds))
 		}
 	}
 	within("unreachableAfter", f.UnreachableAfter, 2*time.Second, time.Hour, "2s to 1h, for example 3s")
@@ -40,7 +40,7 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	within("failbackAfter", f.FailbackAfter, 0, 720*time.Hour, "0s to 720h, for example 30s")
 	within("finishWithin", f.FinishWithin, 100*time.Millisecond, 5*time.Minute, "100ms to 5m, for example 20s")
 	if n := f.MaxAttempts; n != nil && (*n < 1 || *n > maxAttempts) {
-		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "write a number of attempts from 1 to 16"))
+		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "must be between 1 and 16"))
 	}
 	ordered := s.Invoke == InvokeFirst || s.Invoke == InvokeLast
 	if f.Exclusive && !ordered && s.Invoke != InvokeSingle {
@@ -55,7 +55,7 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	}
 	for i, name := range f.Prefer {
 		if name == "" {
-			errs = append(errs, field.Invalid(prefer.Index(i), name, "write the name of an instance"))
+			errs = append(errs, field.Invalid(prefer.Index(i), name, "must be the name of an instance"))
 		}
 		errs = append(errs, validateLength(prefer.Index(i), name, maxPreferredLength)...)
 	}

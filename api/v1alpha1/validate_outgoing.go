@@ -12,15 +12,15 @@ import (
 
 // The sentences are those of the rules in the schema.
 const (
-	sayEgressHost     = "write a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
-	sayEgressPorts    = "write ports from 1 to 65535"
-	sayTargetURL      = "write an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
-	sayURLSource      = "write either url or urlSecretRef"
-	sayHeaderName     = "write a header name of letters, digits, '-', '_' and '.', for example Authorization"
+	sayEgressHost     = "must be a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
+	sayEgressPorts    = "must be between 1 and 65535"
+	sayTargetURL      = "must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
+	sayURLSource      = "exactly one of url and urlSecretRef must be set"
+	sayHeaderName     = "must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
 	sayHeaderReserved = "the router controls this header: remove it"
-	sayHeaderSource   = "write either value or secretRef"
-	sayHeaderValue    = "write one line without control characters"
-	sayWebhookName    = "write a name of lower-case letters, digits and '-', for example orders"
+	sayHeaderSource   = "exactly one of value and secretRef must be set"
+	sayHeaderValue    = "must be one line without control characters"
+	sayWebhookName    = "must be a name of lower-case letters, digits and '-', for example orders"
 	sayWebhookTwice   = "two webhooks have the same name: rename one"
 	sayWebhookMeta    = "meta events are not sent to webhooks: write a topic that clients publish to"
 	sayServiceInvoke  = "http needs invoke: random or roundrobin, since every router is a callee"
@@ -179,7 +179,7 @@ func validateTimeout(at *field.Path, d *metav1.Duration) field.ErrorList {
 
 func validateNumber(at *field.Path, n *int32, least, most int32) field.ErrorList {
 	if n != nil && (*n < least || *n > most) {
-		return field.ErrorList{field.Invalid(at, *n, fmt.Sprintf("write a number from %d to %d", least, most))}
+		return field.ErrorList{field.Invalid(at, *n, fmt.Sprintf("must be between %d and %d", least, most))}
 	}
 	return nil
 }

@@ -36,13 +36,13 @@ func (o *OutlierDetection) validate(path *field.Path) (errs field.ErrorList) {
 		return nil
 	}
 	if n := *o.ConsecutiveFailures; n < 1 || n > maxConsecutiveFailures {
-		errs = append(errs, field.Invalid(path.Child("consecutiveFailures"), n, "write a number of calls from 1 to 1000"))
+		errs = append(errs, field.Invalid(path.Child("consecutiveFailures"), n, "must be between 1 and 1000"))
 	}
 	if d := o.BaseEjectionTime.Duration; d < minEjectionTime || d > maxBaseEjectionTime {
-		errs = append(errs, field.Invalid(path.Child("baseEjectionTime"), d.String(), "write a duration from 1s to 1h, for example 30s"))
+		errs = append(errs, field.Invalid(path.Child("baseEjectionTime"), d.String(), "must be a duration between 1s and 1h, for example 30s"))
 	}
 	if d := o.MaxEjectionTime.Duration; d < minEjectionTime || d > maxMaxEjectionTime {
-		errs = append(errs, field.Invalid(path.Child("maxEjectionTime"), d.String(), "write a duration from 1s to 24h, for example 5m"))
+		errs = append(errs, field.Invalid(path.Child("maxEjectionTime"), d.String(), "must be a duration between 1s and 24h, for example 5m"))
 	}
 	return errs
 }

@@ -24,9 +24,9 @@ func (s *WampProcedureSpec) validateSelection(path *field.Path) (errs field.Erro
 	case s.Selection.By != SelectByKey:
 		errs = append(errs, field.Invalid(path.Child("key"), s.Selection.By, "key needs by: Key"))
 	case (key.Argument != nil) == (key.Keyword != ""):
-		errs = append(errs, field.Invalid(path.Child("key"), key.Keyword, "write either argument or keyword"))
+		errs = append(errs, field.Invalid(path.Child("key"), key.Keyword, "exactly one of argument and keyword must be set"))
 	case key.Argument != nil && (*key.Argument < 0 || *key.Argument > maxArgument):
-		errs = append(errs, field.Invalid(path.Child("key", "argument"), *key.Argument, "write the place of an argument from 0, the first, to 99"))
+		errs = append(errs, field.Invalid(path.Child("key", "argument"), *key.Argument, "must be between 0 and 99"))
 	}
 	return errs
 }

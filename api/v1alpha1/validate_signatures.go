@@ -12,7 +12,7 @@ var signatureSchemes = []SignatureScheme{SchemeCrossbar, SchemeGitHub, SchemeGit
 
 func validateSignatures(list *field.Path, signatures []SignatureCredential) (errs field.ErrorList) {
 	if len(signatures) == 0 {
-		errs = append(errs, field.Required(list, "list at least one signature"))
+		errs = append(errs, field.Required(list, "must contain at least one signature"))
 	}
 	if n := len(signatures); n > maxSignatures {
 		errs = append(errs, field.TooMany(list, n, maxSignatures))
@@ -31,7 +31,7 @@ func validateSignatures(list *field.Path, signatures []SignatureCredential) (err
 		case s.URI == "" && s.Scheme != SchemeCrossbar:
 			errs = append(errs, field.Invalid(at, s.Scheme, "the signature of a webhook does not cover its URL: write the procedure or topic as uri"))
 		case s.URI != "" && !validURI(s.URI):
-			errs = append(errs, field.Invalid(at.Child("uri"), s.URI, "write a URI of components with one dot between them, without white space and '#'"))
+			errs = append(errs, field.Invalid(at.Child("uri"), s.URI, "must be a URI of dot-separated components, without white space and '#'"))
 		}
 	}
 	return errs

@@ -9,14 +9,14 @@ import (
 
 // The sentences are those of the rules in the schema.
 const (
-	sayTokenRole    = "an entry of tokens has a role that this realm does not have: add that role to roles, or write the name of one that is there"
+	sayTokenRole    = "the role of each entry of tokens must be listed in roles"
 	sayNoTokenRole  = "add role, roleClaim, or both: a client needs a role"
 	sayIssuerTwice  = "two entries of tokens have the same issuer and audience: keep one of the two"
-	sayIssuer       = "write the issuer as an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
-	sayDiscoveryURL = "write an https URL, for example https://login.example.com/.well-known/openid-configuration"
-	sayAudience     = "write the audience that the tokens have in aud"
-	sayCookie       = "write the name of a cookie, for example session"
-	sayAccountNamed = "write the name of a ServiceAccount"
+	sayIssuer       = "must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
+	sayDiscoveryURL = "must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
+	sayAudience     = "must be the audience that the tokens have in aud"
+	sayCookie       = "must be the name of a cookie, for example session"
+	sayAccountNamed = "must be the name of a ServiceAccount"
 )
 
 // Bounds of the schema.

@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// NamespacesFrom says which namespaces may attach realms and procedures.
+// NamespacesFrom specifies which namespaces may attach realms and procedures.
 // +kubebuilder:validation:Enum=Same;All;Selector
 type NamespacesFrom string
 
@@ -16,9 +16,9 @@ const (
 	NamespacesFromSelector NamespacesFrom = "Selector"
 )
 
-// AllowedNamespaces says from where WampRealms and WampProcedures may refer to a WampCluster.
+// AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
 // +kubebuilder:validation:XValidation:rule="self.from != 'Selector' || has(self.selector)",message="from: Selector needs a selector: add one, or write from: Same or from: All"
-// +kubebuilder:validation:XValidation:rule="self.from == 'Selector' || !has(self.selector)",message="a selector is read only with from: Selector: write that, or remove the selector"
+// +kubebuilder:validation:XValidation:rule="self.from == 'Selector' || !has(self.selector)",message="selector requires from: Selector"
 type AllowedNamespaces struct {
 	// from: Same is the namespace of the WampCluster, All every namespace, Selector those whose
 	// labels match selector and the namespace of the WampCluster itself.
@@ -30,7 +30,7 @@ type AllowedNamespaces struct {
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
 }
 
-// ServiceShape is what can be said about the Service for clients.
+// ServiceShape customizes the client Service.
 // +kubebuilder:validation:XValidation:rule="!has(self.nodePort) || self.type != 'ClusterIP'",message="a nodePort needs type: NodePort or type: LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type != 'ClusterIP'",message="externalTrafficPolicy needs type: NodePort or type: LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerClass) || self.type == 'LoadBalancer'",message="loadBalancerClass needs type: LoadBalancer"
@@ -41,28 +41,27 @@ type ServiceShape struct {
 	// +kubebuilder:default=ClusterIP
 	// +kubebuilder:validation:Enum=ClusterIP;NodePort;LoadBalancer
 	Type corev1.ServiceType `json:"type,omitempty"`
-	// port of the Service; listener.port when absent.
+	// port of the Service. Defaults to listener.port.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 65535",message="write a port from 1 to 65535"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 65535",message="must be between 1 and 65535"
 	Port int32 `json:"port,omitempty"`
-	// appProtocol of that port, for gateways and meshes that ask for it: kubernetes.io/ws, or kubernetes.io/wss
-	// with listener.tls. What goes by it takes every client for one that speaks WebSocket: leave it out where
-	// clients use RawSocket on the way through a gateway or a mesh.
+	// appProtocol is the application protocol of the port, for gateways and meshes: kubernetes.io/ws, or
+	// kubernetes.io/wss with listener.tls. Leave it unset if RawSocket clients connect through a gateway or mesh.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')",message="write a name with or without a domain before it, for example kubernetes.io/ws"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')",message="must be a name with or without a domain before it, for example kubernetes.io/ws"
 	AppProtocol string `json:"appProtocol,omitempty"`
-	// nodePort asks for a certain port of the nodes.
+	// nodePort requests a specific node port.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 65535",message="write a port from 1 to 65535"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 65535",message="must be between 1 and 65535"
 	NodePort int32 `json:"nodePort,omitempty"`
-	// sessionAffinity: ClientIP brings all connections from one address to the same router, which
-	// HTTP long-poll needs.
+	// sessionAffinity of the Service. ClientIP routes all connections from one address to the same router, as HTTP
+	// long-poll requires.
 	// +optional
 	// +kubebuilder:validation:Enum=None;ClientIP
 	SessionAffinity corev1.ServiceAffinity `json:"sessionAffinity,omitempty"`
-	// externalTrafficPolicy: Local leaves connections from outside at routers of the node that they
-	// came to, so that the address of the client is kept.
+	// externalTrafficPolicy of the Service. Local routes external connections only to routers on the receiving node,
+	// which preserves the client's address.
 	// +optional
 	// +kubebuilder:validation:Enum=Cluster;Local
 	ExternalTrafficPolicy corev1.ServiceExternalTrafficPolicy `json:"externalTrafficPolicy,omitempty"`
@@ -70,29 +69,27 @@ type ServiceShape struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	LoadBalancerClass string `json:"loadBalancerClass,omitempty"`
-	// ipFamilyPolicy of this Service and of the one by which the routers find one another: with
-	// PreferDualStack they get an address of both families where the Kubernetes cluster has both.
+	// ipFamilyPolicy of the client Service and of the Service for router discovery.
 	// +optional
 	// +kubebuilder:validation:Enum=SingleStack;PreferDualStack;RequireDualStack
 	IPFamilyPolicy corev1.IPFamilyPolicy `json:"ipFamilyPolicy,omitempty"`
-	// ipFamilies of these Services, the first one preferred; that of the Kubernetes cluster when
-	// absent. The first cannot be changed to another one. When the field is removed, Services that have
-	// another family first than the Kubernetes cluster are made anew, with other addresses.
+	// ipFamilies of these Services, primary family first. Defaults to the Kubernetes cluster's family. The primary
+	// family is immutable. Removing the field recreates Services with a non-default primary family, which changes
+	// their addresses.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2
 	// +kubebuilder:validation:items:Enum=IPv4;IPv6
-	// +kubebuilder:validation:XValidation:rule="self.size() < 2 || self[0] != self[1]",message="write each family once"
+	// +kubebuilder:validation:XValidation:rule="self.size() < 2 || self[0] != self[1]",message="must not contain duplicates"
 	IPFamilies []corev1.IPFamily `json:"ipFamilies,omitempty"`
-	// annotations of the Service, for load balancers and the like.
+	// annotations are added to the Service.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/'))",message="annotations that begin with wamp-operator.io/ are the operator's own: choose another prefix"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/'))",message="annotations that begin with wamp-operator.io/ are reserved for the operator: choose another prefix"
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
 
-// PodShape is what can be said about the router pods. A change of it restarts them, one at a
-// time.
+// PodShape customizes the router pods. A change restarts them one at a time.
 type PodShape struct {
 	// resources of the router container.
 	// +optional
@@ -120,12 +117,12 @@ type PodShape struct {
 	// labels added to the pods.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))",message="labels that begin with wamp-operator.io/ or app.kubernetes.io/ are the operator's own: choose another prefix"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))",message="labels that begin with wamp-operator.io/ or app.kubernetes.io/ are reserved for the operator: choose another prefix"
 	Labels map[string]string `json:"labels,omitempty"`
 	// annotations added to the pods.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/'))",message="annotations that begin with wamp-operator.io/ are the operator's own: choose another prefix"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/'))",message="annotations that begin with wamp-operator.io/ are reserved for the operator: choose another prefix"
 	Annotations map[string]string `json:"annotations,omitempty"`
 	// env added to the router container.
 	// +optional
@@ -136,66 +133,64 @@ type PodShape struct {
 	Env []corev1.EnvVar `json:"env,omitempty"`
 }
 
-// NetworkPolicyMode says whether the operator makes a NetworkPolicy.
+// NetworkPolicyMode controls whether the operator creates a NetworkPolicy.
 // +kubebuilder:validation:Enum=Managed;None
 type NetworkPolicyMode string
 
 const (
-	// NetworkPolicyManaged: the operator makes a NetworkPolicy for the routers.
+	// NetworkPolicyManaged creates a NetworkPolicy for the routers.
 	NetworkPolicyManaged NetworkPolicyMode = "Managed"
-	// NetworkPolicyNone: it makes none, and removes the one that it made.
+	// NetworkPolicyNone creates none, and deletes one that the operator created.
 	NetworkPolicyNone NetworkPolicyMode = "None"
 )
 
-// NetworkPolicyShape says who may reach the ports of the routers. It is worth what the network of the
-// Kubernetes cluster makes of NetworkPolicies.
+// NetworkPolicyShape restricts access to the router ports. Requires a CNI plugin that enforces NetworkPolicy.
 type NetworkPolicyShape struct {
-	// mode: Managed makes a NetworkPolicy: gossip and links are open to routers of the same
-	// WampCluster alone. None makes none.
+	// mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
+	// WampCluster.
 	// +optional
 	// +kubebuilder:default=Managed
 	Mode NetworkPolicyMode `json:"mode,omitempty"`
-	// clients may reach the port for clients; everybody when absent.
+	// clients lists the peers that may reach the client port. If unset, all sources are allowed.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	Clients []networkingv1.NetworkPolicyPeer `json:"clients,omitempty"`
-	// monitoring may reach the port of administration (metrics and probes; the state of the router
-	// only with a token), beside the operator; every pod when absent.
+	// monitoring lists the peers, besides the operator, that may reach the admin port (metrics and probes; router
+	// state requires a token). If unset, all pods are allowed.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	Monitoring []networkingv1.NetworkPolicyPeer `json:"monitoring,omitempty"`
 }
 
-// PodMonitorMode says whether the operator makes a PodMonitor.
+// PodMonitorMode controls whether the operator creates a PodMonitor.
 // +kubebuilder:validation:Enum=Auto;None
 type PodMonitorMode string
 
 const (
-	// PodMonitorAuto: a PodMonitor is made where the Kubernetes cluster knows that kind.
+	// PodMonitorAuto creates a PodMonitor if its CRD is installed.
 	PodMonitorAuto PodMonitorMode = "Auto"
-	// PodMonitorNone: none is made, and the one that was made is removed.
+	// PodMonitorNone creates none, and deletes one that the operator created.
 	PodMonitorNone PodMonitorMode = "None"
 )
 
-// Monitoring says how the routers' metrics are collected.
+// Monitoring specifies how the routers' metrics are collected.
 type Monitoring struct {
-	// podMonitor: Auto makes a PodMonitor (Prometheus Operator) where the Kubernetes cluster knows
-	// that kind; None makes none.
+	// podMonitor is Auto or None. Auto creates a PodMonitor if the Prometheus Operator's CRD is installed.
 	// +optional
 	// +kubebuilder:default=Auto
 	PodMonitor PodMonitorMode `json:"podMonitor,omitempty"`
 	// labels of the PodMonitor, by which a Prometheus selects it.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))",message="labels that begin with wamp-operator.io/ or app.kubernetes.io/ are the operator's own: choose another prefix"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))",message="labels that begin with wamp-operator.io/ or app.kubernetes.io/ are reserved for the operator: choose another prefix"
 	Labels map[string]string `json:"labels,omitempty"`
-	// interval between two looks at the metrics, 1s to 1h; that of the Prometheus when absent.
+	// interval is the scrape interval, 1s to 1h. If unset, Prometheus' default applies.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="write a duration from 1s to 1h, for example 30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="must be a duration between 1s and 1h, for example 30s"
 	Interval *metav1.Duration `json:"interval,omitempty"`
 }
 
@@ -207,19 +202,18 @@ type WampClusterSpec struct {
 	// replicas is the number of routers, from 0 to 64.
 	// +optional
 	// +kubebuilder:default=3
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 64",message="write a number of replicas from 0 to 64"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 64",message="must be between 0 and 64"
 	Replicas *int32 `json:"replicas,omitempty"`
-	// partitionPolicy says what replicas do that cannot reach one another. Available: every part
-	// of a split cluster serves, each exact in itself; when the split heals, the older callee of a
-	// single procedure stays and the younger is revoked. Majority: a part that has not more than
-	// half of spec.replicas refuses new registrations and calls that rotate over the cluster, with
-	// wamp.error.unavailable, and its pods are not ready. Change replicas and this field only
-	// while all replicas reach one another, and with Majority to less than twice as many replicas at
-	// once: until more than half of the new number are there, nobody has the majority.
+	// partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
+	// partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
+	// than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
+	// wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
+	// scale to less than twice the current number at a time, or the running replicas lose their majority until the new
+	// ones start.
 	// +optional
 	// +kubebuilder:default=Available
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
-	// image of the router; the operator's own version when absent.
+	// image is the router image. Defaults to the image configured in the operator.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Image string `json:"image,omitempty"`
@@ -240,53 +234,50 @@ type WampClusterSpec struct {
 	// restarts the routers, one at a time.
 	// +optional
 	Limits Limits `json:"limits,omitempty,omitzero"`
-	// allowedNamespaces says from where realms and procedures may be attached.
+	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	// +optional
 	// +kubebuilder:default={from: Same}
 	AllowedNamespaces AllowedNamespaces `json:"allowedNamespaces,omitempty,omitzero"`
-	// drainTimeout bounds how long a router that is told to stop waits for calls in flight. A
-	// duration from 0s to 1h.
+	// drainTimeout is how long a terminating router waits for calls in flight, 0s to 1h.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('1h')",message="write a duration from 0s to 1h, for example 20s or 1m30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('1h')",message="must be a duration between 0s and 1h, for example 20s or 1m30s"
 	DrainTimeout *metav1.Duration `json:"drainTimeout,omitempty"`
-	// drainDelay is how long a router that is told to stop goes on admitting and serving clients before it
-	// tells any to go; drainTimeout begins then. Load balancers outside of Kubernetes go on sending clients
-	// for that long: see docs/network.md. A duration from 0s to 1h; 0s when absent.
+	// drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
+	// to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
+	// docs/network.md.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('1h')",message="write a duration from 0s to 1h, for example 30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('1h')",message="must be a duration between 0s and 1h, for example 30s"
 	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
-	// eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
-	// goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
-	// change restarts the routers, one at a time. Routers that are older than this field do not start with
-	// Enabled or Disabled.
+	// eventLoop controls whether routers read clients in an event loop, which uses less CPU and memory than a
+	// goroutine for each. Defaults to Auto, which enables it unless a CPU limit or GOMAXPROCS gives the router more
+	// than 4 processors. A change restarts the routers one at a time.
 	// +optional
 	EventLoop EventLoopMode `json:"eventLoop,omitempty"`
-	// service shapes the Service for clients.
+	// service customizes the client Service.
 	// +optional
 	// +kubebuilder:default={type: ClusterIP}
 	Service ServiceShape `json:"service,omitempty,omitzero"`
-	// networkPolicy says who may reach the ports of the routers.
+	// networkPolicy restricts access to the router ports.
 	// +optional
 	// +kubebuilder:default={mode: Managed}
 	NetworkPolicy NetworkPolicyShape `json:"networkPolicy,omitempty,omitzero"`
-	// monitoring says how the routers' metrics are collected.
+	// monitoring specifies how the routers' metrics are collected.
 	// +optional
 	// +kubebuilder:default={podMonitor: Auto}
 	Monitoring Monitoring `json:"monitoring,omitempty,omitzero"`
-	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a
-	// time. Routers that are older than this field do not start with it.
+	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a time.
 	// +optional
 	Tracing *Tracing `json:"tracing,omitempty"`
-	// egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
-	// A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+	// egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
+	// restarts no router.
 	// +optional
 	Egress *Egress `json:"egress,omitempty"`
-	// pod shapes the router pods.
+	// pod customizes the router pods.
 	// +optional
 	Pod PodShape `json:"pod,omitempty,omitzero"`
 }
@@ -295,7 +286,7 @@ type WampClusterSpec struct {
 // any, is not the one of status.gossipKey.rotated, the key is replaced while the routers go on.
 const AnnotationRotateGossipKey = "wamp-operator.io/rotate-gossip-key"
 
-// GossipKeyStatus tells of the key that protects what routers say to one another.
+// GossipKeyStatus reports the state of the gossip encryption key.
 type GossipKeyStatus struct {
 	// rotated is the value of the annotation wamp-operator.io/rotate-gossip-key for which the key was
 	// replaced last.
@@ -303,24 +294,24 @@ type GossipKeyStatus struct {
 	Rotated string `json:"rotated,omitempty"`
 }
 
-// WampClusterStatus says how the routers are doing.
+// WampClusterStatus is the observed state of a WampCluster.
 type WampClusterStatus struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// replicas is the number of router pods that there are.
+	// replicas is the number of router pods.
 	// +optional
 	Replicas int32 `json:"replicas"`
 	// readyReplicas is the number of router pods that are ready.
 	// +optional
 	ReadyReplicas int32 `json:"readyReplicas"`
-	// selector finds the router pods; the scale subresource hands it to autoscalers.
+	// selector is the label selector of the router pods, for the scale subresource.
 	// +optional
 	Selector string `json:"selector,omitempty"`
-	// updatedReplicas is the number of router pods that are as the spec says.
+	// updatedReplicas is the number of router pods that match the current spec.
 	// +optional
 	UpdatedReplicas int32 `json:"updatedReplicas"`
-	// snapshotHash is the hash of the realms and procedures that the routers are told to serve.
+	// snapshotHash is the hash of the realms and procedures published to the routers.
 	// +optional
 	SnapshotHash string `json:"snapshotHash,omitempty"`
 	// programmedReplicas is the number of routers that serve that snapshot.
@@ -332,7 +323,7 @@ type WampClusterStatus struct {
 	// procedures is the number of procedures in the snapshot.
 	// +optional
 	Procedures int32 `json:"procedures"`
-	// gossipKey tells of the key that protects what routers say to one another.
+	// gossipKey reports the state of the gossip encryption key.
 	// +optional
 	GossipKey *GossipKeyStatus `json:"gossipKey,omitempty"`
 	// conditions are Available, Progressing, Programmed, Consistent, Stalled and Ready.
@@ -349,8 +340,8 @@ type WampClusterStatus struct {
 // +kubebuilder:resource:shortName=wampc,categories=wamp
 // +kubebuilder:subresource:status
 // +kubebuilder:subresource:scale:specpath=.spec.replicas,statuspath=.status.replicas,selectorpath=.status.selector
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",message="write a name of lower-case letters, digits and '-' that begins with a letter and does not end with '-': Services are named after it"
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="write a name of at most 40 characters: pods and labels are named after it"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",message="must be a name of lower-case letters, digits and '-' that begins with a letter and does not end with '-': Services are named after it"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="must be a name of at most 40 characters: pods and labels are named after it"
 // +kubebuilder:printcolumn:name="Replicas",type=integer,JSONPath=".status.replicas"
 // +kubebuilder:printcolumn:name="Ready-Replicas",type=integer,JSONPath=".status.readyReplicas"
 // +kubebuilder:printcolumn:name="Realms",type=integer,JSONPath=".status.realms"

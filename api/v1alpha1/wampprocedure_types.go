@@ -3,9 +3,9 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // WampProcedureSpec declares how a procedure is shared between its callees.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="write a URI of components with one dot between them, without white space and '#', for example com.example.add",fieldPath=".uri"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix write the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection needs invoke: random or roundrobin, which leave the choice of the callee open",fieldPath=".selection"
 // +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http needs invoke: random or roundrobin, since every router is a callee",fieldPath=".http"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer needs invoke: first or last, which have standbys",fieldPath=".failover.prefer"
@@ -13,107 +13,97 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="clusterRef cannot be changed: delete this WampProcedure and create it anew with the other cluster"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	ClusterRef ClusterReference `json:"clusterRef"`
-	// realm is the URI of the realm, as clients write it in HELLO; a WampRealm of the same
-	// cluster has to declare it.
+	// realm is the URI of the realm, as clients send it in HELLO; a WampRealm of the same cluster must declare it.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="write a URI of components with one dot between them, without white space and '#', for example realm1 or com.example.realm"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: choose another realm, for example realm1"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="realm cannot be changed: delete this WampProcedure and create it anew with the other realm"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	Realm string `json:"realm"`
-	// uri of the procedure, or the pattern that match says it is. At most 255 characters.
+	// uri is the URI of the procedure, or a pattern, depending on match. At most 255 characters.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: begin with a domain of your own, for example com.example.add"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="uri cannot be changed: delete this WampProcedure and create it anew with the other uri"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	URI string `json:"uri"`
-	// match says how the uri is matched with that of a call: exact; prefix, character by
-	// character, so that "com.example" also matches com.examples.add and "com.example." does
-	// not; or wildcard, in which an empty component stands for any one, as in "com..add". A call
-	// goes to the exact procedure if there is one, else to the longest prefix, else to a
-	// wildcard. The same uri with another match is another procedure.
+	// match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
+	// "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
+	// component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
+	// longest prefix, else to a wildcard. The same uri with another match is another procedure.
 	// +optional
 	// +kubebuilder:default=exact
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="match cannot be changed: delete this WampProcedure and create it anew with the other match"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	Match MatchPolicy `json:"match,omitempty"`
 	// invoke is the invocation policy: which callee gets a call.
 	// +optional
 	// +kubebuilder:default=single
 	Invoke InvocationPolicy `json:"invoke,omitempty"`
-	// enforcement says what happens to a REGISTER that asks for another policy: Require refuses
-	// it, Override applies the declared one.
+	// enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
+	// applies the declared one.
 	// +optional
 	// +kubebuilder:default=Require
 	Enforcement EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation says how far a roundrobin rotation reaches: Cluster is one rotation for all
-	// replicas, exact in itself; with Replica each replica has a rotation of its own over all
-	// callees, which saves a call the way over the replica that deals the turns. Other policies
-	// are not affected.
+	// rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
+	// replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
 	// +optional
 	// +kubebuilder:default=Cluster
 	Rotation RotationScope `json:"rotation,omitempty"`
-	// selection chooses the callee of a call. It applies to the policies random and roundrobin. Callees
-	// and callers need no change. Without it, invoke alone decides, as in routers that do not know this
-	// field.
+	// selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
+	// If unset, invoke alone decides.
 	// +optional
 	Selection *CalleeSelection `json:"selection,omitempty"`
-	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees
-	// then, with every policy and selection. outlierDetection: {} has the defaults. Without it, no callee
-	// is ejected.
+	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
+	// policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
 	// +optional
 	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. failover: {} has the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
-	// idempotent says that the procedure may be called twice for one call: when a callee, or its
-	// replica, is lost with the call, the call is sent to the next callee instead of being
-	// answered with wamp.error.canceled. Progressive calls are not sent again, nor is a call of
-	// which a progressive result has been passed on.
+	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
+	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
+	// a progressive result, are not sent again.
 	// +optional
 	Idempotent bool `json:"idempotent,omitempty"`
-	// hold is how long a call waits while the procedure has no callee, so that the restart of the
-	// only callee loses no call; after that the call is answered with
-	// wamp.error.no_such_procedure. A duration from 0s to 5m; absent or 0s, calls do not wait.
+	// hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
+	// call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
+	// 0s, calls do not wait.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('5m')",message="write a duration from 0s to 5m, for example 5s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('5m')",message="must be a duration between 0s and 5m, for example 5s"
 	Hold *metav1.Duration `json:"hold,omitempty"`
-	// timeout is how long a call of the procedure may take: a call that asks for no timeout, or for a
-	// longer one, gets this one. When it is over the caller gets wamp.error.timeout and the callee is
-	// told to stop. With progressive results it counts from one to the next. A duration from 1ms to
-	// 24h; absent, calls have the timeout that they ask for.
+	// timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
+	// one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets
+	// it. If unset, only the caller's timeout applies.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 30s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 30s"
 	Timeout *metav1.Duration `json:"timeout,omitempty"`
-	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call:
-	// routers count the calls that take longer, and an alert fires when they are more than 1 %. A
-	// duration from 1ms to 24h; absent, there is no such alert.
+	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
+	// the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
+	// unset, there is no such alert.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="write a duration from 1ms to 24h, for example 250ms"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 250ms"
 	LatencyTarget *metav1.Duration `json:"latencyTarget,omitempty"`
-	// concurrency is how many calls a callee has at once at most, whichever callers they come from; a
-	// callee that registers with a smaller one keeps its own. Calls beyond what all callees may have
-	// wait, and their senders with them. From 1 to 1000000; absent, callees decide.
+	// concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
+	// a lower limit. Further calls wait. If unset, only the callee's own limit applies.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="write a number of calls from 1 to 1000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	Concurrency *int32 `json:"concurrency,omitempty"`
-	// standbys is how many callees besides the first make the procedure redundant; it decides
-	// the condition Redundant and nothing else. With invoke: single, which has no standbys, it is not
-	// looked at, and Redundant holds with the reason SingleCallee. From 0 to 1000.
+	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
+	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	// +optional
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="write a number of standbys from 0 to 1000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="must be between 0 and 1000"
 	Standbys *int32 `json:"standbys,omitempty"`
-	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
-	// to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
-	// has to be in the namespace of its WampRealm.
+	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
+	// or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+	// namespace of its WampRealm.
 	// +optional
 	HTTP *HTTPService `json:"http,omitempty"`
 }
@@ -130,9 +120,8 @@ type CalleeSelection struct {
 	// cluster, and the first callee with room gets the next.
 	// +required
 	By SelectionRule `json:"by"`
-	// key names the argument that is the key of a call. The option rkey of a CALL goes before it. A key
-	// is a string, a number, a boolean or binary data; a call without one goes to the callee that invoke
-	// chooses.
+	// key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
+	// a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.
 	// +optional
 	Key *CallKey `json:"key,omitempty"`
 	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
@@ -142,11 +131,11 @@ type CalleeSelection struct {
 }
 
 // CallKey names an argument of a call.
-// +kubebuilder:validation:XValidation:rule="has(self.argument) != has(self.keyword)",message="write either argument or keyword"
+// +kubebuilder:validation:XValidation:rule="has(self.argument) != has(self.keyword)",message="exactly one of argument and keyword must be set"
 type CallKey struct {
-	// argument is the place of a positional argument, from 0 to 99.
+	// argument is the index of a positional argument, from 0 to 99.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 99",message="write the place of an argument from 0, the first, to 99"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 99",message="must be between 0 and 99"
 	Argument *int32 `json:"argument,omitempty"`
 	// keyword is the name of a keyword argument.
 	// +optional
@@ -167,7 +156,7 @@ type CalleeStatus struct {
 	Session int64 `json:"session"`
 	// stamp orders the callees: about the microseconds since 1970 at which it registered.
 	Stamp int64 `json:"stamp"`
-	// ejectedUntil is when the callee gets calls again that outlierDetection has ejected.
+	// ejectedUntil is when the callee's ejection by outlierDetection ends.
 	// +optional
 	EjectedUntil *metav1.Time `json:"ejectedUntil,omitempty"`
 	// instance is the name of the callee, if it has one; see failover.
@@ -187,14 +176,12 @@ type CalleeStatus struct {
 	Away bool `json:"away,omitempty"`
 }
 
-// WampProcedureStatus says what the routers know of the procedure. It is written when something
-// changed in it, never for a call.
+// WampProcedureStatus is the observed state of a WampProcedure. Individual calls do not update it.
 type WampProcedureStatus struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// registration is the id of the registration, the same on every router; absent when
-	// nobody has registered the procedure.
+	// registration is the registration id, which is the same on every router. Unset if there is no callee.
 	// +optional
 	Registration int64 `json:"registration,omitempty"`
 	// callees is the number of callees.
@@ -236,9 +223,8 @@ type WampProcedureStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// WampProcedure declares a procedure of a realm: its URI and its invocation policy, for all
-// routers of a WampCluster as one dealer. Deleting it kicks nobody off: callees stay registered
-// under the policy they have.
+// WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
+// is deleted, callees stay registered with their current policy.
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wampp,categories=wamp
 // +kubebuilder:subresource:status

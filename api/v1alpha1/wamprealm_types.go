@@ -2,8 +2,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Action is what a client may ask a router for. disclose is to name itself to others (disclose_me
-// of CALL and PUBLISH), and to be told who calls it (disclose_caller of REGISTER).
+// Action is an operation that a permission allows. disclose allows the options disclose_me of CALL and PUBLISH, and
+// disclose_caller of REGISTER.
 // +kubebuilder:validation:Enum=call;register;publish;subscribe;disclose
 type Action string
 
@@ -15,19 +15,18 @@ const (
 	ActionDisclose  Action = "disclose"
 )
 
-// Disclosure says when others are told who calls or publishes.
+// Disclosure controls when the identity of a caller or publisher is disclosed.
 // +kubebuilder:validation:Enum=Asked;Always
 type Disclosure string
 
 const (
-	// DiscloseAsked: when the client asks with disclose_me and its role may disclose, or the callee with
-	// disclose_caller.
+	// DiscloseAsked discloses it on a permitted request with disclose_me or disclose_caller.
 	DiscloseAsked Disclosure = "Asked"
-	// DiscloseAlways: whether anybody asks or not.
+	// DiscloseAlways discloses it in every call and event.
 	DiscloseAlways Disclosure = "Always"
 )
 
-// PatternMatch says how the URI of a permission is compared with the URI of a request.
+// PatternMatch specifies how the URI of a permission is compared with the URI of a request.
 // +kubebuilder:validation:Enum=exact;prefix;wildcard
 type PatternMatch string
 
@@ -37,7 +36,7 @@ const (
 	PatternWildcard PatternMatch = "wildcard"
 )
 
-// Dialect says whose answers clients get where another router answers otherwise than the text of WAMP.
+// Dialect selects the behavior where another router differs from the WAMP specification.
 // +kubebuilder:validation:Enum=WAMP;Crossbar
 type Dialect string
 
@@ -46,11 +45,11 @@ const (
 	DialectCrossbar Dialect = "Crossbar"
 )
 
-// Permission lets a role do something with the URIs that match.
-// +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always is about calls and publications: add call or publish to allow, or leave disclose out"
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact write a URI of components with one dot between them, without white space and '#', for example com.example.add"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix write the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard write a URI in which an empty component stands for any, for example com..add"
+// Permission allows a role actions on matching URIs.
+// +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always requires call or publish in allow"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
 type Permission struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
@@ -58,21 +57,20 @@ type Permission struct {
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	URI string `json:"uri"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	// +optional
 	// +kubebuilder:default=exact
 	Match PatternMatch `json:"match,omitempty"`
-	// allow lists what the role may do. The empty list is nothing: a narrow permission takes away
-	// with it what a wide one gives.
+	// allow lists the allowed actions. An empty list denies all, which lets a specific permission override a broader
+	// one.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=5
-	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="list each action once"
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="must not contain duplicates"
 	Allow []Action `json:"allow"`
-	// disclose says when callees are told who calls, and subscribers who publishes. Always: with each
-	// call and each publication that this permission allows, also of clients that do not ask for it or
-	// ask not to be named. Asked, as when absent: when a client asks (disclose_me) that may disclose,
-	// or a callee that may (disclose_caller).
+	// disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
+	// in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
+	// a request with disclose_me or disclose_caller from a role that may disclose.
 	// +optional
 	Disclose Disclosure `json:"disclose,omitempty"`
 }
@@ -83,107 +81,94 @@ type Role struct {
 	// name of the role, as clients see it in WELCOME.Details.authrole.
 	// +required
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$')",message="write a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$')",message="must be a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
 	Name string `json:"name"`
-	// trustLevel is told to those whom the role's sessions call and publish to, in
-	// INVOCATION.Details.trustlevel and EVENT.Details.trustlevel; what it means is up to the
-	// application. From 0 to 1000000; nothing is told when absent.
+	// trustLevel is an application-defined number from 0 to 1000000, sent as Details.trustlevel with the role's calls
+	// and events. If unset, none is sent.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000000",message="write a trust level from 0 to 1000000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000000",message="must be between 0 and 1000000"
 	TrustLevel *int32 `json:"trustLevel,omitempty"`
 	// permissions of the role; a role without any may join and do nothing.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
 	Permissions []Permission `json:"permissions,omitempty"`
-	// authorizer is asked about URIs that no permission of this role matches. Routers that are older than
-	// this field refuse it: upgrade them first.
+	// authorizer is asked about URIs that no permission of this role matches.
 	// +optional
 	Authorizer *Authorizer `json:"authorizer,omitempty"`
 }
 
-// AnonymousAccess lets clients in that do not say who they are.
+// AnonymousAccess admits unauthenticated clients.
 type AnonymousAccess struct {
-	// role that such clients get.
+	// role is the role of anonymous clients.
 	// +required
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:MinLength=1
 	Role string `json:"role"`
 }
 
-// WampRealmSpec declares who may join a realm and what they may do there. Nobody gets in where
-// nothing is declared.
-// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || (has(self.roles) && self.roles.exists(r, r.name == self.anonymous.role))",message="anonymous.role names no role of this realm: add that role to roles, or write the name of one that is there"
-// +kubebuilder:validation:XValidation:rule="!has(self.principals) || self.principals.all(p, has(self.roles) && self.roles.exists(r, r.name == p.role))",message="a principal has a role that this realm does not have: add that role to roles, or write the name of one that is there"
-// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles) && self.roles.exists(r, r.name == t.role)))",message="an entry of tokens has a role that this realm does not have: add that role to roles, or write the name of one that is there"
+// WampRealmSpec declares authentication and permissions for a realm. By default no client can join.
+// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || (has(self.roles) && self.roles.exists(r, r.name == self.anonymous.role))",message="anonymous.role must be listed in roles"
+// +kubebuilder:validation:XValidation:rule="!has(self.principals) || self.principals.all(p, has(self.roles) && self.roles.exists(r, r.name == p.role))",message="the role of each principal must be listed in roles"
+// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles) && self.roles.exists(r, r.name == t.role)))",message="the role of each entry of tokens must be listed in roles"
 // +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u, u.issuer == t.issuer && u.audience == t.audience))",message="two entries of tokens have the same issuer and audience: keep one of the two"
 // +kubebuilder:validation:XValidation:rule="!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m, self.authenticators.exists_one(b, m in b.methods)))",message="two authenticators have the same method: list each method once"
-// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a, 'anonymous' in a.methods)",message="anonymous is declared, so no authenticator is asked about it: remove one of the two"
+// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a, 'anonymous' in a.methods)",message="anonymous and an authenticator for the method anonymous are mutually exclusive"
 type WampRealmSpec struct {
 	// clusterRef names the WampCluster that serves the realm.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="clusterRef cannot be changed: delete this WampRealm and create it anew with the other cluster"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampRealm"
 	ClusterRef ClusterReference `json:"clusterRef"`
-	// realm is the URI that clients write in HELLO. At most 255 characters.
+	// realm is the URI that clients send in HELLO. At most 255 characters.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="write a URI of components with one dot between them, without white space and '#', for example realm1 or com.example.realm"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: choose another realm, for example realm1"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="realm cannot be changed: delete this WampRealm and create it anew with the other realm"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampRealm"
 	Realm string `json:"realm"`
-	// dialect says whose answers clients get where Crossbar.io answers otherwise than the text of WAMP.
-	// Crossbar, for applications that come from there: the timeout of calls is in seconds; who asks with
-	// disclose_me or disclose_caller and may not is not refused, and named to nobody; a permission with match:
-	// wildcard decides before one with match: prefix, alone; publishers get their own retained events; and the
-	// meta API answers as there: wamp.session.on_leave with the session id alone, wamp.session.get and on_join
-	// with authextra, wamp.session.kill_by_authrole with session ids, wamp.session.flush_testaments with a
-	// number, the lists of registrations and subscriptions with those of a session, and
-	// wamp.subscription.get_events with one list, the newest event first, of 10 when no limit is given. WAMP
-	// when absent. Routers that are older than this field refuse it: upgrade them first.
+	// dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
+	// Crossbar, call timeouts are in seconds, a forbidden disclose_me or disclose_caller is ignored instead of
+	// refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
+	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	// +optional
 	Dialect Dialect `json:"dialect,omitempty"`
-	// anonymous, when there, lets clients in that do not say who they are.
+	// anonymous, if set, admits unauthenticated clients.
 	// +optional
 	Anonymous *AnonymousAccess `json:"anonymous,omitempty"`
-	// principals are those who may join with a name and a proof of it. At most 512, each authid
-	// once; more than that is for an authenticator. A change holds for the sessions that begin
-	// after it; the sessions of a principal that is removed, or gets another role, are told to
-	// leave.
+	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
+	// Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
 	// +optional
 	// +listType=map
 	// +listMapKey=authid
 	// +kubebuilder:validation:MaxItems=512
 	Principals []Principal `json:"principals,omitempty"`
-	// authenticators are procedures that are asked about clients whom principals does not name.
+	// authenticators lists procedures that authenticate clients not listed in principals.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4
 	Authenticators []Authenticator `json:"authenticators,omitempty"`
 	// tokens admits clients with JSON Web Tokens of these issuers, such as Keycloak or Microsoft Entra ID.
-	// Routers that are older than this field refuse it: upgrade them first.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=8
 	Tokens []TokenIssuer `json:"tokens,omitempty"`
-	// roles and what they may do.
+	// roles lists the roles and their permissions.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	// +kubebuilder:validation:XValidation:rule="self.all(r, self.exists_one(s, s.name == r.name))",message="two roles have the same name: give each role a name of its own and put all its permissions into one list"
 	Roles []Role `json:"roles,omitempty"`
-	// eventHistory says which events are remembered. Clients that may subscribe to them get them
-	// from wamp.subscription.get_events. At most 64 entries.
+	// eventHistory selects the topics whose events are stored. Clients that may subscribe to them can read them with
+	// wamp.subscription.get_events. At most 64 entries.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	EventHistory []EventHistory `json:"eventHistory,omitempty"`
-	// http, when there (an empty map will do), lets clients call, publish and receive events by HTTP, at
-	// /REALM/call, /REALM/publish and /REALM/events of the listener's port, with the log-ins and permissions
-	// of this realm. Routers that are older than this field refuse it: upgrade them first.
+	// http, if set (even to {}), serves /REALM/call, /REALM/publish and /REALM/events on the listener's port, with the
+	// authentication and permissions of this realm.
 	// +optional
 	HTTP *HTTPAccess `json:"http,omitempty"`
-	// webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
-	// them first.
+	// webhooks send events to URLs. At most 64.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -202,13 +187,13 @@ type WampRealmSpec struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="list at least one name of a namespace, or '*' for all"
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))",message="must contain at least one name of a namespace, or '*' for all"
 	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 
-// WampRealmStatus says whether the routers serve the realm.
+// WampRealmStatus is the observed state of a WampRealm.
 type WampRealmStatus struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// conditions are Accepted, ResolvedRefs, Programmed, Stalled and Ready.

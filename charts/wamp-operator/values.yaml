@@ -5,32 +5,30 @@
 image:
   # Image of the operator, without a tag.
   repository: ghcr.io/wamp-operator/wamp-operator
-  # Tag; the chart's appVersion when empty.
+  # Image tag. Defaults to the chart's appVersion.
   tag: ""
-  # Digest (sha256:…) that the image must have. With one the tag is for people only.
+  # Image digest (sha256:…). Takes precedence over the tag.
   digest: ""
   # Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
 router:
   image:
-    # Image of the routers of every WampCluster that names none, without a tag.
+    # Default router image for WampClusters without spec.image, without a tag.
     repository: ghcr.io/wamp-operator/wamp-router
-    # Tag; the chart's appVersion when empty. Another image restarts these routers, one at a time.
+    # Image tag. Defaults to the chart's appVersion. Changing the image restarts the routers one at a time.
     tag: ""
-    # Digest (sha256:…) that the image must have.
+    # Image digest (sha256:…). Takes precedence over the tag.
     digest: ""
 
 # Names of Secrets in the release's namespace to pull the operator's image with.
 imagePullSecrets: []
 
-# --- What it looks at, and what it may do
+# --- Scope and permissions
 
-# Namespaces to look at; all when empty. With a list the operator gets roles in these alone: do so
-# where it should not have the right to read Secrets elsewhere. It reads those that WampRealms name,
-# but Kubernetes has no right to names that are not known beforehand: whoever may create a WampRealm in
-# one of these namespaces can have any Secret in it checked against a log-in, and its values copied to
-# the credentials Secret beside the WampCluster.
+# Namespaces to watch. If empty, all are watched. With a list, the operator gets roles only in these, and
+# cannot read Secrets elsewhere. Any user who can create a WampRealm in a watched namespace can have any
+# Secret of that namespace checked against a log-in and copied to the WampCluster's credentials Secret.
 watchNamespaces: []
 
 # debug, info or error.
@@ -39,32 +37,31 @@ logLevel: info
 crds:
   # Install the custom resource definitions, and upgrade them with the chart.
   install: true
-  # Keep them, and with them all WampClusters, when the chart is uninstalled.
+  # Keep the CRDs, and so all WampClusters, when the chart is uninstalled.
   keep: true
 
 serviceAccount:
-  # Name of the operator's ServiceAccount; when empty RELEASE-wamp-operator, or RELEASE alone when that
-  # has wamp-operator in it.
+  # Name of the operator's ServiceAccount. Defaults to RELEASE-wamp-operator, or to RELEASE if that contains
+  # wamp-operator.
   name: ""
   # Annotations of the ServiceAccount.
   annotations: {}
 
 rbac:
-  # Let whoever may view or edit a namespace do so with WampClusters, WampRealms and
-  # WampProcedures as well.
+  # Add WampClusters, WampRealms and WampProcedures to the default view and edit roles.
   aggregate: true
 
 # --- The operator's pods
 
-# How many operators run: one works, the others wait to take over.
+# Number of operator replicas. One is the leader; the others stand by.
 replicas: 1
 
 podDisruptionBudget:
-  # With more than one replica, let at most one be evicted at a time.
+  # Create a PodDisruptionBudget that allows one eviction at a time, if there is more than one replica.
   enabled: true
 
-# Requests and limits. Go's garbage collector works harder from nine tenths of limits.memory on, so that the
-# kernel does not end the process; GOMEMLIMIT in extraEnv is stronger.
+# Resource requests and limits. Go's soft memory limit is 90% of limits.memory, unless extraEnv sets
+# GOMEMLIMIT.
 resources:
   requests:
     cpu: 50m
@@ -72,29 +69,28 @@ resources:
   limits:
     memory: 512Mi
 
-# Node labels that the pods need.
+# Node selector of the pods.
 nodeSelector: {}
 # Taints that the pods tolerate.
 tolerations: []
 # Affinity of the pods.
 affinity: {}
-# How the pods spread over nodes and zones. When empty and there is more than one replica: over nodes, as
-# far as possible.
+# Topology spread constraints. If empty, multiple replicas are spread over nodes where possible.
 topologySpreadConstraints: []
 # PriorityClass of the pods, for example system-cluster-critical. Routers serve without the operator.
 priorityClassName: ""
-# Labels of the pods beside the chart's own.
+# Additional pod labels.
 podLabels: {}
 # Annotations of the pods.
 podAnnotations: {}
 
-# Arguments of wamp-operator beside those that the chart writes.
+# Additional arguments for wamp-operator.
 extraArgs: []
-# Environment variables beside those that the chart writes, as in a container: name and value or valueFrom.
+# Additional environment variables, each with name and value or valueFrom.
 extraEnv: []
 
 probes:
-  # Timing of the liveness probe, by the names that Kubernetes has: a failing operator is restarted.
+  # Timing of the liveness probe.
   liveness:
     periodSeconds: 10
     timeoutSeconds: 3
@@ -106,43 +102,43 @@ probes:
     failureThreshold: 3
 
 networkPolicy:
-  # Let others reach the ports of the metrics and of the probes alone. What the operator itself
-  # connects to (API server, routers) is not limited.
+  # Create a NetworkPolicy that allows ingress only to the metrics and probe ports. Egress is not
+  # restricted.
   enabled: true
-  # Who may reach the metrics, as the peers of a NetworkPolicy; everybody when empty.
+  # NetworkPolicy peers that may reach the metrics. If empty, all sources are allowed.
   metricsFrom: []
 
 # --- Monitoring
 
 metrics:
-  # Serve metrics, and make a Service for them.
+  # Serve metrics and create a Service for them.
   enabled: true
   # Port of the metrics; 8081 is the port of the probes.
   port: 8443
-  # Serve them over TLS to those that the API server lets get /metrics. The role
-  # RELEASE-wamp-operator-metrics-reader (wamp-operator-metrics-reader for a release of that name) has
-  # that right.
+  # Serve metrics over TLS, and require permission to get /metrics. The role
+  # RELEASE-wamp-operator-metrics-reader (wamp-operator-metrics-reader for a release of that name) grants
+  # it.
   secure: true
 
   serviceMonitor:
-    # Make a ServiceMonitor (monitoring.coreos.com/v1, of the Prometheus Operator) for the operator.
-    # Routers get a PodMonitor by their WampCluster.
+    # Create a ServiceMonitor (monitoring.coreos.com/v1) for the operator. Each WampCluster configures its
+    # own PodMonitor.
     enabled: false
-    # Labels by which the Prometheus finds it, for example release: kube-prometheus-stack.
+    # Labels that Prometheus selects it by, for example release: kube-prometheus-stack.
     labels: {}
-    # How often to read the metrics, for example 30s; as the Prometheus does when empty.
+    # Scrape interval, such as 30s. If empty, Prometheus' default applies.
     interval: ""
 
   prometheusRule:
-    # Make a PrometheusRule (monitoring.coreos.com/v1) with alerts about the operator and all routers.
+    # Create a PrometheusRule (monitoring.coreos.com/v1) with alerts about the operator and all routers.
     enabled: false
-    # Labels by which the Prometheus finds it.
+    # Labels that Prometheus selects it by.
     labels: {}
     # Labels of every alert, for routing in the Alertmanager.
     alertLabels: {}
 
   dashboard:
-    # Make a ConfigMap with the Grafana dashboard.
+    # Create a ConfigMap with the Grafana dashboard.
     enabled: false
     # Labels by which Grafana's sidecar finds it.
     labels:
@@ -150,7 +146,7 @@ metrics:
     # Annotations for the sidecar, for example grafana_folder: WAMP.
     annotations: {}
 
-# --- As many callees as the work needs
+# --- Autoscaling of callees
 
 scaler:
   # Serve KEDA's external push scaler at the Service RELEASE-wamp-operator-scaler (wamp-operator-scaler for
@@ -158,14 +154,14 @@ scaler:
   enabled: false
   # Port of the scaler.
   port: 9443
-  # Who may reach it, as the peers of a NetworkPolicy; everybody when empty. By default the operator of
-  # KEDA, in whatever namespace.
+  # NetworkPolicy peers that may reach the scaler. If empty, all sources are allowed. Defaults to the KEDA
+  # operator in any namespace.
   from:
   - namespaceSelector: {}
     podSelector:
       matchLabels:
         app: keda-operator
-  # Secret of type kubernetes.io/tls with the scaler's certificate. Without one it has no TLS.
+  # Secret of type kubernetes.io/tls with the scaler's certificate. If empty, TLS is disabled.
   tlsSecret: ""
   # Refuse clients without a certificate that ca.crt of the Secret verifies.
   clientCertificates: false
@@ -173,16 +169,16 @@ scaler:
 # --- A WampCluster in the same release
 
 cluster:
-  # Apply a WampCluster, with the realms and procedures below, in the release's namespace. A Job does it
-  # after install, upgrade and rollback; what is no longer named here is deleted, and all of it by helm
-  # uninstall. What the API server refuses ends the Job, and helm, at once; its log has the sentence
-  # (kubectl logs job/RELEASE-wamp-operator-cluster, or job/wamp-operator-cluster for a release of that name).
+  # Create a WampCluster with the realms and procedures below in the release's namespace. A Job applies them
+  # after install, upgrade and rollback, and prunes removed entries; helm uninstall deletes them all. An
+  # invalid resource fails the release. For the error, run kubectl logs job/RELEASE-wamp-operator-cluster
+  # (job/wamp-operator-cluster for a release of that name).
   enabled: false
   # Name of the WampCluster, of at most 40 characters: clients connect to ws://NAME:8080/ws.
   name: wamp
-  # Its spec, as `kubectl explain wampcluster.spec` tells it.
+  # Spec of the WampCluster; see `kubectl explain wampcluster.spec`.
   spec: {}
-  # WampRealms: a spec for each name, without clusterRef. realm is the name when absent.
+  # WampRealm specs by name, without clusterRef. realm defaults to the name.
   realms: {}
   # WampProcedures: a spec for each name, without clusterRef.
   procedures: {}

@@ -81,8 +81,8 @@ spec:
               allowedNamespaces:
                 default:
                   from: Same
-                description: allowedNamespaces says from where realms and procedures
-                  may be attached.
+                description: allowedNamespaces selects the namespaces whose realms
+                  and procedures may attach to this cluster.
                 properties:
                   from:
                     default: Same
@@ -146,35 +146,34 @@ spec:
                 - message: 'from: Selector needs a selector: add one, or write from:
                     Same or from: All'
                   rule: self.from != 'Selector' || has(self.selector)
-                - message: 'a selector is read only with from: Selector: write that,
-                    or remove the selector'
+                - message: 'selector requires from: Selector'
                   rule: self.from == 'Selector' || !has(self.selector)
               drainDelay:
                 description: |-
-                  drainDelay is how long a router that is told to stop goes on admitting and serving clients before it
-                  tells any to go; drainTimeout begins then. Load balancers outside of Kubernetes go on sending clients
-                  for that long: see docs/network.md. A duration from 0s to 1h; 0s when absent.
+                  drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
+                  to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
+                  docs/network.md.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a duration from 0s to 1h, for example 30s
+                - message: must be a duration between 0s and 1h, for example 30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('1h')
               drainTimeout:
                 default: 20s
-                description: |-
-                  drainTimeout bounds how long a router that is told to stop waits for calls in flight. A
-                  duration from 0s to 1h.
+                description: drainTimeout is how long a terminating router waits for
+                  calls in flight, 0s to 1h.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a duration from 0s to 1h, for example 20s or 1m30s
+                - message: must be a duration between 0s and 1h, for example 20s or
+                    1m30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('1h')
               egress:
                 description: |-
-                  egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
-                  A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+                  egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
+                  restarts no router.
                 properties:
                   allow:
                     description: |-
@@ -190,13 +189,14 @@ spec:
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write a host in lower case without scheme and
+                          - message: must be a host in lower case without scheme and
                               port, for example api.example.com, *.example.com, 10.8.0.1,
                               10.8.0.0/16 or *
                             rule: self == '*' || self.matches('^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$')
                               || isIP(self) || isCIDR(self)
                         ports:
-                          description: ports that are allowed; all when absent.
+                          description: ports lists the allowed ports. If unset, all
+                            ports are allowed.
                           items:
                             format: int32
                             type: integer
@@ -204,7 +204,7 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
-                          - message: write ports from 1 to 65535
+                          - message: must be between 1 and 65535
                             rule: self.all(p, p >= 1 && p <= 65535)
                       required:
                       - host
@@ -221,18 +221,17 @@ spec:
                 type: object
               eventLoop:
                 description: |-
-                  eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
-                  goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
-                  change restarts the routers, one at a time. Routers that are older than this field do not start with
-                  Enabled or Disabled.
+                  eventLoop controls whether routers read clients in an event loop, which uses less CPU and memory than a
+                  goroutine for each. Defaults to Auto, which enables it unless a CPU limit or GOMAXPROCS gives the router more
+                  than 4 processors. A change restarts the routers one at a time.
                 enum:
                 - Auto
                 - Enabled
                 - Disabled
                 type: string
               image:
-                description: image of the router; the operator's own version when
-                  absent.
+                description: image is the router image. Defaults to the image configured
+                  in the operator.
                 maxLength: 512
                 type: string
               imagePullPolicy:
@@ -273,76 +272,74 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      callMemory is how many bytes of one session's calls a router keeps at a time, 64Ki to 4Gi; 32Mi
-                      when absent. Calls are kept while they wait for a callee, or while they may be sent again. A
-                      session that has more is read no further until there is room; one call always fits.
+                      callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
+                      Defaults to 32Mi. Further calls wait until there is room. One call always fits.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 64Ki to 4Gi
+                    - message: must be between 64Ki and 4Gi
                       rule: quantity(string(self)).compareTo(quantity('64Ki')) >=
                         0 && quantity(string(self)).compareTo(quantity('4Gi')) <=
                         0
                   callsInFlight:
-                    description: |-
-                      callsInFlight is how many calls of one session may be unanswered; 0 for no limit, 65536
-                      when absent.
+                    description: callsInFlight is the maximum number of unanswered
+                      calls per session; 0 means no limit. Defaults to 65536.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   connections:
                     description: |-
-                      connections is how many clients may be connected to one router; 0 for no limit, 50000 when
-                      absent. Others are told so (HTTP 503, RawSocket error 4).
+                      connections is the maximum number of clients per router; 0 means no limit. Defaults to 50000. Further clients
+                      get HTTP 503 or RawSocket error 4.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   connectionsPerAddress:
                     description: |-
-                      connectionsPerAddress is how many of them may come from one IPv4 address or one IPv6 /64
-                      network; 0, as when absent, for no limit: behind a load balancer all clients share an
-                      address, see listener.proxyProtocol.
+                      connectionsPerAddress is the maximum number of connections from one IPv4 address or IPv6 /64 network. Defaults
+                      to 0, no limit. Clients behind a load balancer share its address unless listener.proxyProtocol is set.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   handshakeSize:
                     anyOf:
                     - type: integer
                     - type: string
                     description: |-
-                      handshakeSize is the largest message taken from a client that has not joined a realm yet, 1Ki to
-                      16Mi and never more than messageSize; 64Ki when absent. HELLO and AUTHENTICATE have to fit.
+                      handshakeSize is the maximum size of a message before the client has joined a realm, 1Ki to 16Mi, capped at
+                      messageSize. Defaults to 64Ki. HELLO and AUTHENTICATE must fit.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 1Ki to 16Mi
+                    - message: must be between 1Ki and 16Mi
                       rule: quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('16Mi')) <= 0
                   handshakeTimeout:
                     description: |-
-                      handshakeTimeout is how long a client may take, 100ms to 5m, for TLS and the transport's
-                      handshake, and again until it has joined a realm; 10s when absent.
+                      handshakeTimeout limits the TLS and transport handshakes, and separately the time to join a realm, 100ms to 5m.
+                      Defaults to 10s.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 100ms to 5m, for example 10s
+                    - message: must be a duration between 100ms and 5m, for example
+                        10s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('100ms') && duration(self) <= duration('5m')
                   keepAlive:
                     description: |-
-                      keepAlive is how long a client may be silent until it is pinged, 1s to 1h; after two pings
-                      without an answer it is dropped. 0s sends no pings; 30s when absent.
+                      keepAlive is the idle time after which a client is pinged, 1s to 1h. It is disconnected after two unanswered
+                      pings. 0s disables pings. Defaults to 30s.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1s to 1h, for example 30s, or
-                        0s for no pings
+                    - message: must be a duration between 1s and 1h, for example 30s,
+                        or 0s for no pings
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && (duration(self)
                         == duration('0s') || duration(self) >= duration('1s') && duration(self)
                         <= duration('1h'))
@@ -351,59 +348,59 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      memory is how many bytes a router keeps for all clients together, 16Mi to 1Ti: large messages
-                      that have arrived in part, calls that wait, messages for clients that read slowly, retained
-                      events, and the URIs of registrations and subscriptions. When absent, 45 % of the memory
-                      limit of the container, or half of the memory of the node. What would need more waits or is refused.
+                      memory limits what a router buffers for all clients together, 16Mi to 1Ti: partly received large messages,
+                      waiting calls, outbound queues, retained events, and the URIs of registrations and subscriptions. Defaults to
+                      45% of the container's memory limit, or without one to half of the node's memory. Requests beyond it wait or are
+                      refused.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 16Mi to 1Ti
+                    - message: must be between 16Mi and 1Ti
                       rule: quantity(string(self)).compareTo(quantity('16Mi')) >=
                         0 && quantity(string(self)).compareTo(quantity('1Ti')) <=
                         0
                   messageBurst:
-                    description: messageBurst is how many messages it may send at
-                      once; those of one second when absent.
+                    description: messageBurst is the number of messages that a client
+                      may send at once. Defaults to messagesPerSecond.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   messageSize:
                     anyOf:
                     - type: integer
                     - type: string
                     description: |-
-                      messageSize is the largest message taken from a client, 1Ki to 16Mi; 16Mi when absent. For
-                      a batch and for a compressed message the limit holds for all of it. A RawSocket client is
-                      told the power of two below it. A larger message ends the connection.
+                      messageSize is the maximum size of a message from a client, 1Ki to 16Mi. Defaults to 16Mi. It applies to a whole
+                      batch, and after decompression. RawSocket announces it rounded down to a power of two. A larger message closes
+                      the connection.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 1Ki to 16Mi
+                    - message: must be between 1Ki and 16Mi
                       rule: quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('16Mi')) <= 0
                   messagesPerSecond:
                     description: |-
-                      messagesPerSecond is how many messages a client may send for long; 0, as when absent, for
-                      no limit. Beyond it the client is read more slowly, and nothing is refused. Pings count as messages.
+                      messagesPerSecond is the sustained message rate per client, including pings. A faster client is throttled; no
+                      message is refused. Defaults to 0, no limit.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   outboundHard:
                     anyOf:
                     - type: integer
                     - type: string
                     description: |-
-                      outboundHard is how many bytes may wait for a client until it is dropped, 4Ki to 4Gi, at
-                      least outboundSoft and messageSize; 64Mi when absent.
+                      outboundHard is the size of a client's outbound queue at which it is disconnected, 4Ki to 4Gi. Must be at least
+                      outboundSoft and messageSize. Defaults to 64Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 4Ki to 4Gi
+                    - message: must be between 4Ki and 4Gi
                       rule: quantity(string(self)).compareTo(quantity('4Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('4Gi')) <= 0
                   outboundSoft:
@@ -411,85 +408,80 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      outboundSoft is how many bytes may wait for a client, 4Ki to 1Gi, until those who send to
-                      it are slowed down; 1Mi when absent.
+                      outboundSoft is the size of a client's outbound queue at which its senders are slowed down, 4Ki to 1Gi. Defaults
+                      to 1Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a size from 4Ki to 1Gi
+                    - message: must be between 4Ki and 1Gi
                       rule: quantity(string(self)).compareTo(quantity('4Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('1Gi')) <= 0
                   registrations:
-                    description: |-
-                      registrations is how many procedures one session may have registered; 0 for no limit,
-                      10000 when absent.
+                    description: registrations is the maximum number of registrations
+                      per session; 0 means no limit. Defaults to 10000.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   sessionsPerPrincipal:
                     description: |-
-                      sessionsPerPrincipal is how many sessions of the cluster may share one authid in a realm; 0,
-                      as when absent, for no limit. Anonymous sessions do not count. Replicas do not wait for each
-                      other: who joins on several within milliseconds may get a session more.
+                      sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0,
+                      no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   subscriptions:
-                    description: |-
-                      subscriptions is how many subscriptions one session may have; 0 for no limit, 10000 when
-                      absent.
+                    description: subscriptions is the maximum number of subscriptions
+                      per session; 0 means no limit. Defaults to 10000.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0, for no limit, to 10000000
+                    - message: must be between 0 (no limit) and 10000000
                       rule: self >= 0 && self <= 10000000
                   uriComponents:
-                    description: |-
-                      uriComponents is how many components, separated by dots, it may have, 8 to 1024; 128 when
-                      absent.
+                    description: uriComponents is the maximum number of dot-separated
+                      components of a URI, 8 to 1024. Defaults to 128.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 8 to 1024
+                    - message: must be between 8 and 1024
                       rule: self >= 8 && self <= 1024
                   uriLength:
                     description: |-
-                      uriLength is how many bytes a URI from a client may have, 255 to 65535; 4096 when absent. A
-                      request with a longer one gets an ERROR.
+                      uriLength is the maximum length of a URI in bytes, 255 to 65535. Defaults to 4096. A request with a longer URI
+                      gets an ERROR.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 255 to 65535
+                    - message: must be between 255 and 65535
                       rule: self >= 255 && self <= 65535
                   writeTimeout:
                     description: |-
-                      writeTimeout is how long a client may take none of what waits for it, 100ms to 10m, until
-                      it is dropped; 10s when absent.
+                      writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
+                      10s.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 100ms to 10m, for example 10s
+                    - message: must be a duration between 100ms and 10m, for example
+                        10s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('100ms') && duration(self) <= duration('10m')
                 type: object
                 x-kubernetes-validations:
-                - message: 'outboundHard (64Mi when absent) must not be below outboundSoft
-                    (1Mi when absent): raise the one or lower the other'
+                - message: outboundHard (default 64Mi) must not be below outboundSoft
+                    (default 1Mi)
                   rule: 'quantity(has(self.outboundHard) ? string(self.outboundHard)
                     : ''64Mi'').compareTo(quantity(has(self.outboundSoft) ? string(self.outboundSoft)
                     : ''1Mi'')) >= 0'
-                - message: 'outboundHard (64Mi when absent) must not be below messageSize
-                    (16Mi when absent), or the largest messages could reach nobody:
-                    raise the one or lower the other'
+                - message: outboundHard (default 64Mi) must not be below messageSize
+                    (default 16Mi)
                   rule: 'quantity(has(self.outboundHard) ? string(self.outboundHard)
                     : ''64Mi'').compareTo(quantity(has(self.messageSize) ? string(self.messageSize)
                     : ''16Mi'')) >= 0'
-                - message: 'without messagesPerSecond a messageBurst limits nothing:
-                    write both, or neither'
+                - message: messageBurst requires messagesPerSecond
                   rule: '!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond)
                     && self.messagesPerSecond > 0)'
               listener:
@@ -499,60 +491,59 @@ spec:
                 properties:
                   longPoll:
                     description: |-
-                      longPoll, when there (an empty map will do), serves the HTTP long-poll transport too. A
-                      client has to come back to the router that it began with: let the load balancer see to
-                      that, or service.sessionAffinity.
+                      longPoll enables the HTTP long-poll transport; {} uses the defaults. It requires session affinity, from the load
+                      balancer or service.sessionAffinity.
                     properties:
                       idleTimeout:
-                        description: |-
-                          idleTimeout is how long a session lives, 1s to 1h, that nobody asks for messages; 30s when
-                          absent.
+                        description: idleTimeout ends a session that is not polled
+                          for this long, 1s to 1h. Defaults to 30s.
                         maxLength: 32
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1s to 1h, for example 30s
+                        - message: must be a duration between 1s and 1h, for example
+                            30s
                           rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
                             && duration(self) >= duration('1s') && duration(self)
                             <= duration('1h')
                       path:
-                        description: path of its base URL; /longpoll when absent.
+                        description: path is the base path of the transport. Defaults
+                          to /longpoll.
                         maxLength: 255
                         type: string
                         x-kubernetes-validations:
-                        - message: write a path that begins with a slash and does
+                        - message: must be a path that begins with a slash and does
                             not end in one, and is not /ws, for example /longpoll
                           rule: self.matches('^(/[^/?#\\s]+)+$') && self != '/ws'
                       pollTimeout:
                         description: |-
-                          pollTimeout is how long a request for messages waits, 1s to 5m, before it is answered that
-                          there is none; 10s when absent. It must be shorter than what clients and proxies in
-                          between wait.
+                          pollTimeout is how long a poll waits for a message, 1s to 5m. Defaults to 10s. Must be shorter than the timeouts
+                          of clients and proxies.
                         maxLength: 32
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1s to 5m, for example 10s
+                        - message: must be a duration between 1s and 5m, for example
+                            10s
                           rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
                             && duration(self) >= duration('1s') && duration(self)
                             <= duration('5m')
                     type: object
                   port:
                     default: 8080
-                    description: |-
-                      port in the container, from 1024 to 65535; the client Service has it too unless it says
-                      otherwise.
+                    description: port is the container port, from 1024 to 65535. It
+                      is also the default of service.port.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: 'write a port from 1024 to 65535: routers do not run
+                    - message: 'must be between 1024 and 65535: routers do not run
                         as root; for another port outside set service.port'
                       rule: self >= 1024 && self <= 65535
-                    - message: 'ports 9090, 7946 and 7947 are the router''s own (administration,
-                        gossip, links): choose another, for example 8080'
+                    - message: 'ports 9090, 7946 and 7947 are reserved for the router
+                        (administration, gossip, links): choose another, for example
+                        8080'
                       rule: '!(self in [9090, 7946, 7947])'
                   proxyProtocol:
-                    description: |-
-                      proxyProtocol is for routers behind load balancers that say, ahead of each connection, for
-                      whom they make it (PROXY protocol, versions 1 and 2).
+                    description: proxyProtocol accepts PROXY protocol headers (versions
+                      1 and 2) from load balancers.
                     properties:
                       trustedSources:
                         description: |-
@@ -567,23 +558,22 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
-                        - message: write the networks that the load balancers connect
-                            from, for example [192.0.2.0/28]
+                        - message: must list the networks that the load balancers
+                            connect from, for example [192.0.2.0/28]
                           rule: self.size() > 0 && self.all(s, isIP(s) || isCIDR(s))
                     required:
                     - trustedSources
                     type: object
                   tls:
-                    description: tls, when there, makes the port speak TLS only.
+                    description: tls, if set, makes the port accept only TLS connections.
                     properties:
                       certificate:
-                        description: |-
-                          certificate lets the operator ask cert-manager for the certificate, which comes in a Secret
-                          with the name of the WampCluster and "-tls".
+                        description: certificate requests the certificate from cert-manager.
+                          It is stored in the Secret CLUSTER-tls.
                         properties:
                           dnsNames:
-                            description: dnsNames that clients connect by, beside
-                              those of the client Service.
+                            description: dnsNames lists names for the certificate
+                              in addition to those of the client Service.
                             items:
                               maxLength: 253
                               minLength: 1
@@ -592,18 +582,19 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           duration:
-                            description: duration for which it is valid, 1h to 87600h
-                              (ten years); cert-manager's default when absent.
+                            description: duration is the lifetime of the certificate,
+                              1h to 87600h (ten years). If unset, cert-manager's default
+                              applies.
                             maxLength: 32
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 1h to 87600h, for example
-                                2160h
+                            - message: must be a duration between 1h and 87600h, for
+                                example 2160h
                               rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
                                 && duration(self) >= duration('1h') && duration(self)
                                 <= duration('87600h')
                           issuerRef:
-                            description: issuerRef names who issues it.
+                            description: issuerRef references the cert-manager issuer.
                             properties:
                               group:
                                 default: cert-manager.io
@@ -612,9 +603,9 @@ spec:
                                 type: string
                               kind:
                                 default: Issuer
-                                description: |-
-                                  kind: Issuer, in the namespace of the WampCluster, ClusterIssuer, or that of an issuer of
-                                  another group.
+                                description: kind is Issuer (in the WampCluster's
+                                  namespace), ClusterIssuer, or the kind of an external
+                                  issuer.
                                 maxLength: 63
                                 type: string
                               name:
@@ -622,7 +613,7 @@ spec:
                                 maxLength: 253
                                 type: string
                                 x-kubernetes-validations:
-                                - message: write the name of an issuer of cert-manager
+                                - message: must be the name of an issuer of cert-manager
                                   rule: self.size() > 0
                             required:
                             - name
@@ -646,8 +637,8 @@ spec:
                             && self.dnsNames.size() > 0)
                       clientAuth:
                         description: |-
-                          clientAuth says whether clients show a certificate: None, Request (they may, and one that
-                          is shown must be good) or Require. Request with a clientCA when absent, else None.
+                          clientAuth is the policy for client certificates: None, Request (optional, but verified if presented) or
+                          Require. Defaults to Request if clientCA is set, otherwise to None.
                         enum:
                         - None
                         - Request
@@ -655,8 +646,8 @@ spec:
                         type: string
                       clientCA:
                         description: |-
-                          clientCA has the authorities whose clients' certificates are taken. Realms name the
-                          certificates of their principals.
+                          clientCA references the CA certificates that verify client certificates. Realms map client certificates to
+                          principals.
                         properties:
                           configMapName:
                             description: configMapName is the name of a ConfigMap.
@@ -676,37 +667,35 @@ spec:
                             type: string
                         type: object
                         x-kubernetes-validations:
-                        - message: write either secretName or configMapName
+                        - message: exactly one of secretName and configMapName must
+                            be set
                           rule: has(self.secretName) != has(self.configMapName)
                       secretName:
                         description: |-
-                          secretName is a Secret of type kubernetes.io/tls (tls.crt, tls.key) in the namespace of
-                          the WampCluster. A renewed certificate is picked up without a restart. Either this or
-                          certificate is there.
+                          secretName names a Secret of type kubernetes.io/tls in the WampCluster's namespace. A renewed certificate is
+                          loaded without a restart. Exactly one of secretName and certificate must be set.
                         maxLength: 253
                         type: string
                         x-kubernetes-validations:
-                        - message: write the name of a Secret with tls.crt and tls.key
+                        - message: must be the name of a Secret with tls.crt and tls.key
                           rule: self.size() > 0
                     type: object
                     x-kubernetes-validations:
-                    - message: write either secretName, of a Secret with tls.crt and
-                        tls.key, or certificate, for cert-manager to issue one
+                    - message: exactly one of secretName and certificate must be set
                       rule: has(self.secretName) != has(self.certificate)
                     - message: 'clientAuth: Request and clientAuth: Require need a
-                        clientCA: certificates are taken from its authorities alone'
+                        clientCA'
                       rule: '!has(self.clientAuth) || self.clientAuth == ''None''
                         || has(self.clientCA)'
                   webSocket:
-                    description: webSocket is about clients that use WebSocket.
+                    description: webSocket configures the WebSocket transport.
                     properties:
                       allowedOrigins:
                         description: |-
-                          allowedOrigins are the web origins whose pages may connect, as browsers send them:
-                          https://app.example.com, https://*.example.com for all names below, "null" for pages from
-                          files and for sandboxed frames of any site, "file://" for pages from files in WebViews, "*" for
-                          every page. They hold for long-poll too. Pages of the routers' own host name when absent. What is
-                          no web page sends no origin and is always taken.
+                          allowedOrigins lists the origins that browsers may connect from, also for long-poll: https://app.example.com,
+                          https://*.example.com for all subdomains, "null" for local files and sandboxed frames of any site, "file://" for
+                          local files in WebViews, or "*" for all. If unset, only the routers' own host is allowed. Requests without an
+                          Origin header are always accepted.
                         items:
                           maxLength: 255
                           type: string
@@ -714,40 +703,38 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
-                        - message: write origins as browsers send them, for example
+                        - message: must be origins as browsers send them, for example
                             https://app.example.com or https://*.example.com
                           rule: self.all(o, o == '*' || o == 'null' || o == 'file://'
                             || o.matches('^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\\s]+$'))
                       compression:
                         description: |-
-                          compression, when there (an empty map will do), lets clients that offer it compress
-                          messages (permessage-deflate, RFC 7692). It costs about ten times the CPU of all else
-                          that a message needs.
+                          compression enables permessage-deflate (RFC 7692) for clients that offer it; {} uses the defaults. A compressed
+                          message costs about ten times as much CPU.
                         properties:
                           contextTakeover:
                             description: |-
-                              contextTakeover lets messages refer to those before them: far smaller, for up to 1.3 MiB
-                              of memory a connection.
+                              contextTakeover keeps the compression context between messages. It compresses much better, and uses up to 1.3
+                              MiB per connection.
                             type: boolean
                           level:
-                            description: level from 1 (fast) to 9 (small); 1 when
-                              absent.
+                            description: level is the compression level, from 1 (fastest)
+                              to 9 (smallest). Defaults to 1, or to 6 with contextTakeover.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write a number from 1 (fast) to 9 (small)
+                            - message: must be between 1 (fast) and 9 (small)
                               rule: self >= 1 && self <= 9
                           minSize:
                             anyOf:
                             - type: integer
                             - type: string
-                            description: |-
-                              minSize is the size, in bytes, from which on a message is compressed, 1 to 16Mi; 256 when
-                              absent.
+                            description: minSize is the size in bytes of the smallest
+                              message that is compressed, 1 to 16Mi. Defaults to 256.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                             x-kubernetes-validations:
-                            - message: write a size from 1 to 16Mi
+                            - message: must be between 1 and 16Mi
                               rule: quantity(string(self)).compareTo(quantity('1'))
                                 >= 0 && quantity(string(self)).compareTo(quantity('16Mi'))
                                 <= 0
@@ -757,15 +744,15 @@ spec:
               monitoring:
                 default:
                   podMonitor: Auto
-                description: monitoring says how the routers' metrics are collected.
+                description: monitoring specifies how the routers' metrics are collected.
                 properties:
                   interval:
-                    description: interval between two looks at the metrics, 1s to
-                      1h; that of the Prometheus when absent.
+                    description: interval is the scrape interval, 1s to 1h. If unset,
+                      Prometheus' default applies.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1s to 1h, for example 30s
+                    - message: must be a duration between 1s and 1h, for example 30s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('1h')
                   labels:
@@ -777,13 +764,12 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - message: 'labels that begin with wamp-operator.io/ or app.kubernetes.io/
-                        are the operator''s own: choose another prefix'
+                        are reserved for the operator: choose another prefix'
                       rule: self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))
                   podMonitor:
                     default: Auto
-                    description: |-
-                      podMonitor: Auto makes a PodMonitor (Prometheus Operator) where the Kubernetes cluster knows
-                      that kind; None makes none.
+                    description: podMonitor is Auto or None. Auto creates a PodMonitor
+                      if the Prometheus Operator's CRD is installed.
                     enum:
                     - Auto
                     - None
@@ -792,11 +778,11 @@ spec:
               networkPolicy:
                 default:
                   mode: Managed
-                description: networkPolicy says who may reach the ports of the routers.
+                description: networkPolicy restricts access to the router ports.
                 properties:
                   clients:
-                    description: clients may reach the port for clients; everybody
-                      when absent.
+                    description: clients lists the peers that may reach the client
+                      port. If unset, all sources are allowed.
                     items:
                       description: |-
                         NetworkPolicyPeer describes a peer to allow traffic to/from. Only certain combinations of
@@ -935,16 +921,16 @@ spec:
                   mode:
                     default: Managed
                     description: |-
-                      mode: Managed makes a NetworkPolicy: gossip and links are open to routers of the same
-                      WampCluster alone. None makes none.
+                      mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
+                      WampCluster.
                     enum:
                     - Managed
                     - None
                     type: string
                   monitoring:
                     description: |-
-                      monitoring may reach the port of administration (metrics and probes; the state of the router
-                      only with a token), beside the operator; every pod when absent.
+                      monitoring lists the peers, besides the operator, that may reach the admin port (metrics and probes; router
+                      state requires a token). If unset, all pods are allowed.
                     items:
                       description: |-
                         NetworkPolicyPeer describes a peer to allow traffic to/from. Only certain combinations of
@@ -1084,19 +1070,18 @@ spec:
               partitionPolicy:
                 default: Available
                 description: |-
-                  partitionPolicy says what replicas do that cannot reach one another. Available: every part
-                  of a split cluster serves, each exact in itself; when the split heals, the older callee of a
-                  single procedure stays and the younger is revoked. Majority: a part that has not more than
-                  half of spec.replicas refuses new registrations and calls that rotate over the cluster, with
-                  wamp.error.unavailable, and its pods are not ready. Change replicas and this field only
-                  while all replicas reach one another, and with Majority to less than twice as many replicas at
-                  once: until more than half of the new number are there, nobody has the majority.
+                  partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
+                  partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
+                  than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
+                  wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
+                  scale to less than twice the current number at a time, or the running replicas lose their majority until the new
+                  ones start.
                 enum:
                 - Available
                 - Majority
                 type: string
               pod:
-                description: pod shapes the router pods.
+                description: pod customizes the router pods.
                 properties:
                   affinity:
                     description: affinity of the pods.
@@ -2025,7 +2010,7 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - message: 'annotations that begin with wamp-operator.io/ are
-                        the operator''s own: choose another prefix'
+                        reserved for the operator: choose another prefix'
                       rule: self.all(k, !k.startsWith('wamp-operator.io/'))
                   env:
                     description: env added to the router container.
@@ -2203,7 +2188,7 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - message: 'labels that begin with wamp-operator.io/ or app.kubernetes.io/
-                        are the operator''s own: choose another prefix'
+                        are reserved for the operator: choose another prefix'
                       rule: self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))
                   nodeSelector:
                     additionalProperties:
@@ -2499,48 +2484,46 @@ spec:
                 format: int32
                 type: integer
                 x-kubernetes-validations:
-                - message: write a number of replicas from 0 to 64
+                - message: must be between 0 and 64
                   rule: self >= 0 && self <= 64
               service:
                 default:
                   type: ClusterIP
-                description: service shapes the Service for clients.
+                description: service customizes the client Service.
                 properties:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: annotations of the Service, for load balancers and
-                      the like.
+                    description: annotations are added to the Service.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
                     - message: 'annotations that begin with wamp-operator.io/ are
-                        the operator''s own: choose another prefix'
+                        reserved for the operator: choose another prefix'
                       rule: self.all(k, !k.startsWith('wamp-operator.io/'))
                   appProtocol:
                     description: |-
-                      appProtocol of that port, for gateways and meshes that ask for it: kubernetes.io/ws, or kubernetes.io/wss
-                      with listener.tls. What goes by it takes every client for one that speaks WebSocket: leave it out where
-                      clients use RawSocket on the way through a gateway or a mesh.
+                      appProtocol is the application protocol of the port, for gateways and meshes: kubernetes.io/ws, or
+                      kubernetes.io/wss with listener.tls. Leave it unset if RawSocket clients connect through a gateway or mesh.
                     maxLength: 317
                     type: string
                     x-kubernetes-validations:
-                    - message: write a name with or without a domain before it, for
-                        example kubernetes.io/ws
+                    - message: must be a name with or without a domain before it,
+                        for example kubernetes.io/ws
                       rule: self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                   externalTrafficPolicy:
                     description: |-
-                      externalTrafficPolicy: Local leaves connections from outside at routers of the node that they
-                      came to, so that the address of the client is kept.
+                      externalTrafficPolicy of the Service. Local routes external connections only to routers on the receiving node,
+                      which preserves the client's address.
                     enum:
                     - Cluster
                     - Local
                     type: string
                   ipFamilies:
                     description: |-
-                      ipFamilies of these Services, the first one preferred; that of the Kubernetes cluster when
-                      absent. The first cannot be changed to another one. When the field is removed, Services that have
-                      another family first than the Kubernetes cluster are made anew, with other addresses.
+                      ipFamilies of these Services, primary family first. Defaults to the Kubernetes cluster's family. The primary
+                      family is immutable. Removing the field recreates Services with a non-default primary family, which changes
+                      their addresses.
                     items:
                       description: |-
                         IPFamily represents the IP Family (IPv4 or IPv6). This type is used
@@ -2553,12 +2536,11 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                     x-kubernetes-validations:
-                    - message: write each family once
+                    - message: must not contain duplicates
                       rule: self.size() < 2 || self[0] != self[1]
                   ipFamilyPolicy:
-                    description: |-
-                      ipFamilyPolicy of this Service and of the one by which the routers find one another: with
-                      PreferDualStack they get an address of both families where the Kubernetes cluster has both.
+                    description: ipFamilyPolicy of the client Service and of the Service
+                      for router discovery.
                     enum:
                     - SingleStack
                     - PreferDualStack
@@ -2570,23 +2552,23 @@ spec:
                     maxLength: 253
                     type: string
                   nodePort:
-                    description: nodePort asks for a certain port of the nodes.
+                    description: nodePort requests a specific node port.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a port from 1 to 65535
+                    - message: must be between 1 and 65535
                       rule: self >= 1 && self <= 65535
                   port:
-                    description: port of the Service; listener.port when absent.
+                    description: port of the Service. Defaults to listener.port.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a port from 1 to 65535
+                    - message: must be between 1 and 65535
                       rule: self >= 1 && self <= 65535
                   sessionAffinity:
                     description: |-
-                      sessionAffinity: ClientIP brings all connections from one address to the same router, which
-                      HTTP long-poll needs.
+                      sessionAffinity of the Service. ClientIP routes all connections from one address to the same router, as HTTP
+                      long-poll requires.
                     enum:
                     - None
                     - ClientIP
@@ -2612,28 +2594,26 @@ spec:
                   rule: '!has(self.ipFamilies) || self.ipFamilies.size() < 2 || (has(self.ipFamilyPolicy)
                     && self.ipFamilyPolicy != ''SingleStack'')'
               tracing:
-                description: |-
-                  tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a
-                  time. Routers that are older than this field do not start with it.
+                description: tracing sends spans of calls to an OpenTelemetry collector.
+                  A change restarts the routers, one at a time.
                 properties:
                   endpoint:
                     description: |-
-                      endpoint is the URL of a receiver of OTLP over gRPC, for example
-                      http://otel-collector.observability:4317. With https it needs a certificate of an authority that the
-                      router's system knows.
+                      endpoint is the URL of an OTLP/gRPC receiver, such as http://otel-collector.observability:4317. With https, its
+                      certificate is verified against the system roots.
                     maxLength: 512
                     type: string
                     x-kubernetes-validations:
-                    - message: write the URL of an OTLP receiver, for example http://otel-collector.observability:4317
+                    - message: must be the URL of an OTLP receiver, for example http://otel-collector.observability:4317
                       rule: self.matches('^https?://[^\\s/?#@]+/?$')
                   samplingRatePerMillion:
                     description: |-
-                      samplingRatePerMillion is the number of traces that a million calls without a trace context begin.
-                      Calls whose context is sampled always have spans. From 0 to 1000000; 0 when absent.
+                      samplingRatePerMillion is the number of calls to sample per million calls without a trace context, from 0 to
+                      1000000. Defaults to 0. Calls with a sampled context are always traced.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number of calls from 0 to 1000000
+                    - message: must be between 0 and 1000000
                       rule: self >= 0 && self <= 1000000
                 required:
                 - endpoint
@@ -2642,7 +2622,7 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: WampClusterStatus says how the routers are doing.
+            description: WampClusterStatus is the observed state of a WampCluster.
             properties:
               conditions:
                 description: conditions are Available, Progressing, Programmed, Consistent,
@@ -2707,8 +2687,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               gossipKey:
-                description: gossipKey tells of the key that protects what routers
-                  say to one another.
+                description: gossipKey reports the state of the gossip encryption
+                  key.
                 properties:
                   rotated:
                     description: |-
@@ -2718,7 +2698,7 @@ spec:
                 type: object
               observedGeneration:
                 description: observedGeneration is the generation that this status
-                  speaks of.
+                  is based on.
                 format: int64
                 type: integer
               procedures:
@@ -2739,29 +2719,29 @@ spec:
                 format: int32
                 type: integer
               replicas:
-                description: replicas is the number of router pods that there are.
+                description: replicas is the number of router pods.
                 format: int32
                 type: integer
               selector:
-                description: selector finds the router pods; the scale subresource
-                  hands it to autoscalers.
+                description: selector is the label selector of the router pods, for
+                  the scale subresource.
                 type: string
               snapshotHash:
                 description: snapshotHash is the hash of the realms and procedures
-                  that the routers are told to serve.
+                  published to the routers.
                 type: string
               updatedReplicas:
-                description: updatedReplicas is the number of router pods that are
-                  as the spec says.
+                description: updatedReplicas is the number of router pods that match
+                  the current spec.
                 format: int32
                 type: integer
             type: object
         type: object
         x-kubernetes-validations:
-        - message: 'write a name of lower-case letters, digits and ''-'' that begins
+        - message: 'must be a name of lower-case letters, digits and ''-'' that begins
             with a letter and does not end with ''-'': Services are named after it'
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
-        - message: 'write a name of at most 40 characters: pods and labels are named
+        - message: 'must be a name of at most 40 characters: pods and labels are named
             after it'
           rule: self.metadata.name.size() <= 40
     served: true

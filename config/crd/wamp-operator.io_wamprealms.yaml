@@ -62,16 +62,14 @@ spec:
           metadata:
             type: object
           spec:
-            description: |-
-              WampRealmSpec declares who may join a realm and what they may do there. Nobody gets in where
-              nothing is declared.
+            description: WampRealmSpec declares authentication and permissions for
+              a realm. By default no client can join.
             properties:
               anonymous:
-                description: anonymous, when there, lets clients in that do not say
-                  who they are.
+                description: anonymous, if set, admits unauthenticated clients.
                 properties:
                   role:
-                    description: role that such clients get.
+                    description: role is the role of anonymous clients.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -97,16 +95,16 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                       x-kubernetes-validations:
-                      - message: list at least one name of a namespace, or '*' for
-                          all
+                      - message: must contain at least one name of a namespace, or
+                          '*' for all
                         rule: self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))
                     procedure:
                       description: procedure is the exact URI.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: write a URI of components with one dot between them,
-                          without white space and '#', for example com.example.authenticate
+                      - message: must be a URI of dot-separated components, without
+                          white space and '#', for example com.example.authenticate
                         rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                   required:
                   - namespaces
@@ -116,23 +114,23 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               authenticators:
-                description: authenticators are procedures that are asked about clients
-                  whom principals does not name.
+                description: authenticators lists procedures that authenticate clients
+                  not listed in principals.
                 items:
                   description: |-
-                    Authenticator is a procedure that knows who may join. It is called with the realm, the authid
-                    and a dictionary of details (authmethod, authextra, session, transport, and with ticket the
-                    ticket), and answers with the name of a role, or with a dictionary: role, and as it likes
-                    authid and extra (WELCOME.Details.authextra); for wampcra also secret, or the derived key with
-                    salt, iterations and keylen. With ticket and cryptosign it decides on details.ticket and
-                    details.authextra.pubkey; that the client has the key is checked by the router. An error is a
-                    no. It is asked for whom principals does not name, and has 5 seconds.
+                    Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm,
+                    the authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method).
+                    It returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra).
+                    For wampcra it also returns secret, or the derived key with salt, iterations and keylen. For ticket it must check
+                    details.ticket, and for cryptosign details.authextra.pubkey; the router verifies the signature. An error, or no
+                    answer within 5 seconds, refuses the client.
                   properties:
                     methods:
-                      description: methods that it is asked for.
+                      description: methods lists the authentication methods that the
+                        procedure handles.
                       items:
-                        description: AuthMethod is how a client proves who it is,
-                          as it stands in HELLO.Details.authmethods.
+                        description: AuthMethod is an authentication method, as named
+                          in HELLO.Details.authmethods.
                         enum:
                         - anonymous
                         - ticket
@@ -143,7 +141,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                       x-kubernetes-validations:
-                      - message: list at least one of anonymous, ticket, wampcra,
+                      - message: must contain at least one of anonymous, ticket, wampcra,
                           cryptosign
                         rule: self.size() > 0
                     procedure:
@@ -151,33 +149,32 @@ spec:
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: write a URI of components with one dot between them,
-                          without white space and '#', for example com.example.authenticate
+                      - message: must be a URI of dot-separated components, without
+                          white space and '#', for example com.example.authenticate
                         rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                     realm:
                       description: |-
-                        realm in which the procedure is registered, this one or another of the same cluster;
-                        this one when absent. Whoever registers it there decides who gets in here.
+                        realm is the realm of the same cluster in which the procedure is registered. Defaults to this realm. Any client
+                        that can register the procedure there controls access to this realm.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: write a URI of components with one dot between them,
-                          without white space and '#', for example realm1 or com.example.realm
+                      - message: must be a URI of dot-separated components, without
+                          white space and '#', for example realm1 or com.example.realm
                         rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                     wampcra:
                       description: |-
-                        wampcra says how the procedure derives the keys that it answers with, when they are salted:
-                        whom it does not know is challenged in the same way, and so cannot be told from whom it
-                        knows. Its salts should be 16 bytes in base64. Without it nobody is salted whom the
-                        procedure does not know.
+                        wampcra holds the parameters of the salted keys that the procedure returns. Unknown users get a challenge with
+                        the same parameters, so that it does not reveal which users exist. Salts should be 16 bytes in base64. If unset,
+                        unknown users get an unsalted challenge.
                       properties:
                         iterations:
-                          description: iterations of PBKDF2, the same for everybody.
-                            From 100 to 10000000.
+                          description: iterations is the PBKDF2 iteration count for
+                            all users, from 100 to 10000000.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a number of iterations from 100 to 10000000
+                          - message: must be between 100 and 10000000
                             rule: self >= 100 && self <= 10000000
                         keyLength:
                           default: 32
@@ -186,7 +183,7 @@ spec:
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a key length from 16 to 64 bytes
+                          - message: must be between 16 and 64 bytes
                             rule: self >= 16 && self <= 64
                       required:
                       - iterations
@@ -206,12 +203,12 @@ spec:
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: write the name of a WampCluster
+                    - message: must be the name of a WampCluster
                       rule: self.size() > 0
                   namespace:
                     description: |-
-                      namespace of the WampCluster; the namespace of this object when absent. A WampCluster in
-                      another namespace has to allow this one in its allowedNamespaces.
+                      namespace of the WampCluster. Defaults to the namespace of this object. A WampCluster in another namespace must
+                      allow this one in its allowedNamespaces.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -220,46 +217,39 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
                 x-kubernetes-validations:
-                - message: 'clusterRef cannot be changed: delete this WampRealm and
-                    create it anew with the other cluster'
+                - message: 'field is immutable: delete and recreate the WampRealm'
                   rule: self == oldSelf
               dialect:
                 description: |-
-                  dialect says whose answers clients get where Crossbar.io answers otherwise than the text of WAMP.
-                  Crossbar, for applications that come from there: the timeout of calls is in seconds; who asks with
-                  disclose_me or disclose_caller and may not is not refused, and named to nobody; a permission with match:
-                  wildcard decides before one with match: prefix, alone; publishers get their own retained events; and the
-                  meta API answers as there: wamp.session.on_leave with the session id alone, wamp.session.get and on_join
-                  with authextra, wamp.session.kill_by_authrole with session ids, wamp.session.flush_testaments with a
-                  number, the lists of registrations and subscriptions with those of a session, and
-                  wamp.subscription.get_events with one list, the newest event first, of 10 when no limit is given. WAMP
-                  when absent. Routers that are older than this field refuse it: upgrade them first.
+                  dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
+                  Crossbar, call timeouts are in seconds, a forbidden disclose_me or disclose_caller is ignored instead of
+                  refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
+                  events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
                 enum:
                 - WAMP
                 - Crossbar
                 type: string
               eventHistory:
                 description: |-
-                  eventHistory says which events are remembered. Clients that may subscribe to them get them
-                  from wamp.subscription.get_events. At most 64 entries.
+                  eventHistory selects the topics whose events are stored. Clients that may subscribe to them can read them with
+                  wamp.subscription.get_events. At most 64 entries.
                 items:
                   description: |-
-                    EventHistory lets the routers remember the last events of a topic, or of all topics that match a
-                    pattern, for wamp.subscription.get_events. Every replica remembers them, in memory: they are
-                    there as long as one replica is, and 64 MiB a realm at most, shared evenly by the entries.
+                    EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every replica keeps
+                    them in memory, so they are lost with the last replica. The entries of a realm share 64 MiB evenly.
                   properties:
                     limit:
                       default: 1000
-                      description: limit is how many events are remembered, the newest.
-                        From 1 to 100000.
+                      description: limit is the number of events to keep, from 1 to
+                        100000.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write a number of events from 1 to 100000
+                      - message: must be between 1 and 100000
                         rule: self >= 1 && self <= 100000
                     match:
                       default: exact
-                      description: match says how uri is compared.
+                      description: match specifies how uri is compared.
                       enum:
                       - exact
                       - prefix
@@ -273,57 +263,50 @@ spec:
                   - uri
                   type: object
                   x-kubernetes-validations:
-                  - message: 'with match: exact write a URI of components with one
-                      dot between them, without white space and ''#'', for example
-                      com.example.add'
+                  - message: 'with match: exact, must be a URI of dot-separated components,
+                      without white space and ''#'', for example com.example.add'
                     rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                  - message: 'with match: prefix write the beginning of a URI, for
-                      example com.example. (an empty uri matches every URI)'
+                  - message: 'with match: prefix, must be the beginning of a URI,
+                      for example com.example. (an empty uri matches every URI)'
                     rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                  - message: 'with match: wildcard write a URI in which an empty component
-                      stands for any, for example com..add'
+                  - message: 'with match: wildcard, must be a URI in which an empty
+                      component stands for any, for example com..add'
                     rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
               http:
                 description: |-
-                  http, when there (an empty map will do), lets clients call, publish and receive events by HTTP, at
-                  /REALM/call, /REALM/publish and /REALM/events of the listener's port, with the log-ins and permissions
-                  of this realm. Routers that are older than this field refuse it: upgrade them first.
+                  http, if set (even to {}), serves /REALM/call, /REALM/publish and /REALM/events on the listener's port, with the
+                  authentication and permissions of this realm.
                 type: object
               principals:
                 description: |-
-                  principals are those who may join with a name and a proof of it. At most 512, each authid
-                  once; more than that is for an authenticator. A change holds for the sessions that begin
-                  after it; the sessions of a principal that is removed, or gets another role, are told to
-                  leave.
+                  principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
+                  Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
                 items:
                   description: |-
-                    Principal is somebody who may join the realm: a name, a role, and the ways to prove the name. A
-                    client may offer several methods; the first in its order that is declared here is used. A
-                    principal whose Secret, or whose key in it, is not there cannot log in that way; all others
-                    can.
+                    Principal is an identity that may join the realm, with its role and credentials. The first method that the client
+                    offers and the principal declares is used. A missing Secret or key disables only the credential that references
+                    it.
                   properties:
                     authid:
-                      description: authid is the name, as clients write it in HELLO.Details.authid.
+                      description: authid is the name that clients send in HELLO.Details.authid.
                         At most 255 characters.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: write an authid of 1 to 255 characters without white
-                          space, for example alice or sensor-7@example.com
+                      - message: must be an authid of 1 to 255 characters without
+                          white space, for example alice or sensor-7@example.com
                         rule: self.matches('^[^\\s]+$')
                     certificate:
                       description: |-
-                        certificate: the client has shown a certificate when the TLS connection began. The
-                        method is named "tls" in HELLO.Details.authmethods. The routers have to know the
-                        authorities of client certificates; a certificate that signed itself can be one.
+                        certificate authenticates with a TLS client certificate (method "tls"). The listener's clientCA must verify it;
+                        a self-signed certificate can be its own CA.
                       properties:
                         fingerprints:
-                          description: |-
-                            fingerprints are SHA-256 over the certificate in DER, in hex, with or without colons: this
-                            certificate and no other. At most 16.
+                          description: fingerprints lists SHA-256 hashes of DER-encoded
+                            certificates, in hex with optional colons. At most 16.
                           items:
                             maxLength: 95
                             type: string
@@ -331,14 +314,13 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
-                          - message: write each fingerprint as 64 hex digits, for
-                              example as openssl x509 -noout -fingerprint -sha256
-                              prints it
+                          - message: each fingerprint must be 64 hex digits, for example
+                              as openssl x509 -noout -fingerprint -sha256 prints it
                             rule: self.all(f, f.matches('^([0-9a-fA-F]{2}:?){31}[0-9a-fA-F]{2}$'))
                         names:
-                          description: |-
-                            names are subject alternative names: a DNS name, an e-mail address or a URI, compared
-                            as they stand. At most 16.
+                          description: names lists subject alternative names (DNS
+                            names, email addresses or URIs), compared exactly. At
+                            most 16.
                           items:
                             maxLength: 255
                             type: string
@@ -346,13 +328,12 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
-                          - message: write a name, for example sensor-7.example.com
+                          - message: must be a name, for example sensor-7.example.com
                             rule: self.all(s, s.size() > 0)
                         subjects:
                           description: |-
-                            subjects are distinguished names as RFC 2253 writes them, for example
-                            "CN=sensor-7,O=Example": whatever certificate an authority gives to that subject. At most
-                            16.
+                            subjects lists distinguished names in RFC 2253 form, such as "CN=sensor-7,O=Example". Any trusted certificate
+                            with that subject matches. At most 16.
                           items:
                             maxLength: 255
                             type: string
@@ -360,12 +341,12 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
-                          - message: write a subject, for example CN=sensor-7,O=Example
+                          - message: must be a subject, for example CN=sensor-7,O=Example
                             rule: self.all(s, s.size() > 0)
                       type: object
                       x-kubernetes-validations:
-                      - message: 'say which certificates: add at least one of fingerprints,
-                          subjects, names'
+                      - message: must set at least one of fingerprints, subjects,
+                          names
                         rule: has(self.fingerprints) && self.fingerprints.size() >
                           0 || has(self.subjects) && self.subjects.size() > 0 || has(self.names)
                           && self.names.size() > 0
@@ -376,8 +357,8 @@ spec:
                       properties:
                         publicKeys:
                           description: |-
-                            publicKeys are Ed25519 public keys, 32 bytes in hex. From 1 to 16: write the next one
-                            beside the last one while clients change over.
+                            publicKeys lists 1 to 16 Ed25519 public keys, each 32 bytes in hex. List both the old and the new key during a
+                            rotation.
                           items:
                             maxLength: 64
                             type: string
@@ -385,8 +366,8 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
-                          - message: write at least one public key, each of 64 hex
-                              digits
+                          - message: must contain at least one public key, each of
+                              64 hex digits
                             rule: self.size() > 0 && self.all(k, k.matches('^[0-9a-fA-F]{64}$'))
                       required:
                       - publicKeys
@@ -402,8 +383,8 @@ spec:
                             secret is being replaced. From 1 to 4.
                           items:
                             description: |-
-                              SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the
-                              principal has to allow the request as well.
+                              SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
+                              allow the request as well.
                             properties:
                               action:
                                 description: 'action of the requests: call or publish.'
@@ -431,14 +412,14 @@ spec:
                                     maxLength: 253
                                     type: string
                                     x-kubernetes-validations:
-                                    - message: write a key of the Secret's data
+                                    - message: must be a key of the Secret's data
                                       rule: self.size() > 0
                                   name:
                                     description: name of the Secret.
                                     maxLength: 253
                                     type: string
                                     x-kubernetes-validations:
-                                    - message: write the name of a Secret
+                                    - message: must be the name of a Secret
                                       rule: self.size() > 0
                                 required:
                                 - key
@@ -471,8 +452,8 @@ spec:
                       - signatures
                       type: object
                     role:
-                      description: role that the principal gets; one of the realm's
-                        roles.
+                      description: role is the role of the principal. Must be one
+                        of spec.roles.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -488,7 +469,8 @@ spec:
                           type: integer
                         kdf:
                           default: argon2id13
-                          description: kdf derived the keys from the password.
+                          description: kdf is the function that derived the keys from
+                            the password.
                           enum:
                           - argon2id13
                           - pbkdf2
@@ -500,19 +482,19 @@ spec:
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write an amount of memory from 8 to 4194304 KiB
+                          - message: must be between 8 and 4194304 KiB
                             rule: self >= 8 && self <= 4194304
                         salt:
                           description: salt, in base64. From 8 to 64 bytes.
                           maxLength: 88
                           type: string
                           x-kubernetes-validations:
-                          - message: write a salt of 8 to 64 bytes in base64, another
-                              one for each principal
+                          - message: must be a salt of 8 to 64 bytes in base64, unique
+                              to each principal
                             rule: self.matches('^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$')
                               && self.size() >= 12
                         serverKeyRef:
-                          description: serverKeyRef is where the ServerKey is (RFC
+                          description: serverKeyRef references the ServerKey (RFC
                             5802, section 3), 32 bytes in base64 or hex.
                           properties:
                             key:
@@ -520,14 +502,14 @@ spec:
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write a key of the Secret's data
+                              - message: must be a key of the Secret's data
                                 rule: self.size() > 0
                             name:
                               description: name of the Secret.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write the name of a Secret
+                              - message: must be the name of a Secret
                                 rule: self.size() > 0
                           required:
                           - key
@@ -535,7 +517,7 @@ spec:
                           type: object
                           x-kubernetes-map-type: atomic
                         storedKeyRef:
-                          description: storedKeyRef is where the StoredKey is (RFC
+                          description: storedKeyRef references the StoredKey (RFC
                             5802, section 3), 32 bytes in base64 or hex.
                           properties:
                             key:
@@ -543,14 +525,14 @@ spec:
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write a key of the Secret's data
+                              - message: must be a key of the Secret's data
                                 rule: self.size() > 0
                             name:
                               description: name of the Secret.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write the name of a Secret
+                              - message: must be the name of a Secret
                                 rule: self.size() > 0
                           required:
                           - key
@@ -564,20 +546,19 @@ spec:
                       - storedKeyRef
                       type: object
                       x-kubernetes-validations:
-                      - message: memory goes with argon2id13, and with pbkdf2 there
-                          is none
+                      - message: memory is required for argon2id13 and forbidden for
+                          pbkdf2
                         rule: 'self.kdf == ''pbkdf2'' ? !has(self.memory) : has(self.memory)'
-                      - message: write a number of iterations from 4096 to 10000000
-                          for pbkdf2, from 1 to 100000 for argon2id13
+                      - message: must be between 4096 and 10000000 for pbkdf2, or
+                          between 1 and 100000 for argon2id13
                         rule: 'self.kdf == ''pbkdf2'' ? self.iterations >= 4096 &&
                           self.iterations <= 10000000 : self.iterations >= 1 && self.iterations
                           <= 100000'
                     serviceAccount:
                       description: |-
-                        serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the
-                        header Authorization of its WebSocket request. The audience of the token has to be
-                        CLUSTER.NAMESPACE.svc of the WampCluster, and no other. Routers that are older than this field refuse
-                        it: upgrade them first.
+                        serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the header
+                        Authorization of its WebSocket request. The audience of the token must be CLUSTER.NAMESPACE.svc of the
+                        WampCluster, and no other.
                       properties:
                         name:
                           description: name of the ServiceAccount.
@@ -585,8 +566,8 @@ spec:
                           minLength: 1
                           type: string
                         namespace:
-                          description: namespace of the ServiceAccount; that of the
-                            WampRealm when absent.
+                          description: namespace of the ServiceAccount. Defaults to
+                            that of the WampRealm.
                           maxLength: 63
                           type: string
                       required:
@@ -594,25 +575,25 @@ spec:
                       type: object
                     ticket:
                       description: |-
-                        ticket: the client sends a secret as it is (WAMP advanced profile, "Ticket-based
-                        Authentication"). Only for encrypted connections.
+                        ticket authenticates with a secret sent in clear text (WAMP advanced profile, "Ticket-based Authentication").
+                        Use it only over TLS.
                       properties:
                         secretRef:
-                          description: secretRef is where the ticket is.
+                          description: secretRef references the ticket.
                           properties:
                             key:
                               description: key in the Secret's data.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write a key of the Secret's data
+                              - message: must be a key of the Secret's data
                                 rule: self.size() > 0
                             name:
                               description: name of the Secret.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write the name of a Secret
+                              - message: must be the name of a Secret
                                 rule: self.size() > 0
                           required:
                           - key
@@ -628,16 +609,15 @@ spec:
                         "Challenge Response Authentication").
                       properties:
                         salted:
-                          description: salted says how the key was derived; clients
-                            are told, and derive it again.
+                          description: salted holds the key derivation parameters,
+                            which are sent to clients in the challenge.
                           properties:
                             iterations:
                               description: iterations of PBKDF2. From 100 to 10000000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a number of iterations from 100 to
-                                  10000000
+                              - message: must be between 100 and 10000000
                                 rule: self >= 100 && self <= 10000000
                             keyLength:
                               default: 32
@@ -647,16 +627,16 @@ spec:
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a key length from 16 to 64 bytes
+                              - message: must be between 16 and 64 bytes
                                 rule: self >= 16 && self <= 64
                             salt:
-                              description: salt, as it stands; for keys that are made
-                                anew 16 random bytes in base64. From 1 to 255 characters.
+                              description: salt is used verbatim, 1 to 255 characters.
+                                For a new key, use 16 random bytes in base64.
                               maxLength: 255
                               type: string
                               x-kubernetes-validations:
-                              - message: write a salt of 1 to 255 characters, another
-                                  one for each principal
+                              - message: must be a salt of 1 to 255 characters, unique
+                                  to each principal
                                 rule: self.size() >= 1
                           required:
                           - iterations
@@ -664,22 +644,22 @@ spec:
                           type: object
                         secretRef:
                           description: |-
-                            secretRef is where the secret is: as the client has it, or, with salted, the key that
-                            was derived from it (PBKDF2 with SHA-256, in base64).
+                            secretRef references the shared secret or, if salted is set, the key derived from it (PBKDF2 with SHA-256, in
+                            base64).
                           properties:
                             key:
                               description: key in the Secret's data.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write a key of the Secret's data
+                              - message: must be a key of the Secret's data
                                 rule: self.size() > 0
                             name:
                               description: name of the Secret.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write the name of a Secret
+                              - message: must be the name of a Secret
                                 rule: self.size() > 0
                           required:
                           - key
@@ -694,9 +674,8 @@ spec:
                   - role
                   type: object
                   x-kubernetes-validations:
-                  - message: 'say how the principal proves its name: add at least
-                      one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount,
-                      http'
+                  - message: must set at least one of ticket, wampcra, scram, cryptosign,
+                      certificate, serviceAccount, http
                     rule: has(self.ticket) || has(self.wampcra) || has(self.scram)
                       || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount)
                       || has(self.http)
@@ -717,55 +696,52 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
                 x-kubernetes-validations:
-                - message: list at least one name of a namespace, or '*' for all
+                - message: must contain at least one name of a namespace, or '*' for
+                    all
                   rule: self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))
               realm:
-                description: realm is the URI that clients write in HELLO. At most
+                description: realm is the URI that clients send in HELLO. At most
                   255 characters.
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
-                - message: write a URI of components with one dot between them, without
-                    white space and '#', for example realm1 or com.example.realm
+                - message: must be a URI of dot-separated components, without white
+                    space and '#', for example realm1 or com.example.realm
                   rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                 - message: 'URIs that begin with ''wamp.'' belong to the protocol:
                     choose another realm, for example realm1'
                   rule: self != 'wamp' && !self.startsWith('wamp.')
-                - message: 'realm cannot be changed: delete this WampRealm and create
-                    it anew with the other realm'
+                - message: 'field is immutable: delete and recreate the WampRealm'
                   rule: self == oldSelf
               roles:
-                description: roles and what they may do.
+                description: roles lists the roles and their permissions.
                 items:
                   description: |-
                     Role is a named set of permissions. A request that no permission of the role allows is
                     refused with wamp.error.not_authorized.
                   properties:
                     authorizer:
-                      description: |-
-                        authorizer is asked about URIs that no permission of this role matches. Routers that are older than
-                        this field refuse it: upgrade them first.
+                      description: authorizer is asked about URIs that no permission
+                        of this role matches.
                       properties:
                         procedure:
-                          description: |-
-                            procedure to call. An event for the topic PROCEDURE.clear makes all routers forget the answers that
-                            they cached.
+                          description: procedure is the URI to call. Publishing to
+                            PROCEDURE.clear clears the cached answers on all routers.
                           maxLength: 249
                           type: string
                           x-kubernetes-validations:
-                          - message: write a URI of components with one dot between
-                              them, without white space and '#', for example com.example.authorize
+                          - message: must be a URI of dot-separated components, without
+                              white space and '#', for example com.example.authorize
                             rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                         realm:
                           description: |-
-                            realm in which the procedure is registered, this one or another of the same cluster; this one when
-                            absent. Whoever registers it there decides what this role may do.
+                            realm is the realm of the same cluster in which the procedure is registered. Defaults to this realm. Any client
+                            that can register the procedure there controls this role's permissions.
                           maxLength: 255
                           type: string
                           x-kubernetes-validations:
-                          - message: write a URI of components with one dot between
-                              them, without white space and '#', for example realm1
-                              or com.example.realm
+                          - message: must be a URI of dot-separated components, without
+                              white space and '#', for example realm1 or com.example.realm
                             rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                       required:
                       - procedure
@@ -775,25 +751,25 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: write a role name of letters, digits, '-', '_' and
-                          '.', with a letter or digit first and last, for example
+                      - message: must be a role name of letters, digits, '-', '_'
+                          and '.', with a letter or digit first and last, for example
                           frontend
                         rule: self.matches('^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$')
                     permissions:
                       description: permissions of the role; a role without any may
                         join and do nothing.
                       items:
-                        description: Permission lets a role do something with the
-                          URIs that match.
+                        description: Permission allows a role actions on matching
+                          URIs.
                         properties:
                           allow:
                             description: |-
-                              allow lists what the role may do. The empty list is nothing: a narrow permission takes away
-                              with it what a wide one gives.
+                              allow lists the allowed actions. An empty list denies all, which lets a specific permission override a broader
+                              one.
                             items:
                               description: |-
-                                Action is what a client may ask a router for. disclose is to name itself to others (disclose_me
-                                of CALL and PUBLISH), and to be told who calls it (disclose_caller of REGISTER).
+                                Action is an operation that a permission allows. disclose allows the options disclose_me of CALL and PUBLISH, and
+                                disclose_caller of REGISTER.
                               enum:
                               - call
                               - register
@@ -805,21 +781,20 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                             x-kubernetes-validations:
-                            - message: list each action once
+                            - message: must not contain duplicates
                               rule: self.all(a, self.exists_one(b, a == b))
                           disclose:
                             description: |-
-                              disclose says when callees are told who calls, and subscribers who publishes. Always: with each
-                              call and each publication that this permission allows, also of clients that do not ask for it or
-                              ask not to be named. Asked, as when absent: when a client asks (disclose_me) that may disclose,
-                              or a callee that may (disclose_caller).
+                              disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
+                              in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
+                              a request with disclose_me or disclose_caller from a role that may disclose.
                             enum:
                             - Asked
                             - Always
                             type: string
                           match:
                             default: exact
-                            description: match says how uri is compared.
+                            description: match specifies how uri is compared.
                             enum:
                             - exact
                             - prefix
@@ -837,32 +812,31 @@ spec:
                         - uri
                         type: object
                         x-kubernetes-validations:
-                        - message: 'disclose: Always is about calls and publications:
-                            add call or publish to allow, or leave disclose out'
+                        - message: 'disclose: Always requires call or publish in allow'
                           rule: '!has(self.disclose) || self.disclose != ''Always''
                             || self.allow.exists(a, a == ''call'' || a == ''publish'')'
-                        - message: 'with match: exact write a URI of components with
-                            one dot between them, without white space and ''#'', for
-                            example com.example.add'
+                        - message: 'with match: exact, must be a URI of dot-separated
+                            components, without white space and ''#'', for example
+                            com.example.add'
                           rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                        - message: 'with match: prefix write the beginning of a URI,
-                            for example com.example. (an empty uri matches every URI)'
+                        - message: 'with match: prefix, must be the beginning of a
+                            URI, for example com.example. (an empty uri matches every
+                            URI)'
                           rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                        - message: 'with match: wildcard write a URI in which an empty
-                            component stands for any, for example com..add'
+                        - message: 'with match: wildcard, must be a URI in which an
+                            empty component stands for any, for example com..add'
                           rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
                       maxItems: 128
                       type: array
                       x-kubernetes-list-type: atomic
                     trustLevel:
                       description: |-
-                        trustLevel is told to those whom the role's sessions call and publish to, in
-                        INVOCATION.Details.trustlevel and EVENT.Details.trustlevel; what it means is up to the
-                        application. From 0 to 1000000; nothing is told when absent.
+                        trustLevel is an application-defined number from 0 to 1000000, sent as Details.trustlevel with the role's calls
+                        and events. If unset, none is sent.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write a trust level from 0 to 1000000
+                      - message: must be between 0 and 1000000
                         rule: self >= 0 && self <= 1000000
                   required:
                   - name
@@ -875,9 +849,8 @@ spec:
                     its own and put all its permissions into one list'
                   rule: self.all(r, self.exists_one(s, s.name == r.name))
               tokens:
-                description: |-
-                  tokens admits clients with JSON Web Tokens of these issuers, such as Keycloak or Microsoft Entra ID.
-                  Routers that are older than this field refuse it: upgrade them first.
+                description: tokens admits clients with JSON Web Tokens of these issuers,
+                  such as Keycloak or Microsoft Entra ID.
                 items:
                   description: |-
                     TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
@@ -887,8 +860,8 @@ spec:
                   properties:
                     audience:
                       description: |-
-                        audience that the tokens must have in the claim aud. Give these routers an audience of their own,
-                        so that a token that was made for them opens nothing else.
+                        audience is the required value of the aud claim. Use a dedicated audience, so that these tokens are not valid
+                        for other services.
                       maxLength: 255
                       minLength: 1
                       type: string
@@ -901,9 +874,8 @@ spec:
                       type: string
                     authidClaim:
                       description: |-
-                        authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
-                        that users cannot change. With email or phone_number, a token that marks the value as not verified is
-                        refused.
+                        authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
+                        cannot change. With email or phone_number, a token that marks the value as not verified is refused.
                       maxLength: 255
                       minLength: 1
                       type: string
@@ -920,7 +892,7 @@ spec:
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: write the name of a cookie, for example session
+                      - message: must be the name of a cookie, for example session
                         rule: self.matches('^[A-Za-z0-9_.-]+$')
                     discoveryURL:
                       description: |-
@@ -929,17 +901,17 @@ spec:
                       maxLength: 1024
                       type: string
                       x-kubernetes-validations:
-                      - message: write an https URL, for example https://login.example.com/.well-known/openid-configuration
+                      - message: must be an https URL, for example https://login.example.com/.well-known/openid-configuration
                         rule: self.matches('^https://[^\\s?#@/]+/[^\\s#]*$')
                     issuer:
                       description: |-
                         issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
-                        (/.well-known/openid-configuration) has to name it too.
+                        (/.well-known/openid-configuration) must name it too.
                       maxLength: 512
                       type: string
                       x-kubernetes-validations:
-                      - message: write the issuer as an https URL, exactly as its
-                          tokens have it in iss, for example https://login.example.com/realms/shop
+                      - message: must be an https URL, exactly as its tokens have
+                          it in iss, for example https://login.example.com/realms/shop
                         rule: self.matches('^https://[^\\s?#@/]+(/[^\\s?#]*)?$')
                     keysRef:
                       description: |-
@@ -951,14 +923,14 @@ spec:
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write a key of the Secret's data
+                          - message: must be a key of the Secret's data
                             rule: self.size() > 0
                         name:
                           description: name of the Secret.
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write the name of a Secret
+                          - message: must be the name of a Secret
                             rule: self.size() > 0
                       required:
                       - key
@@ -967,7 +939,7 @@ spec:
                       x-kubernetes-map-type: atomic
                     role:
                       description: role of clients whose token names no role of this
-                        realm. Without it they are refused.
+                        realm. If unset, they are refused.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -991,9 +963,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               webhooks:
-                description: |-
-                  webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
-                  them first.
+                description: webhooks send events to URLs. At most 64.
                 items:
                   description: |-
                     Webhook sends the events of a topic to a URL. The publisher's router keeps each event in memory and
@@ -1007,7 +977,7 @@ spec:
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write a number from 1 to 64
+                      - message: must be between 1 and 64
                         rule: self >= 1 && self <= 64
                     headers:
                       description: headers are added to each request. At most 16.
@@ -1019,7 +989,7 @@ spec:
                             maxLength: 63
                             type: string
                             x-kubernetes-validations:
-                            - message: write a header name of letters, digits, '-',
+                            - message: must be a header name of letters, digits, '-',
                                 '_' and '.', for example Authorization
                               rule: self.matches('^[A-Za-z0-9_.-]+$')
                             - message: 'the router controls this header: remove it'
@@ -1033,14 +1003,14 @@ spec:
                                 maxLength: 253
                                 type: string
                                 x-kubernetes-validations:
-                                - message: write a key of the Secret's data
+                                - message: must be a key of the Secret's data
                                   rule: self.size() > 0
                               name:
                                 description: name of the Secret.
                                 maxLength: 253
                                 type: string
                                 x-kubernetes-validations:
-                                - message: write the name of a Secret
+                                - message: must be the name of a Secret
                                   rule: self.size() > 0
                             required:
                             - key
@@ -1053,20 +1023,20 @@ spec:
                             minLength: 1
                             type: string
                             x-kubernetes-validations:
-                            - message: write one line without control characters
+                            - message: must be one line without control characters
                               rule: '!self.matches(''[[:cntrl:]]'')'
                         required:
                         - name
                         type: object
                         x-kubernetes-validations:
-                        - message: write either value or secretRef
+                        - message: exactly one of value and secretRef must be set
                           rule: has(self.value) != has(self.secretRef)
                       maxItems: 16
                       type: array
                       x-kubernetes-list-type: atomic
                     match:
                       default: exact
-                      description: match says how uri is compared.
+                      description: match specifies how uri is compared.
                       enum:
                       - exact
                       - prefix
@@ -1079,7 +1049,8 @@ spec:
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
-                      - message: write a duration from 1ms to 24h, for example 30s
+                      - message: must be a duration between 1ms and 24h, for example
+                          30s
                         rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
                           duration(self) >= duration('1ms') && duration(self) <= duration('24h')
                     method:
@@ -1096,8 +1067,8 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: write a name of lower-case letters, digits and '-',
-                          for example orders
+                      - message: must be a name of lower-case letters, digits and
+                          '-', for example orders
                         rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                     queueLength:
                       default: 10000
@@ -1107,27 +1078,27 @@ spec:
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write a number from 1 to 1000000
+                      - message: must be between 1 and 1000000
                         rule: self >= 1 && self <= 1000000
                     signingSecretRef:
                       description: |-
-                        signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-                        by a key in base64. Several of them, separated by white space, give one signature each. Without it
-                        requests are not signed.
+                        signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
+                        in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
+                        signed.
                       properties:
                         key:
                           description: key in the Secret's data.
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write a key of the Secret's data
+                          - message: must be a key of the Secret's data
                             rule: self.size() > 0
                         name:
                           description: name of the Secret.
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write the name of a Secret
+                          - message: must be the name of a Secret
                             rule: self.size() > 0
                       required:
                       - key
@@ -1141,7 +1112,8 @@ spec:
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
-                      - message: write a duration from 1ms to 24h, for example 30s
+                      - message: must be a duration between 1ms and 24h, for example
+                          30s
                         rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
                           duration(self) >= duration('1ms') && duration(self) <= duration('24h')
                     uri:
@@ -1154,11 +1126,11 @@ spec:
                         rule: self != 'wamp' && !self.startsWith('wamp.')
                     url:
                       description: url of the requests. spec.egress of the WampCluster
-                        has to allow its host.
+                        must allow its host.
                       maxLength: 2048
                       type: string
                       x-kubernetes-validations:
-                      - message: write an http or https URL without user, password,
+                      - message: must be an http or https URL without user, password,
                           white space and '#', for example https://api.example.com/orders
                         rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                           && isURL(self)
@@ -1171,14 +1143,14 @@ spec:
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write a key of the Secret's data
+                          - message: must be a key of the Secret's data
                             rule: self.size() > 0
                         name:
                           description: name of the Secret.
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
-                          - message: write the name of a Secret
+                          - message: must be the name of a Secret
                             rule: self.size() > 0
                       required:
                       - key
@@ -1190,17 +1162,16 @@ spec:
                   - uri
                   type: object
                   x-kubernetes-validations:
-                  - message: 'with match: exact write a URI of components with one
-                      dot between them, without white space and ''#'', for example
-                      com.example.add'
+                  - message: 'with match: exact, must be a URI of dot-separated components,
+                      without white space and ''#'', for example com.example.add'
                     rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                  - message: 'with match: prefix write the beginning of a URI, for
-                      example com.example. (an empty uri matches every URI)'
+                  - message: 'with match: prefix, must be the beginning of a URI,
+                      for example com.example. (an empty uri matches every URI)'
                     rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                  - message: 'with match: wildcard write a URI in which an empty component
-                      stands for any, for example com..add'
+                  - message: 'with match: wildcard, must be a URI in which an empty
+                      component stands for any, for example com..add'
                     rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
-                  - message: write either url or urlSecretRef
+                  - message: exactly one of url and urlSecretRef must be set
                     rule: has(self.url) != has(self.urlSecretRef)
                 maxItems: 64
                 type: array
@@ -1212,16 +1183,13 @@ spec:
             - realm
             type: object
             x-kubernetes-validations:
-            - message: 'anonymous.role names no role of this realm: add that role
-                to roles, or write the name of one that is there'
+            - message: anonymous.role must be listed in roles
               rule: '!has(self.anonymous) || (has(self.roles) && self.roles.exists(r,
                 r.name == self.anonymous.role))'
-            - message: 'a principal has a role that this realm does not have: add
-                that role to roles, or write the name of one that is there'
+            - message: the role of each principal must be listed in roles
               rule: '!has(self.principals) || self.principals.all(p, has(self.roles)
                 && self.roles.exists(r, r.name == p.role))'
-            - message: 'an entry of tokens has a role that this realm does not have:
-                add that role to roles, or write the name of one that is there'
+            - message: the role of each entry of tokens must be listed in roles
               rule: '!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles)
                 && self.roles.exists(r, r.name == t.role)))'
             - message: 'two entries of tokens have the same issuer and audience: keep
@@ -1232,14 +1200,14 @@ spec:
                 once'
               rule: '!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m,
                 self.authenticators.exists_one(b, m in b.methods)))'
-            - message: 'anonymous is declared, so no authenticator is asked about
-                it: remove one of the two'
+            - message: anonymous and an authenticator for the method anonymous are
+                mutually exclusive
               rule: '!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a,
                 ''anonymous'' in a.methods)'
           status:
             default:
               observedGeneration: -1
-            description: WampRealmStatus says whether the routers serve the realm.
+            description: WampRealmStatus is the observed state of a WampRealm.
             properties:
               conditions:
                 description: conditions are Accepted, ResolvedRefs, Programmed, Stalled
@@ -1305,7 +1273,7 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: observedGeneration is the generation that this status
-                  speaks of.
+                  is based on.
                 format: int64
                 type: integer
             type: object

@@ -90,13 +90,13 @@ func (b *bounds) wrong(path *field.Path, value any, format string, args ...any) 
 
 func (b *bounds) size(path *field.Path, q *resource.Quantity, low, high string) {
 	if l, h := resource.MustParse(low), resource.MustParse(high); q.Cmp(l) < 0 || q.Cmp(h) > 0 {
-		b.wrong(path, q.String(), "write a size from %s to %s", low, high)
+		b.wrong(path, q.String(), "must be between %s and %s", low, high)
 	}
 }
 
 func (b *bounds) duration(path *field.Path, d *metav1.Duration, low, high time.Duration) {
 	if d.Duration < low || d.Duration > high {
-		b.wrong(path, d.Duration, "write a time from %s to %s, for example 10s", short(low), short(high))
+		b.wrong(path, d.Duration, "must be a time from %s to %s, for example 10s", short(low), short(high))
 	}
 }
 
@@ -105,13 +105,13 @@ const most = 10_000_000
 
 func (b *bounds) count(path *field.Path, n *int32) {
 	if *n < 0 || *n > most {
-		b.wrong(path, *n, "write a number from 0, for no limit, to %d", most)
+		b.wrong(path, *n, "must be between 0 (no limit) and %d", most)
 	}
 }
 
 func (b *bounds) number(path *field.Path, n *int32, low, high int32) {
 	if *n < low || *n > high {
-		b.wrong(path, *n, "write a number from %d to %d", low, high)
+		b.wrong(path, *n, "must be between %d and %d", low, high)
 	}
 }
 
@@ -144,7 +144,7 @@ func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
 		b.wrong(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below outboundSoft, which is %s", l.OutboundSoft)
 	}
 	if l.OutboundHard.Cmp(*l.MessageSize) < 0 {
-		b.wrong(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below messageSize, which is %s, or the largest messages could reach nobody", l.MessageSize)
+		b.wrong(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below messageSize, which is %s", l.MessageSize)
 	}
 	b.count(path.Child("connections"), l.Connections)
 	b.count(path.Child("connectionsPerAddress"), l.ConnectionsPerAddress)
@@ -176,7 +176,7 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 		case v1alpha1.ClientAuthNone:
 		case v1alpha1.ClientAuthRequest, v1alpha1.ClientAuthRequire:
 			if t.ClientCAFile == "" {
-				b.wrong(path.Child("clientAuth"), t.ClientAuth, "clientCAFile is needed too: certificates are taken from its authorities alone")
+				b.wrong(path.Child("clientAuth"), t.ClientAuth, "clientCAFile is needed too")
 			}
 		default:
 			b.wrong(path.Child("clientAuth"), t.ClientAuth, "write None, Request or Require")
@@ -185,20 +185,20 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 	if u := cfg.UnixSocket; u != nil {
 		path := field.NewPath("unixSocket")
 		if u.Path == "" {
-			b.wrong(path.Child("path"), u.Path, "write the path of the socket's file, for example /run/wamp/router.sock")
+			b.wrong(path.Child("path"), u.Path, "must be the path of the socket's file, for example /run/wamp/router.sock")
 		}
 		if _, err := fileMode(u.Mode); err != nil {
-			b.wrong(path.Child("mode"), u.Mode, "write the mode of the file in octal and in quotes, for example \"0660\"")
+			b.wrong(path.Child("mode"), u.Mode, "must be the mode of the file in octal and in quotes, for example \"0660\"")
 		}
 	}
 	if p := cfg.ProxyProtocol; p != nil {
 		path := field.NewPath("proxyProtocol", "trustedSources")
 		if len(p.TrustedSources) == 0 {
-			b.wrong(path, "", "write the networks that the load balancers connect from, for example [192.0.2.0/28]")
+			b.wrong(path, "", "must list the networks that the load balancers connect from, for example [192.0.2.0/28]")
 		}
 		for i, text := range p.TrustedSources {
 			if _, err := network(text); err != nil {
-				b.wrong(path.Index(i), text, "write a network or an address, for example 192.0.2.0/28")
+				b.wrong(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
 			}
 		}
 	}
@@ -210,14 +210,14 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 	if c := cfg.WebSocket.Compression; c != nil {
 		path := field.NewPath("webSocket", "compression")
 		if c.Level < 1 || c.Level > 9 {
-			b.wrong(path.Child("level"), c.Level, "write a number from 1 (fast) to 9 (small)")
+			b.wrong(path.Child("level"), c.Level, "must be between 1 (fast) and 9 (small)")
 		}
 		b.size(path.Child("minSize"), c.MinSize, "1", "16Mi")
 	}
 	if p := cfg.LongPoll; p != nil {
 		path := field.NewPath("longPoll")
 		if !strings.HasPrefix(p.Path, "/") || strings.HasSuffix(p.Path, "/") || p.Path == "/ws" {
-			b.wrong(path.Child("path"), p.Path, "write a path that begins with a slash and does not end in one, and is not /ws, for example /longpoll")
+			b.wrong(path.Child("path"), p.Path, "must be a path that begins with a slash and does not end in one, and is not /ws, for example /longpoll")
 		}
 		b.duration(path.Child("pollTimeout"), p.PollTimeout, time.Second, 5*time.Minute)
 		b.duration(path.Child("idleTimeout"), p.IdleTimeout, time.Second, time.Hour)

@@ -263,5 +263,5 @@ func (w *goWriter) reflected(r reflect.Value, depth int) error {
 			return w.dict(m, depth)
 		}
 	}
-	return fmt.Errorf("a Go value of type %s has no equal in WAMP", r.Type())
+	return fmt.Errorf("unsupported type %s", r.Type())
 }

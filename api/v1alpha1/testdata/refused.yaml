@@ -3,22 +3,22 @@
 # get wrong or what the reader of a file refuses before Validate sees it.
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: empty-component, annotations: {says: "spec.uri|write a URI of components with one dot between them"}}
+metadata: {name: empty-component, annotations: {says: "spec.uri|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com..add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: tracing-endpoint, annotations: {says: "spec.tracing.endpoint|write the URL of an OTLP receiver"}}
+metadata: {name: tracing-endpoint, annotations: {says: "spec.tracing.endpoint|must be the URL of an OTLP receiver"}}
 spec: {tracing: {endpoint: "otel-collector:4317"}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: authorizer-uri, annotations: {says: "spec.roles[0].authorizer.procedure|write a URI of components with one dot between them"}}
+metadata: {name: authorizer-uri, annotations: {says: "spec.roles[0].authorizer.procedure|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, authorizer: {procedure: "com..authorize"}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-issuer-http, annotations: {says: "spec.tokens[0].issuer|write the issuer as an https URL"}}
+metadata: {name: token-issuer-http, annotations: {says: "spec.tokens[0].issuer|must be an https URL"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "http://login.example.com", audience: wamp, role: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -44,7 +44,7 @@ spec:
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-cookie, annotations: {says: "spec.tokens[0].cookie|write the name of a cookie"}}
+metadata: {name: token-cookie, annotations: {says: "spec.tokens[0].cookie|must be the name of a cookie"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp, role: a, cookie: "a b"}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -59,17 +59,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: "com.example#add"}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: trailing-dot, annotations: {says: "spec.uri|write a URI of components"}}
+metadata: {name: trailing-dot, annotations: {says: "spec.uri|must be a URI of components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: leading-dot, annotations: {says: "spec.uri|write a URI of components"}}
+metadata: {name: leading-dot, annotations: {says: "spec.uri|must be a URI of components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: .com.example}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-uri, annotations: {says: "spec.uri|write a URI of components"}}
+metadata: {name: no-uri, annotations: {says: "spec.uri|must be a URI of components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: ""}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -94,7 +94,7 @@ spec: {clusterRef: {name: demo}, realm: wamp.realm, uri: com.example.add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-cluster, annotations: {says: "spec.clusterRef.name|write the name of a WampCluster"}}
+metadata: {name: no-cluster, annotations: {says: "spec.clusterRef.name|must be the name of a WampCluster"}}
 spec: {clusterRef: {name: ""}, realm: realm1, uri: com.example.add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -109,7 +109,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, match: fuz
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: empty-prefix, annotations: {says: "spec.uri|with match: prefix write the beginning of a URI"}}
+metadata: {name: empty-prefix, annotations: {says: "spec.uri|with match: prefix, must be the beginning of a URI"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: "", match: prefix}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -124,7 +124,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: wamp., match: prefix}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: wildcard-with-white-space, annotations: {says: "spec.uri|with match: wildcard write a URI in which an empty component stands for any"}}
+metadata: {name: wildcard-with-white-space, annotations: {says: "spec.uri|with match: wildcard, must be a URI in which an empty component stands for any"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com. .add, match: wildcard}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -139,7 +139,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, enforcemen
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-standbys, annotations: {says: "spec.standbys|write a number of standbys from 0 to 1000"}}
+metadata: {name: bad-standbys, annotations: {says: "spec.standbys|must be between 0 and 1000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, standbys: -1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -149,17 +149,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, rotation: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: held-too-long, annotations: {says: "spec.hold|write a duration from 0s to 5m, for example 5s"}}
+metadata: {name: held-too-long, annotations: {says: "spec.hold|must be a duration between 0s and 5m, for example 5s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, hold: 5m1s}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: held-for-less-than-nothing, annotations: {says: "spec.hold|write a duration from 0s to 5m, for example 5s"}}
+metadata: {name: held-for-less-than-nothing, annotations: {says: "spec.hold|must be a duration between 0s and 5m, for example 5s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, hold: -1s}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: held-without-a-unit, annotations: {only: server, says: "spec.hold|write a duration from 0s to 5m, for example 5s"}}
+metadata: {name: held-without-a-unit, annotations: {only: server, says: "spec.hold|must be a duration between 0s and 5m, for example 5s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, hold: "5"}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -169,37 +169,37 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, hold: 5}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-time-at-all, annotations: {says: "spec.timeout|write a duration from 1ms to 24h, for example 30s"}}
+metadata: {name: no-time-at-all, annotations: {says: "spec.timeout|must be a duration between 1ms and 24h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, timeout: 0s}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: timeout-too-short, annotations: {says: "spec.timeout|write a duration from 1ms to 24h, for example 30s"}}
+metadata: {name: timeout-too-short, annotations: {says: "spec.timeout|must be a duration between 1ms and 24h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, timeout: 999us}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: timeout-too-long, annotations: {says: "spec.timeout|write a duration from 1ms to 24h, for example 30s"}}
+metadata: {name: timeout-too-long, annotations: {says: "spec.timeout|must be a duration between 1ms and 24h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, timeout: 24h1ms}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: timeout-without-a-unit, annotations: {only: server, says: "spec.timeout|write a duration from 1ms to 24h, for example 30s"}}
+metadata: {name: timeout-without-a-unit, annotations: {only: server, says: "spec.timeout|must be a duration between 1ms and 24h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, timeout: "5"}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-latency-target, annotations: {says: "spec.latencyTarget|write a duration from 1ms to 24h, for example 250ms"}}
+metadata: {name: no-latency-target, annotations: {says: "spec.latencyTarget|must be a duration between 1ms and 24h, for example 250ms"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, latencyTarget: 0s}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-concurrency, annotations: {says: "spec.concurrency|write a number of calls from 1 to 1000000"}}
+metadata: {name: no-concurrency, annotations: {says: "spec.concurrency|must be between 1 and 1000000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, concurrency: 0}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: too-much-concurrency, annotations: {says: "spec.concurrency|write a number of calls from 1 to 1000000"}}
+metadata: {name: too-much-concurrency, annotations: {says: "spec.concurrency|must be between 1 and 1000000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, concurrency: 1000001}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -224,12 +224,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, dialect: Thruway}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: bad-realm-uri, annotations: {says: "spec.realm|write a URI of components with one dot between them"}}
+metadata: {name: bad-realm-uri, annotations: {says: "spec.realm|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1.}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: realm-without-cluster, annotations: {says: "spec.clusterRef.name|write the name of a WampCluster"}}
+metadata: {name: realm-without-cluster, annotations: {says: "spec.clusterRef.name|must be the name of a WampCluster"}}
 spec: {clusterRef: {name: ""}, realm: realm1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -249,7 +249,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}, {name: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: role-name, annotations: {says: "spec.roles[0].name|write a role name of letters, digits"}}
+metadata: {name: role-name, annotations: {says: "spec.roles[0].name|must be a role name of letters, digits"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: "front end"}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -259,7 +259,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: action-twice, annotations: {says: "spec.roles[0].permissions[0].allow|list each action once"}}
+metadata: {name: action-twice, annotations: {says: "spec.roles[0].permissions[0].allow|must not contain duplicates"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com.example.add, allow: [call, call]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -269,7 +269,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: disclose-nothing, annotations: {says: "spec.roles[0].permissions[0]|disclose: Always is about calls and publications"}}
+metadata: {name: disclose-nothing, annotations: {says: "spec.roles[0].permissions[0]|disclose: Always requires call or publish in allow"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com.example.add, allow: [register, disclose], disclose: Always}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -279,22 +279,22 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: exact-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: exact write a URI of components"}}
+metadata: {name: exact-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: exact, must be a URI of components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com., allow: [call]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: prefix-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: prefix write the beginning of a URI"}}
+metadata: {name: prefix-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: prefix, must be the beginning of a URI"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com..add, match: prefix, allow: [call]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: wildcard-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: wildcard write a URI in which an empty component stands for any"}}
+metadata: {name: wildcard-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: wildcard, must be a URI in which an empty component stands for any"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: "com.*.a b", match: wildcard, allow: [call]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: trust-level, annotations: {says: "spec.roles[0].trustLevel|write a trust level from 0 to 1000000"}}
+metadata: {name: trust-level, annotations: {says: "spec.roles[0].trustLevel|must be between 0 and 1000000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, trustLevel: -1}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -304,7 +304,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: principal-authid, annotations: {says: "spec.principals[0].authid|write an authid of 1 to 255 characters without white space"}}
+metadata: {name: principal-authid, annotations: {says: "spec.principals[0].authid|must be an authid of 1 to 255 characters without white space"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice cooper, role: a, ticket: {secretRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -314,32 +314,32 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: principal-no-proof, annotations: {says: "spec.principals[0]|say how the principal proves its name"}}
+metadata: {name: principal-no-proof, annotations: {says: "spec.principals[0]|must set at least one of ticket, wampcra, scram, cryptosign, certificate, serviceAccount, http"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: ticket-no-secret, annotations: {says: "spec.principals[0].ticket.secretRef.name|write the name of a Secret"}}
+metadata: {name: ticket-no-secret, annotations: {says: "spec.principals[0].ticket.secretRef.name|must be the name of a Secret"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, ticket: {secretRef: {name: "", key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: ticket-no-key, annotations: {says: "spec.principals[0].ticket.secretRef.key|write a key of the Secret's data"}}
+metadata: {name: ticket-no-key, annotations: {says: "spec.principals[0].ticket.secretRef.key|must be a key of the Secret's data"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, ticket: {secretRef: {name: s, key: ""}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: cra-salt, annotations: {says: "spec.principals[0].wampcra.salted.salt|write a salt of 1 to 255 characters"}}
+metadata: {name: cra-salt, annotations: {says: "spec.principals[0].wampcra.salted.salt|must be a salt of 1 to 255 characters"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, wampcra: {secretRef: {name: s, key: k}, salted: {salt: "", iterations: 1000}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: cra-iterations, annotations: {says: "spec.principals[0].wampcra.salted.iterations|write a number of iterations from 100 to 10000000"}}
+metadata: {name: cra-iterations, annotations: {says: "spec.principals[0].wampcra.salted.iterations|must be between 100 and 10000000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, wampcra: {secretRef: {name: s, key: k}, salted: {salt: saltsalt, iterations: 1}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: cra-key-length, annotations: {says: "spec.principals[0].wampcra.salted.keyLength|write a key length from 16 to 64 bytes"}}
+metadata: {name: cra-key-length, annotations: {says: "spec.principals[0].wampcra.salted.keyLength|must be between 16 and 64 bytes"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, wampcra: {secretRef: {name: s, key: k}, salted: {salt: saltsalt, iterations: 1000, keyLength: 8}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -349,57 +349,57 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: scram-cheap, annotations: {says: "spec.principals[0].scram|write a number of iterations from 4096 to 10000000 for pbkdf2"}}
+metadata: {name: scram-cheap, annotations: {says: "spec.principals[0].scram|must be between 4096 and 10000000 for pbkdf2"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, scram: {kdf: pbkdf2, salt: c2FsdHNhbHQ=, iterations: 1000, storedKeyRef: {name: s, key: k}, serverKeyRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: scram-no-memory, annotations: {says: "spec.principals[0].scram|memory goes with argon2id13"}}
+metadata: {name: scram-no-memory, annotations: {says: "spec.principals[0].scram|memory is required for argon2id13 and forbidden for pbkdf2"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, scram: {salt: c2FsdHNhbHQ=, iterations: 4, storedKeyRef: {name: s, key: k}, serverKeyRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: scram-memory, annotations: {says: "spec.principals[0].scram.memory|write an amount of memory from 8 to 4194304 KiB"}}
+metadata: {name: scram-memory, annotations: {says: "spec.principals[0].scram.memory|must be between 8 and 4194304 KiB"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, scram: {salt: c2FsdHNhbHQ=, iterations: 4, memory: 4, storedKeyRef: {name: s, key: k}, serverKeyRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: scram-salt, annotations: {says: "spec.principals[0].scram.salt|write a salt of 8 to 64 bytes in base64"}}
+metadata: {name: scram-salt, annotations: {says: "spec.principals[0].scram.salt|must be a salt of 8 to 64 bytes in base64"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, scram: {salt: salt salt, iterations: 4, memory: 64, storedKeyRef: {name: s, key: k}, serverKeyRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: cryptosign-key, annotations: {says: "spec.principals[0].cryptosign.publicKeys|write at least one public key, each of 64 hex digits"}}
+metadata: {name: cryptosign-key, annotations: {says: "spec.principals[0].cryptosign.publicKeys|must contain at least one public key, each of 64 hex digits"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, cryptosign: {publicKeys: [abc]}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: cryptosign-no-key, annotations: {says: "spec.principals[0].cryptosign.publicKeys|write at least one public key, each of 64 hex digits"}}
+metadata: {name: cryptosign-no-key, annotations: {says: "spec.principals[0].cryptosign.publicKeys|must contain at least one public key, each of 64 hex digits"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, cryptosign: {publicKeys: []}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: no-certificate, annotations: {says: "spec.principals[0].certificate|say which certificates"}}
+metadata: {name: no-certificate, annotations: {says: "spec.principals[0].certificate|must set at least one of fingerprints, subjects, names"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, certificate: {names: []}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: fingerprint, annotations: {says: "spec.principals[0].certificate.fingerprints|write each fingerprint as 64 hex digits"}}
+metadata: {name: fingerprint, annotations: {says: "spec.principals[0].certificate.fingerprints|each fingerprint must be 64 hex digits"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, certificate: {fingerprints: ["AB:CD"]}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: subject, annotations: {says: "spec.principals[0].certificate.subjects|write a subject, for example"}}
+metadata: {name: subject, annotations: {says: "spec.principals[0].certificate.subjects|must be a subject, for example"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, certificate: {subjects: [""]}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: alternative-name, annotations: {says: "spec.principals[0].certificate.names|write a name, for example"}}
+metadata: {name: alternative-name, annotations: {says: "spec.principals[0].certificate.names|must be a name, for example"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, certificate: {names: [""]}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: no-method, annotations: {says: "spec.authenticators[0].methods|list at least one of anonymous, ticket"}}
+metadata: {name: no-method, annotations: {says: "spec.authenticators[0].methods|must contain at least one of anonymous, ticket"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [], procedure: com.example.authenticate}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -419,12 +419,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticato
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: authenticator-iterations, annotations: {says: "spec.authenticators[0].wampcra.iterations|write a number of iterations from 100"}}
+metadata: {name: authenticator-iterations, annotations: {says: "spec.authenticators[0].wampcra.iterations|must be a number of iterations from 100"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [wampcra], procedure: com.a, wampcra: {iterations: 10}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: authenticator-key-length, annotations: {says: "spec.authenticators[0].wampcra.keyLength|write a key length from 16 to 64 bytes"}}
+metadata: {name: authenticator-key-length, annotations: {says: "spec.authenticators[0].wampcra.keyLength|must be between 16 and 64 bytes"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [wampcra], procedure: com.a, wampcra: {iterations: 100, keyLength: 8}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -434,17 +434,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticato
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: anonymous-twice, annotations: {says: "spec|anonymous is declared, so no authenticator is asked about it"}}
+metadata: {name: anonymous-twice, annotations: {says: "spec|anonymous and an authenticator for the method anonymous are mutually exclusive"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], anonymous: {role: a}, authenticators: [{methods: [anonymous], procedure: com.a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: too-many, annotations: {says: "spec.replicas|write a number of replicas from 0 to 64"}}
+metadata: {name: too-many, annotations: {says: "spec.replicas|must be between 0 and 64"}}
 spec: {replicas: 65}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: negative, annotations: {says: "spec.replicas|write a number of replicas from 0 to 64"}}
+metadata: {name: negative, annotations: {says: "spec.replicas|must be between 0 and 64"}}
 spec: {replicas: -1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -474,27 +474,27 @@ spec: {listener: {port: 9090}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-secret, annotations: {only: server, says: "spec.listener.tls.secretName|write the name of a Secret with tls.crt and tls.key"}}
+metadata: {name: no-secret, annotations: {only: server, says: "spec.listener.tls.secretName|must be the name of a Secret with tls.crt and tls.key"}}
 spec: {listener: {tls: {secretName: ""}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: long-drain, annotations: {only: server, says: "spec.drainTimeout|write a duration from 0s to 1h, for example 20s or 1m30s"}}
+metadata: {name: long-drain, annotations: {only: server, says: "spec.drainTimeout|must be a duration between 0s and 1h, for example 20s or 1m30s"}}
 spec: {drainTimeout: 2h}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: long-drain-delay, annotations: {only: server, says: "spec.drainDelay|write a duration from 0s to 1h, for example 30s"}}
+metadata: {name: long-drain-delay, annotations: {only: server, says: "spec.drainDelay|must be a duration between 0s and 1h, for example 30s"}}
 spec: {drainDelay: 61m}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: protocol-in-words, annotations: {only: server, says: "spec.service.appProtocol|write a name with or without a domain before it"}}
+metadata: {name: protocol-in-words, annotations: {only: server, says: "spec.service.appProtocol|must be a name with or without a domain before it"}}
 spec: {service: {appProtocol: web socket}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: drain-in-words, annotations: {only: server, says: "spec.drainTimeout|write a duration from 0s to 1h"}}
+metadata: {name: drain-in-words, annotations: {only: server, says: "spec.drainTimeout|must be a duration between 0s and 1h"}}
 spec: {drainTimeout: 20 seconds}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -504,7 +504,7 @@ spec: {allowedNamespaces: {from: Selector}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: idle-selector, annotations: {only: server, says: "spec.allowedNamespaces|a selector is read only with from: Selector"}}
+metadata: {name: idle-selector, annotations: {only: server, says: "spec.allowedNamespaces|selector requires from: Selector"}}
 spec: {allowedNamespaces: {from: All, selector: {matchLabels: {a: b}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -514,22 +514,22 @@ spec: {service: {nodePort: 30080}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: service-port, annotations: {only: server, says: "spec.service.port|write a port from 1 to 65535"}}
+metadata: {name: service-port, annotations: {only: server, says: "spec.service.port|must be between 1 and 65535"}}
 spec: {service: {port: 70000}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: service-annotation, annotations: {only: server, says: "spec.service.annotations|annotations that begin with wamp-operator.io/ are the operator's own"}}
+metadata: {name: service-annotation, annotations: {only: server, says: "spec.service.annotations|annotations that begin with wamp-operator.io/ are reserved for the operator"}}
 spec: {service: {annotations: {wamp-operator.io/snapshot: x}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: pod-label, annotations: {only: server, says: "spec.pod.labels|are the operator's own: choose another prefix"}}
+metadata: {name: pod-label, annotations: {only: server, says: "spec.pod.labels|are reserved for the operator: choose another prefix"}}
 spec: {pod: {labels: {app.kubernetes.io/name: mine}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: pod-annotation, annotations: {only: server, says: "spec.pod.annotations|are the operator's own: choose another prefix"}}
+metadata: {name: pod-annotation, annotations: {only: server, says: "spec.pod.annotations|are reserved for the operator: choose another prefix"}}
 spec: {pod: {annotations: {wamp-operator.io/config: x}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -539,52 +539,52 @@ spec: {pod: {env: [{name: POD_IP, value: 10.0.0.1}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: message-size, annotations: {says: "spec.limits.messageSize|write a size from 1Ki to 16Mi"}}
+metadata: {name: message-size, annotations: {says: "spec.limits.messageSize|must be between 1Ki and 16Mi"}}
 spec: {limits: {messageSize: 17Mi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: message-size-number, annotations: {says: "spec.limits.messageSize|write a size from 1Ki to 16Mi"}}
+metadata: {name: message-size-number, annotations: {says: "spec.limits.messageSize|must be between 1Ki and 16Mi"}}
 spec: {limits: {messageSize: 1000}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: outbound-soft, annotations: {says: "spec.limits.outboundSoft|write a size from 4Ki to 1Gi"}}
+metadata: {name: outbound-soft, annotations: {says: "spec.limits.outboundSoft|must be between 4Ki and 1Gi"}}
 spec: {limits: {outboundSoft: 2Gi, outboundHard: 4Gi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: outbound-hard, annotations: {says: "spec.limits.outboundHard|write a size from 4Ki to 4Gi"}}
+metadata: {name: outbound-hard, annotations: {says: "spec.limits.outboundHard|must be between 4Ki and 4Gi"}}
 spec: {limits: {outboundHard: 5Gi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: handshake-size, annotations: {says: "spec.limits.handshakeSize|write a size from 1Ki to 16Mi"}}
+metadata: {name: handshake-size, annotations: {says: "spec.limits.handshakeSize|must be between 1Ki and 16Mi"}}
 spec: {limits: {handshakeSize: 32Mi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: uri-length, annotations: {says: "spec.limits.uriLength|write a number from 255 to 65535"}}
+metadata: {name: uri-length, annotations: {says: "spec.limits.uriLength|must be between 255 and 65535"}}
 spec: {limits: {uriLength: 100}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: uri-components, annotations: {says: "spec.limits.uriComponents|write a number from 8 to 1024"}}
+metadata: {name: uri-components, annotations: {says: "spec.limits.uriComponents|must be between 8 and 1024"}}
 spec: {limits: {uriComponents: 5000}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: call-memory, annotations: {says: "spec.limits.callMemory|write a size from 64Ki to 4Gi"}}
+metadata: {name: call-memory, annotations: {says: "spec.limits.callMemory|must be between 64Ki and 4Gi"}}
 spec: {limits: {callMemory: 1Ki}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: memory, annotations: {says: "spec.limits.memory|write a size from 16Mi to 1Ti"}}
+metadata: {name: memory, annotations: {says: "spec.limits.memory|must be between 16Mi and 1Ti"}}
 spec: {limits: {memory: 1Mi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: hard-below-soft, annotations: {says: "spec.limits|must not be below outboundSoft (1Mi when absent)"}}
+metadata: {name: hard-below-soft, annotations: {says: "spec.limits|must not be below outboundSoft (default 1Mi)"}}
 spec: {limits: {messageSize: 1Ki, outboundHard: 64Ki}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -594,17 +594,17 @@ spec: {limits: {outboundHard: 8Mi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: connections, annotations: {says: "spec.limits.connections|write a number from 0, for no limit, to 10000000"}}
+metadata: {name: connections, annotations: {says: "spec.limits.connections|must be between 0 (no limit) and 10000000"}}
 spec: {limits: {connections: -1}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: handshake, annotations: {says: "spec.limits.handshakeTimeout|write a duration from 100ms to 5m"}}
+metadata: {name: handshake, annotations: {says: "spec.limits.handshakeTimeout|must be a duration between 100ms and 5m"}}
 spec: {limits: {handshakeTimeout: 10ms}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: write-timeout, annotations: {says: "spec.limits.writeTimeout|write a duration from 100ms to 10m"}}
+metadata: {name: write-timeout, annotations: {says: "spec.limits.writeTimeout|must be a duration between 100ms and 10m"}}
 spec: {limits: {writeTimeout: 1h}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -614,27 +614,27 @@ spec: {limits: {keepAlive: 2h}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: burst-alone, annotations: {says: "spec.limits|without messagesPerSecond a messageBurst limits nothing"}}
+metadata: {name: burst-alone, annotations: {says: "spec.limits|messageBurst requires messagesPerSecond"}}
 spec: {limits: {messageBurst: 5}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: origin, annotations: {says: "spec.listener.webSocket.allowedOrigins|write origins as browsers send them"}}
+metadata: {name: origin, annotations: {says: "spec.listener.webSocket.allowedOrigins|must be origins as browsers send them"}}
 spec: {listener: {webSocket: {allowedOrigins: [app.example.com]}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: level, annotations: {says: "spec.listener.webSocket.compression.level|write a number from 1 (fast) to 9 (small)"}}
+metadata: {name: level, annotations: {says: "spec.listener.webSocket.compression.level|must be between 1 (fast) and 9 (small)"}}
 spec: {listener: {webSocket: {compression: {level: 10}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: min-size, annotations: {says: "spec.listener.webSocket.compression.minSize|write a size from 1 to 16Mi"}}
+metadata: {name: min-size, annotations: {says: "spec.listener.webSocket.compression.minSize|must be between 1 and 16Mi"}}
 spec: {listener: {webSocket: {compression: {minSize: 0}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: long-poll-path, annotations: {says: "spec.listener.longPoll.path|write a path that begins with a slash"}}
+metadata: {name: long-poll-path, annotations: {says: "spec.listener.longPoll.path|must be a path that begins with a slash"}}
 spec: {listener: {longPoll: {path: poll/}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -644,17 +644,17 @@ spec: {listener: {longPoll: {path: /ws}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: poll-timeout, annotations: {says: "spec.listener.longPoll.pollTimeout|write a duration from 1s to 5m"}}
+metadata: {name: poll-timeout, annotations: {says: "spec.listener.longPoll.pollTimeout|must be a duration between 1s and 5m"}}
 spec: {listener: {longPoll: {pollTimeout: 6m}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: idle-timeout, annotations: {says: "spec.listener.longPoll.idleTimeout|write a duration from 1s to 1h"}}
+metadata: {name: idle-timeout, annotations: {says: "spec.listener.longPoll.idleTimeout|must be a duration between 1s and 1h"}}
 spec: {listener: {longPoll: {idleTimeout: 0s}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-sources, annotations: {says: "spec.listener.proxyProtocol.trustedSources|write the networks that the load balancers connect from"}}
+metadata: {name: no-sources, annotations: {says: "spec.listener.proxyProtocol.trustedSources|must list the networks that the load balancers connect from"}}
 spec: {listener: {proxyProtocol: {trustedSources: []}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -669,22 +669,22 @@ spec: {listener: {tls: {secretName: s, clientAuth: Require}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: two-cas, annotations: {says: "spec.listener.tls.clientCA|write either secretName or configMapName"}}
+metadata: {name: two-cas, annotations: {says: "spec.listener.tls.clientCA|exactly one of secretName and configMapName must be set"}}
 spec: {listener: {tls: {secretName: s, clientCA: {secretName: a, configMapName: b}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-ca, annotations: {says: "spec.listener.tls.clientCA|write either secretName or configMapName"}}
+metadata: {name: no-ca, annotations: {says: "spec.listener.tls.clientCA|exactly one of secretName and configMapName must be set"}}
 spec: {listener: {tls: {secretName: s, clientCA: {key: ca.crt}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: history-pattern, annotations: {says: "spec.eventHistory[0]|with match: prefix write the beginning of a URI"}}
+metadata: {name: history-pattern, annotations: {says: "spec.eventHistory[0]|with match: prefix, must be the beginning of a URI"}}
 spec: {clusterRef: {name: demo}, realm: realm1, eventHistory: [{uri: com..add, match: prefix}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: history-limit, annotations: {says: "spec.eventHistory[0].limit|write a number of events from 1 to 100000"}}
+metadata: {name: history-limit, annotations: {says: "spec.eventHistory[0].limit|must be between 1 and 100000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, eventHistory: [{uri: com.example.add, limit: 0}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -714,7 +714,7 @@ spec: {service: {ipFamilyPolicy: SingleStack, ipFamilies: [IPv4, IPv6]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: family-twice, annotations: {says: "spec.service.ipFamilies|write each family once"}}
+metadata: {name: family-twice, annotations: {says: "spec.service.ipFamilies|must not contain duplicates"}}
 spec: {service: {ipFamilyPolicy: PreferDualStack, ipFamilies: [IPv4, IPv4]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -739,12 +739,12 @@ spec: {listener: {tls: {}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-issuer, annotations: {says: "spec.listener.tls.certificate.issuerRef.name|write the name of an issuer of cert-manager"}}
+metadata: {name: no-issuer, annotations: {says: "spec.listener.tls.certificate.issuerRef.name|must be the name of an issuer of cert-manager"}}
 spec: {listener: {tls: {certificate: {issuerRef: {name: ""}}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: short-certificate, annotations: {says: "spec.listener.tls.certificate.duration|write a duration from 1h to 87600h"}}
+metadata: {name: short-certificate, annotations: {says: "spec.listener.tls.certificate.duration|must be a duration between 1h and 87600h"}}
 spec: {listener: {tls: {certificate: {issuerRef: {name: ours}, duration: 59m}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -764,12 +764,12 @@ spec: {monitoring: {podMonitor: Always}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: monitor-interval, annotations: {says: "spec.monitoring.interval|write a duration from 1s to 1h, for example 30s"}}
+metadata: {name: monitor-interval, annotations: {says: "spec.monitoring.interval|must be a duration between 1s and 1h, for example 30s"}}
 spec: {monitoring: {interval: 500ms}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: monitor-labels, annotations: {says: "spec.monitoring.labels|labels that begin with wamp-operator.io/ or app.kubernetes.io/ are the operator"}}
+metadata: {name: monitor-labels, annotations: {says: "spec.monitoring.labels|labels that begin with wamp-operator.io/ or app.kubernetes.io/ are reserved for the operator: choose another prefix"}}
 spec: {monitoring: {labels: {app.kubernetes.io/name: x}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -779,37 +779,37 @@ spec: {listener: {tls: {certificate: {issuerRef: {name: ours}, serviceNames: Omi
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-consecutive-failures, annotations: {says: "spec.outlierDetection.consecutiveFailures|write a number of calls from 1 to 1000"}}
+metadata: {name: no-consecutive-failures, annotations: {says: "spec.outlierDetection.consecutiveFailures|must be between 1 and 1000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDetection: {consecutiveFailures: 0}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-unreachableafter, annotations: {says: "spec.failover.unreachableAfter|from 2s to 1h"}}
+metadata: {name: failover-unreachableafter, annotations: {says: "spec.failover.unreachableAfter|must be a duration between 2s and 1h"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {unreachableAfter: 1s}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-unresponsiveafter, annotations: {says: "spec.failover.unresponsiveAfter|from 1s to 1h"}}
+metadata: {name: failover-unresponsiveafter, annotations: {says: "spec.failover.unresponsiveAfter|between 1s and 1h"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {unresponsiveAfter: 2h}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-maxattempts, annotations: {says: "spec.failover.maxAttempts|from 1 to 16"}}
+metadata: {name: failover-maxattempts, annotations: {says: "spec.failover.maxAttempts|between 1 and 16"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {maxAttempts: 17}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-returnwithin, annotations: {says: "spec.failover.returnWithin|from 0s to 5m"}}
+metadata: {name: failover-returnwithin, annotations: {says: "spec.failover.returnWithin|must be a duration between 0s and 5m"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {returnWithin: 6m}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-failbackafter, annotations: {says: "spec.failover.failbackAfter|from 0s to 720h"}}
+metadata: {name: failover-failbackafter, annotations: {says: "spec.failover.failbackAfter|must be a duration between 0s and 720h"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {failbackAfter: 721h}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-finishwithin, annotations: {says: "spec.failover.finishWithin|from 100ms to 5m"}}
+metadata: {name: failover-finishwithin, annotations: {says: "spec.failover.finishWithin|between 100ms and 5m"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {finishWithin: 0s}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -829,12 +829,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: short-ejection, annotations: {says: "spec.outlierDetection.baseEjectionTime|write a duration from 1s to 1h, for example 30s"}}
+metadata: {name: short-ejection, annotations: {says: "spec.outlierDetection.baseEjectionTime|must be a duration between 1s and 1h, for example 30s"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDetection: {baseEjectionTime: 10ms}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: long-ejection, annotations: {says: "spec.outlierDetection.maxEjectionTime|write a duration from 1s to 24h, for example 5m"}}
+metadata: {name: long-ejection, annotations: {says: "spec.outlierDetection.maxEjectionTime|must be a duration between 1s and 24h, for example 5m"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDetection: {maxEjectionTime: 25h}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -849,12 +849,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: two-keys, annotations: {says: "spec.selection.key|write either argument or keyword"}}
+metadata: {name: two-keys, annotations: {says: "spec.selection.key|exactly one of argument and keyword must be set"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: Key, key: {argument: 0, keyword: customer}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: negative-argument, annotations: {says: "spec.selection.key.argument|write the place of an argument from 0, the first, to 99"}}
+metadata: {name: negative-argument, annotations: {says: "spec.selection.key.argument|must be between 0 and 99"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: Key, key: {argument: -1}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -864,17 +864,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-password, annotations: {says: "spec.http.url|write an http or https URL"}}
+metadata: {name: http-password, annotations: {says: "spec.http.url|must be an http or https URL"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://me:pw@a.test"}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-port, annotations: {says: "spec.http.url|write an http or https URL"}}
+metadata: {name: http-port, annotations: {says: "spec.http.url|must be an http or https URL"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "http://a.test:x"}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-scheme, annotations: {says: "spec.http.url|write an http or https URL"}}
+metadata: {name: http-scheme, annotations: {says: "spec.http.url|must be an http or https URL"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: a.test/x}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -884,27 +884,27 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-header-name, annotations: {says: "spec.http.headers[0].name|write a header name"}}
+metadata: {name: http-header-name, annotations: {says: "spec.http.headers[0].name|must be a header name"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: "A:", value: b}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-header-lines, annotations: {says: "spec.http.headers[0].value|write one line"}}
+metadata: {name: http-header-lines, annotations: {says: "spec.http.headers[0].value|must be one line"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: A, value: "b\nc"}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-header-value, annotations: {says: "spec.http.headers[0]|write either value or secretRef"}}
+metadata: {name: http-header-value, annotations: {says: "spec.http.headers[0]|exactly one of value and secretRef must be set"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: A}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-retries, annotations: {says: "spec.http.retries|write a number from 0 to 10"}}
+metadata: {name: http-retries, annotations: {says: "spec.http.retries|must be between 0 and 10"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", retries: 11}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-timeout, annotations: {says: "spec.http.timeout|write a duration from 1ms"}}
+metadata: {name: http-timeout, annotations: {says: "spec.http.timeout|must be a duration from 1ms"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", timeout: 0s}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -919,50 +919,50 @@ spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: wamp.s
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: webhook-name, annotations: {says: "spec.webhooks[0].name|write a name of lower-case"}}
+metadata: {name: webhook-name, annotations: {says: "spec.webhooks[0].name|must be a name of lower-case"}}
 spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: A b, uri: a, url: "https://a.test"}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: webhook-queue, annotations: {says: "spec.webhooks[0].queueLength|write a number from 1 to 1000000"}}
+metadata: {name: webhook-queue, annotations: {says: "spec.webhooks[0].queueLength|must be between 1 and 1000000"}}
 spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, queueLength: 0, url: "https://a.test"}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: webhook-no-url, annotations: {says: "spec.webhooks[0]|write either url or urlSecretRef"}}
+metadata: {name: webhook-no-url, annotations: {says: "spec.webhooks[0]|exactly one of url and urlSecretRef must be set"}}
 spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: grant-procedure, annotations: {says: "spec.authGrants[0].procedure|write a URI of components"}}
+metadata: {name: grant-procedure, annotations: {says: "spec.authGrants[0].procedure|must be a URI of components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, authGrants: [{procedure: a., namespaces: [a]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: grant-namespaces, annotations: {says: "spec.authGrants[0].namespaces|list at least one name"}}
+metadata: {name: grant-namespaces, annotations: {says: "spec.authGrants[0].namespaces|must contain at least one name"}}
 spec: {clusterRef: {name: demo}, realm: realm1, authGrants: [{procedure: a, namespaces: [team-*]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: procedure-namespaces, annotations: {says: "spec.procedureNamespaces|list at least one name"}}
+metadata: {name: procedure-namespaces, annotations: {says: "spec.procedureNamespaces|must contain at least one name"}}
 spec: {clusterRef: {name: demo}, realm: realm1, procedureNamespaces: []}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-discovery, annotations: {says: "spec.tokens[0].discoveryURL|write an https URL"}}
+metadata: {name: token-discovery, annotations: {says: "spec.tokens[0].discoveryURL|must be an https URL"}}
 spec: {clusterRef: {name: demo}, realm: realm1, tokens: [{issuer: "https://a.test", discoveryURL: "http://a.test/d", audience: a, roleClaim: r}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: egress-host, annotations: {says: "spec.egress.allow[0].host|write a host in lower case"}}
+metadata: {name: egress-host, annotations: {says: "spec.egress.allow[0].host|must be a host in lower case"}}
 spec: {egress: {allow: [{host: "a.test:443"}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: egress-range, annotations: {says: "spec.egress.allow[0].host|write a host in lower case"}}
+metadata: {name: egress-range, annotations: {says: "spec.egress.allow[0].host|must be a host in lower case"}}
 spec: {egress: {allow: [{host: 10.0.0.0/33}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: egress-port, annotations: {says: "spec.egress.allow[0].ports|write ports from 1 to 65535"}}
+metadata: {name: egress-port, annotations: {says: "spec.egress.allow[0].ports|must be between 1 and 65535"}}
 spec: {egress: {allow: [{host: a.test, ports: [0]}]}}

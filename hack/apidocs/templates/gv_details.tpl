@@ -4,8 +4,9 @@
 {{- end }}
 {{ range $kind := .SortedKinds }}
 {{ template "type" ($.TypeForKind $kind) }}
+{{ template "type" ($.TypeForKind (print $kind "Spec")) }}
 {{- end }}
-## The parts of these
+## Nested types
 
-{{ range .SortedTypes }}{{ if not .GVK }}{{ template "type" . }}{{ end }}{{ end }}
+{{ range .SortedTypes }}{{ if not (or .GVK (has (trimSuffix "Spec" .Name) $.Kinds)) }}{{ template "type" . }}{{ end }}{{ end }}
 {{- end -}}

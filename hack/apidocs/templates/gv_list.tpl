@@ -2,8 +2,8 @@
 # API reference
 
 The resources of `wamp-operator.io/v1alpha1`, made from the types in `api/v1alpha1` by `make api-reference`.
-`kubectl explain wampcluster.spec` and so on says the same. What a field refuses, the API server says when the
-resource is applied, with a sentence about what to write instead.
+`kubectl explain wampcluster.spec` prints the same text. [RouterConfiguration](#routerconfiguration) is the
+configuration file of a router outside Kubernetes.
 {{ range . }}
 {{ template "gvDetails" . }}
 {{ end -}}

@@ -12,7 +12,7 @@ In {{ join ", " $in }}.
 
 {{ end -}}
 {{ if $type.Members -}}
-| field | | what it says | default |
+| field | type | description | default |
 |---|---|---|---|
 {{ range $type.Members -}}
 | `{{ .Name  }}` | {{ markdownRenderType .Type }}{{ if has "Required: {}" .Validation }}, required{{ end }} | {{ template "type_members" . }} | {{ with .Default }}`{{ . }}`{{ end }} |

@@ -63,9 +63,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          WampProcedure declares a procedure of a realm: its URI and its invocation policy, for all
-          routers of a WampCluster as one dealer. Deleting it kicks nobody off: callees stay registered
-          under the policy they have.
+          WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
+          is deleted, callees stay registered with their current policy.
         properties:
           apiVersion:
             description: |-
@@ -96,12 +95,12 @@ spec:
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: write the name of a WampCluster
+                    - message: must be the name of a WampCluster
                       rule: self.size() > 0
                   namespace:
                     description: |-
-                      namespace of the WampCluster; the namespace of this object when absent. A WampCluster in
-                      another namespace has to allow this one in its allowedNamespaces.
+                      namespace of the WampCluster. Defaults to the namespace of this object. A WampCluster in another namespace must
+                      allow this one in its allowedNamespaces.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -110,24 +109,22 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
                 x-kubernetes-validations:
-                - message: 'clusterRef cannot be changed: delete this WampProcedure
-                    and create it anew with the other cluster'
+                - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
               concurrency:
                 description: |-
-                  concurrency is how many calls a callee has at once at most, whichever callers they come from; a
-                  callee that registers with a smaller one keeps its own. Calls beyond what all callees may have
-                  wait, and their senders with them. From 1 to 1000000; absent, callees decide.
+                  concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
+                  a lower limit. Further calls wait. If unset, only the callee's own limit applies.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
-                - message: write a number of calls from 1 to 1000000
+                - message: must be between 1 and 1000000
                   rule: self >= 1 && self <= 1000000
               enforcement:
                 default: Require
                 description: |-
-                  enforcement says what happens to a REGISTER that asks for another policy: Require refuses
-                  it, Override applies the declared one.
+                  enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
+                  applies the declared one.
                 enum:
                 - Require
                 - Override
@@ -146,35 +143,36 @@ spec:
                   failbackAfter:
                     default: 30s
                     description: |-
-                      failbackAfter is how long a preferred instance has to be registered and healthy before it replaces
-                      the active callee. A switchover is not undone until the preferred instance has restarted. A duration
-                      from 0s to 720h.
+                      failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
+                      callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 0s to 720h, for example 30s
+                    - message: must be a duration between 0s and 720h, for example
+                        30s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         <= duration('720h')
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is how long the active callee has to finish its calls in a planned change, while new
-                      calls wait. After that a switchover or a failback is given up; in other changes the next callee
-                      begins. A duration from 100ms to 5m.
+                      finishWithin is how long the active callee must finish its calls in a planned change, while new calls wait.
+                      After that a switchover or a failback is given up; in other changes the next callee begins. A duration from
+                      100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 100ms to 5m, for example 20s
+                    - message: must be a duration between 100ms and 5m, for example
+                        20s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('100ms') && duration(self) <= duration('5m')
                   maxAttempts:
                     description: |-
-                      maxAttempts is how often a call of an idempotent procedure is delivered at most, including the
-                      first time. From 1 to 16; absent, 16.
+                      maxAttempts is how often a call of an idempotent procedure is delivered at most, including the first time. From
+                      1 to 16. Defaults to 16.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number of attempts from 1 to 16
+                    - message: must be between 1 and 16
                       rule: self >= 1 && self <= 16
                   prefer:
                     description: |-
@@ -189,14 +187,14 @@ spec:
                     x-kubernetes-list-type: atomic
                   returnWithin:
                     description: |-
-                      returnWithin is how long an instance keeps its place, its single registration and its keys after a
-                      router has ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash
-                      the standby takes over at once. A draining router keeps the place no longer than its drainTimeout.
-                      A duration from 0s to 5m; absent or 0s, no place is kept.
+                      returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
+                      ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes
+                      over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
+                      unset or 0s, no place is kept.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 0s to 5m, for example 5s
+                    - message: must be a duration between 0s and 5m, for example 5s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         <= duration('5m')
                   unreachableAfter:
@@ -207,37 +205,37 @@ spec:
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 2s to 1h, for example 3s
+                    - message: must be a duration between 2s and 1h, for example 3s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('2s') && duration(self) <= duration('1h')
                   unresponsiveAfter:
                     description: |-
-                      unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects
-                      frozen processes, and works behind proxies and sidecars. It has to be longer than any handler blocks
-                      the callee. A duration from 1s to 1h; absent, only limits.keepAlive applies.
+                      unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
+                      processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
+                      duration from 1s to 1h. If unset, only limits.keepAlive applies.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1s to 1h, for example 10s
+                    - message: must be a duration between 1s and 1h, for example 10s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('1h')
                 type: object
               hold:
                 description: |-
-                  hold is how long a call waits while the procedure has no callee, so that the restart of the
-                  only callee loses no call; after that the call is answered with
-                  wamp.error.no_such_procedure. A duration from 0s to 5m; absent or 0s, calls do not wait.
+                  hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
+                  call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
+                  0s, calls do not wait.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a duration from 0s to 5m, for example 5s
+                - message: must be a duration between 0s and 5m, for example 5s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('5m')
               http:
                 description: |-
-                  http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
-                  to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
-                  has to be in the namespace of its WampRealm.
+                  http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
+                  or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+                  namespace of its WampRealm.
                 properties:
                   format:
                     default: JSON
@@ -259,7 +257,7 @@ spec:
                           maxLength: 63
                           type: string
                           x-kubernetes-validations:
-                          - message: write a header name of letters, digits, '-',
+                          - message: must be a header name of letters, digits, '-',
                               '_' and '.', for example Authorization
                             rule: self.matches('^[A-Za-z0-9_.-]+$')
                           - message: 'the router controls this header: remove it'
@@ -273,14 +271,14 @@ spec:
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write a key of the Secret's data
+                              - message: must be a key of the Secret's data
                                 rule: self.size() > 0
                             name:
                               description: name of the Secret.
                               maxLength: 253
                               type: string
                               x-kubernetes-validations:
-                              - message: write the name of a Secret
+                              - message: must be the name of a Secret
                                 rule: self.size() > 0
                           required:
                           - key
@@ -293,13 +291,13 @@ spec:
                           minLength: 1
                           type: string
                           x-kubernetes-validations:
-                          - message: write one line without control characters
+                          - message: must be one line without control characters
                             rule: '!self.matches(''[[:cntrl:]]'')'
                       required:
                       - name
                       type: object
                       x-kubernetes-validations:
-                      - message: write either value or secretRef
+                      - message: exactly one of value and secretRef must be set
                         rule: has(self.value) != has(self.secretRef)
                     maxItems: 16
                     type: array
@@ -311,7 +309,7 @@ spec:
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 1 to 16777216
+                    - message: must be between 1 and 16777216
                       rule: self >= 1 && self <= 16777216
                   method:
                     default: POST
@@ -330,27 +328,27 @@ spec:
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number from 0 to 10
+                    - message: must be between 0 and 10
                       rule: self >= 0 && self <= 10
                   signingSecretRef:
                     description: |-
-                      signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-                      by a key in base64. Several of them, separated by white space, give one signature each. Without it
-                      requests are not signed.
+                      signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
+                      in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
+                      signed.
                     properties:
                       key:
                         description: key in the Secret's data.
                         maxLength: 253
                         type: string
                         x-kubernetes-validations:
-                        - message: write a key of the Secret's data
+                        - message: must be a key of the Secret's data
                           rule: self.size() > 0
                       name:
                         description: name of the Secret.
                         maxLength: 253
                         type: string
                         x-kubernetes-validations:
-                        - message: write the name of a Secret
+                        - message: must be the name of a Secret
                           rule: self.size() > 0
                     required:
                     - key
@@ -364,16 +362,17 @@ spec:
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1ms to 24h, for example 30s
+                    - message: must be a duration between 1ms and 24h, for example
+                        30s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1ms') && duration(self) <= duration('24h')
                   url:
                     description: url of the requests. spec.egress of the WampCluster
-                      has to allow its host.
+                      must allow its host.
                     maxLength: 2048
                     type: string
                     x-kubernetes-validations:
-                    - message: write an http or https URL without user, password,
+                    - message: must be an http or https URL without user, password,
                         white space and '#', for example https://api.example.com/orders
                       rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                         && isURL(self)
@@ -386,14 +385,14 @@ spec:
                         maxLength: 253
                         type: string
                         x-kubernetes-validations:
-                        - message: write a key of the Secret's data
+                        - message: must be a key of the Secret's data
                           rule: self.size() > 0
                       name:
                         description: name of the Secret.
                         maxLength: 253
                         type: string
                         x-kubernetes-validations:
-                        - message: write the name of a Secret
+                        - message: must be the name of a Secret
                           rule: self.size() > 0
                     required:
                     - key
@@ -402,14 +401,13 @@ spec:
                     x-kubernetes-map-type: atomic
                 type: object
                 x-kubernetes-validations:
-                - message: write either url or urlSecretRef
+                - message: exactly one of url and urlSecretRef must be set
                   rule: has(self.url) != has(self.urlSecretRef)
               idempotent:
                 description: |-
-                  idempotent says that the procedure may be called twice for one call: when a callee, or its
-                  replica, is lost with the call, the call is sent to the next callee instead of being
-                  answered with wamp.error.canceled. Progressive calls are not sent again, nor is a call of
-                  which a progressive result has been passed on.
+                  idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
+                  to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
+                  a progressive result, are not sent again.
                 type: boolean
               invoke:
                 default: single
@@ -424,37 +422,34 @@ spec:
                 type: string
               latencyTarget:
                 description: |-
-                  latencyTarget is the time within which 99 % of the calls should be answered. It affects no call:
-                  routers count the calls that take longer, and an alert fires when they are more than 1 %. A
-                  duration from 1ms to 24h; absent, there is no such alert.
+                  latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
+                  the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
+                  unset, there is no such alert.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a duration from 1ms to 24h, for example 250ms
+                - message: must be a duration between 1ms and 24h, for example 250ms
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
               match:
                 default: exact
                 description: |-
-                  match says how the uri is matched with that of a call: exact; prefix, character by
-                  character, so that "com.example" also matches com.examples.add and "com.example." does
-                  not; or wildcard, in which an empty component stands for any one, as in "com..add". A call
-                  goes to the exact procedure if there is one, else to the longest prefix, else to a
-                  wildcard. The same uri with another match is another procedure.
+                  match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
+                  "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
+                  component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
+                  longest prefix, else to a wildcard. The same uri with another match is another procedure.
                 enum:
                 - exact
                 - prefix
                 - wildcard
                 type: string
                 x-kubernetes-validations:
-                - message: 'match cannot be changed: delete this WampProcedure and
-                    create it anew with the other match'
+                - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
               outlierDetection:
                 description: |-
-                  outlierDetection ejects callees that fail one call after another. Calls go to the other callees
-                  then, with every policy and selection. outlierDetection: {} has the defaults. Without it, no callee
-                  is ejected.
+                  outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
+                  policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
                 properties:
                   baseEjectionTime:
                     default: 30s
@@ -465,7 +460,7 @@ spec:
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1s to 1h, for example 30s
+                    - message: must be a duration between 1s and 1h, for example 30s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('1h')
                   consecutiveFailures:
@@ -476,7 +471,7 @@ spec:
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write a number of calls from 1 to 1000
+                    - message: must be between 1 and 1000
                       rule: self >= 1 && self <= 1000
                   maxEjectionTime:
                     default: 5m
@@ -486,42 +481,38 @@ spec:
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1s to 24h, for example 5m
+                    - message: must be a duration between 1s and 24h, for example
+                        5m
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('24h')
                 type: object
               realm:
-                description: |-
-                  realm is the URI of the realm, as clients write it in HELLO; a WampRealm of the same
-                  cluster has to declare it.
+                description: realm is the URI of the realm, as clients send it in
+                  HELLO; a WampRealm of the same cluster must declare it.
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
-                - message: write a URI of components with one dot between them, without
-                    white space and '#', for example realm1 or com.example.realm
+                - message: must be a URI of dot-separated components, without white
+                    space and '#', for example realm1 or com.example.realm
                   rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                 - message: 'URIs that begin with ''wamp.'' belong to the protocol:
                     choose another realm, for example realm1'
                   rule: self != 'wamp' && !self.startsWith('wamp.')
-                - message: 'realm cannot be changed: delete this WampProcedure and
-                    create it anew with the other realm'
+                - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
               rotation:
                 default: Cluster
                 description: |-
-                  rotation says how far a roundrobin rotation reaches: Cluster is one rotation for all
-                  replicas, exact in itself; with Replica each replica has a rotation of its own over all
-                  callees, which saves a call the way over the replica that deals the turns. Other policies
-                  are not affected.
+                  rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
+                  replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
                 enum:
                 - Cluster
                 - Replica
                 type: string
               selection:
                 description: |-
-                  selection chooses the callee of a call. It applies to the policies random and roundrobin. Callees
-                  and callers need no change. Without it, invoke alone decides, as in routers that do not know this
-                  field.
+                  selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
+                  If unset, invoke alone decides.
                 properties:
                   by:
                     description: |-
@@ -538,18 +529,16 @@ spec:
                     type: string
                   key:
                     description: |-
-                      key names the argument that is the key of a call. The option rkey of a CALL goes before it. A key
-                      is a string, a number, a boolean or binary data; a call without one goes to the callee that invoke
-                      chooses.
+                      key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
+                      a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.
                     properties:
                       argument:
-                        description: argument is the place of a positional argument,
+                        description: argument is the index of a positional argument,
                           from 0 to 99.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write the place of an argument from 0, the first,
-                            to 99
+                        - message: must be between 0 and 99
                           rule: self >= 0 && self <= 99
                       keyword:
                         description: keyword is the name of a keyword argument.
@@ -558,7 +547,7 @@ spec:
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: write either argument or keyword
+                    - message: exactly one of argument and keyword must be set
                       rule: has(self.argument) != has(self.keyword)
                   whenBusy:
                     description: |-
@@ -581,37 +570,34 @@ spec:
               standbys:
                 default: 1
                 description: |-
-                  standbys is how many callees besides the first make the procedure redundant; it decides
-                  the condition Redundant and nothing else. With invoke: single, which has no standbys, it is not
-                  looked at, and Redundant holds with the reason SingleCallee. From 0 to 1000.
+                  standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
+                  affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
-                - message: write a number of standbys from 0 to 1000
+                - message: must be between 0 and 1000
                   rule: self >= 0 && self <= 1000
               timeout:
                 description: |-
-                  timeout is how long a call of the procedure may take: a call that asks for no timeout, or for a
-                  longer one, gets this one. When it is over the caller gets wamp.error.timeout and the callee is
-                  told to stop. With progressive results it counts from one to the next. A duration from 1ms to
-                  24h; absent, calls have the timeout that they ask for.
+                  timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
+                  one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets
+                  it. If unset, only the caller's timeout applies.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a duration from 1ms to 24h, for example 30s
+                - message: must be a duration between 1ms and 24h, for example 30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
               uri:
-                description: uri of the procedure, or the pattern that match says
-                  it is. At most 255 characters.
+                description: uri is the URI of the procedure, or a pattern, depending
+                  on match. At most 255 characters.
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
                 - message: 'URIs that begin with ''wamp.'' belong to the protocol:
                     begin with a domain of your own, for example com.example.add'
                   rule: self != 'wamp' && !self.startsWith('wamp.')
-                - message: 'uri cannot be changed: delete this WampProcedure and create
-                    it anew with the other uri'
+                - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
             required:
             - clusterRef
@@ -620,16 +606,16 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .uri
-              message: write a URI of components with one dot between them, without
-                white space and '#', for example com.example.add
+              message: must be a URI of dot-separated components, without white space
+                and '#', for example com.example.add
               rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
             - fieldPath: .uri
-              message: 'with match: prefix write the beginning of a URI, without white
-                space and ''#'', for example com.example. (with the dot it matches
+              message: 'with match: prefix, must be the beginning of a URI, without
+                white space and ''#'', for example com.example. (with the dot it matches
                 whole components only)'
               rule: self.match != 'prefix' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*[.]?$')
             - fieldPath: .uri
-              message: 'with match: wildcard write a URI in which an empty component
+              message: 'with match: wildcard, must be a URI in which an empty component
                 stands for any, without white space and ''#'', for example com..add'
               rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
             - fieldPath: .selection
@@ -655,9 +641,8 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: |-
-              WampProcedureStatus says what the routers know of the procedure. It is written when something
-              changed in it, never for a call.
+            description: WampProcedureStatus is the observed state of a WampProcedure.
+              Individual calls do not update it.
             properties:
               activeCallee:
                 description: |-
@@ -688,8 +673,8 @@ spec:
                         failover.returnWithin.
                       type: boolean
                     ejectedUntil:
-                      description: ejectedUntil is when the callee gets calls again
-                        that outlierDetection has ejected.
+                      description: ejectedUntil is when the callee's ejection by outlierDetection
+                        ends.
                       format: date-time
                       type: string
                     instance:
@@ -818,13 +803,12 @@ spec:
                 type: object
               observedGeneration:
                 description: observedGeneration is the generation that this status
-                  speaks of.
+                  is based on.
                 format: int64
                 type: integer
               registration:
-                description: |-
-                  registration is the id of the registration, the same on every router; absent when
-                  nobody has registered the procedure.
+                description: registration is the registration id, which is the same
+                  on every router. Unset if there is no callee.
                 format: int64
                 type: integer
               term:

@@ -10,7 +10,7 @@ import (
 // AllowedNamespacesApplyConfiguration represents a declarative configuration of the AllowedNamespaces type for use
 // with apply.
 //
-// AllowedNamespaces says from where WampRealms and WampProcedures may refer to a WampCluster.
+// AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
 type AllowedNamespacesApplyConfiguration struct {
 	// from: Same is the namespace of the WampCluster, All every namespace, Selector those whose
 	// labels match selector and the namespace of the WampCluster itself.

@@ -5,9 +5,9 @@ package v1alpha1
 // AnonymousAccessApplyConfiguration represents a declarative configuration of the AnonymousAccess type for use
 // with apply.
 //
-// AnonymousAccess lets clients in that do not say who they are.
+// AnonymousAccess admits unauthenticated clients.
 type AnonymousAccessApplyConfiguration struct {
-	// role that such clients get.
+	// role is the role of anonymous clients.
 	Role *string `json:"role,omitempty"`
 }
 

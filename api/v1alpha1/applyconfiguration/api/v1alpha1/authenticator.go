@@ -9,25 +9,23 @@ import (
 // AuthenticatorApplyConfiguration represents a declarative configuration of the Authenticator type for use
 // with apply.
 //
-// Authenticator is a procedure that knows who may join. It is called with the realm, the authid
-// and a dictionary of details (authmethod, authextra, session, transport, and with ticket the
-// ticket), and answers with the name of a role, or with a dictionary: role, and as it likes
-// authid and extra (WELCOME.Details.authextra); for wampcra also secret, or the derived key with
-// salt, iterations and keylen. With ticket and cryptosign it decides on details.ticket and
-// details.authextra.pubkey; that the client has the key is checked by the router. An error is a
-// no. It is asked for whom principals does not name, and has 5 seconds.
+// Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm,
+// the authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method).
+// It returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra).
+// For wampcra it also returns secret, or the derived key with salt, iterations and keylen. For ticket it must check
+// details.ticket, and for cryptosign details.authextra.pubkey; the router verifies the signature. An error, or no
+// answer within 5 seconds, refuses the client.
 type AuthenticatorApplyConfiguration struct {
-	// methods that it is asked for.
+	// methods lists the authentication methods that the procedure handles.
 	Methods []apiv1alpha1.AuthMethod `json:"methods,omitempty"`
 	// procedure to call.
 	Procedure *string `json:"procedure,omitempty"`
-	// realm in which the procedure is registered, this one or another of the same cluster;
-	// this one when absent. Whoever registers it there decides who gets in here.
+	// realm is the realm of the same cluster in which the procedure is registered. Defaults to this realm. Any client
+	// that can register the procedure there controls access to this realm.
 	Realm *string `json:"realm,omitempty"`
-	// wampcra says how the procedure derives the keys that it answers with, when they are salted:
-	// whom it does not know is challenged in the same way, and so cannot be told from whom it
-	// knows. Its salts should be 16 bytes in base64. Without it nobody is salted whom the
-	// procedure does not know.
+	// wampcra holds the parameters of the salted keys that the procedure returns. Unknown users get a challenge with
+	// the same parameters, so that it does not reveal which users exist. Salts should be 16 bytes in base64. If unset,
+	// unknown users get an unsalted challenge.
 	WampCRA *AuthenticatorCRAApplyConfiguration `json:"wampcra,omitempty"`
 }
 

@@ -5,9 +5,9 @@ package v1alpha1
 // AuthenticatorCRAApplyConfiguration represents a declarative configuration of the AuthenticatorCRA type for use
 // with apply.
 //
-// AuthenticatorCRA is how PBKDF2 with SHA-256 derives the keys that an authenticator answers with.
+// AuthenticatorCRA holds the PBKDF2-SHA256 parameters of the keys that an authenticator returns.
 type AuthenticatorCRAApplyConfiguration struct {
-	// iterations of PBKDF2, the same for everybody. From 100 to 10000000.
+	// iterations is the PBKDF2 iteration count for all users, from 100 to 10000000.
 	Iterations *int32 `json:"iterations,omitempty"`
 	// keyLength is how long a key is before it is written in base64, in bytes. From 16 to 64.
 	KeyLength *int32 `json:"keyLength,omitempty"`

@@ -5,18 +5,16 @@ package v1alpha1
 // AuthorizerApplyConfiguration represents a declarative configuration of the Authorizer type for use
 // with apply.
 //
-// Authorizer is a procedure that decides on requests. It is called with the session (a dictionary with
-// session, authid, authrole, authmethod, authprovider and realm), the URI, the action (call, register,
-// publish or subscribe) and the options of the request. It answers with true or false, or with a
-// dictionary: allow, and as it likes disclose (the callee or the subscribers are told who calls or
-// publishes) and cache (true: the answer holds for the rest of the session; or for so many seconds). An
-// error, and no answer within 5 seconds, is a no.
+// Authorizer is a procedure that authorizes requests. Its arguments are the session (a dictionary with session,
+// authid, authrole, authmethod, authprovider and realm), the URI, the action (call, register, publish or subscribe)
+// and the options of the request. It returns a boolean, or a dictionary with allow and optionally disclose
+// (identify the caller or publisher) and cache (true for the rest of the session, or a number of seconds). An
+// error, or no answer within 5 seconds, denies the request.
 type AuthorizerApplyConfiguration struct {
-	// procedure to call. An event for the topic PROCEDURE.clear makes all routers forget the answers that
-	// they cached.
+	// procedure is the URI to call. Publishing to PROCEDURE.clear clears the cached answers on all routers.
 	Procedure *string `json:"procedure,omitempty"`
-	// realm in which the procedure is registered, this one or another of the same cluster; this one when
-	// absent. Whoever registers it there decides what this role may do.
+	// realm is the realm of the same cluster in which the procedure is registered. Defaults to this realm. Any client
+	// that can register the procedure there controls this role's permissions.
 	Realm *string `json:"realm,omitempty"`
 }
 

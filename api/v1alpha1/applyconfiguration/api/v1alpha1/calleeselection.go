@@ -18,9 +18,8 @@ type CalleeSelectionApplyConfiguration struct {
 	// When each callee has as many as its concurrency allows, calls wait in one queue for the whole
 	// cluster, and the first callee with room gets the next.
 	By *apiv1alpha1.SelectionRule `json:"by,omitempty"`
-	// key names the argument that is the key of a call. The option rkey of a CALL goes before it. A key
-	// is a string, a number, a boolean or binary data; a call without one goes to the callee that invoke
-	// chooses.
+	// key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
+	// a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.
 	Key *CallKeyApplyConfiguration `json:"key,omitempty"`
 	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
 	// default, sends it to the next callee for that key. With Wait it waits for its own callee.

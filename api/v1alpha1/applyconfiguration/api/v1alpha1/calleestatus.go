@@ -17,7 +17,7 @@ type CalleeStatusApplyConfiguration struct {
 	Session *int64 `json:"session,omitempty"`
 	// stamp orders the callees: about the microseconds since 1970 at which it registered.
 	Stamp *int64 `json:"stamp,omitempty"`
-	// ejectedUntil is when the callee gets calls again that outlierDetection has ejected.
+	// ejectedUntil is when the callee's ejection by outlierDetection ends.
 	EjectedUntil *v1.Time `json:"ejectedUntil,omitempty"`
 	// instance is the name of the callee, if it has one; see failover.
 	Instance *string `json:"instance,omitempty"`

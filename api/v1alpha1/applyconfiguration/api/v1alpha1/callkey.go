@@ -7,7 +7,7 @@ package v1alpha1
 //
 // CallKey names an argument of a call.
 type CallKeyApplyConfiguration struct {
-	// argument is the place of a positional argument, from 0 to 99.
+	// argument is the index of a positional argument, from 0 to 99.
 	Argument *int32 `json:"argument,omitempty"`
 	// keyword is the name of a keyword argument.
 	Keyword *string `json:"keyword,omitempty"`

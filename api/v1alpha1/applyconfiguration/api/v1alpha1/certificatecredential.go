@@ -5,18 +5,15 @@ package v1alpha1
 // CertificateCredentialApplyConfiguration represents a declarative configuration of the CertificateCredential type for use
 // with apply.
 //
-// CertificateCredential is the certificates that stand for the principal: those that fit any of
-// the three.
+// CertificateCredential selects the client certificates of a principal. A certificate must match at least one
+// entry.
 type CertificateCredentialApplyConfiguration struct {
-	// fingerprints are SHA-256 over the certificate in DER, in hex, with or without colons: this
-	// certificate and no other. At most 16.
+	// fingerprints lists SHA-256 hashes of DER-encoded certificates, in hex with optional colons. At most 16.
 	Fingerprints []string `json:"fingerprints,omitempty"`
-	// subjects are distinguished names as RFC 2253 writes them, for example
-	// "CN=sensor-7,O=Example": whatever certificate an authority gives to that subject. At most
-	// 16.
+	// subjects lists distinguished names in RFC 2253 form, such as "CN=sensor-7,O=Example". Any trusted certificate
+	// with that subject matches. At most 16.
 	Subjects []string `json:"subjects,omitempty"`
-	// names are subject alternative names: a DNS name, an e-mail address or a URI, compared
-	// as they stand. At most 16.
+	// names lists subject alternative names (DNS names, email addresses or URIs), compared exactly. At most 16.
 	Names []string `json:"names,omitempty"`
 }
 

@@ -5,8 +5,8 @@ package v1alpha1
 // ClientCAApplyConfiguration represents a declarative configuration of the ClientCA type for use
 // with apply.
 //
-// ClientCA is where the certificates of authorities are, PEM, in the namespace of the WampCluster. A
-// change is picked up without a restart.
+// ClientCA references PEM-encoded CA certificates in the WampCluster's namespace. Changes are loaded without a
+// restart.
 type ClientCAApplyConfiguration struct {
 	// secretName is the name of a Secret.
 	SecretName *string `json:"secretName,omitempty"`

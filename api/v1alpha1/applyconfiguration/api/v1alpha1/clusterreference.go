@@ -9,8 +9,8 @@ package v1alpha1
 type ClusterReferenceApplyConfiguration struct {
 	// name of the WampCluster.
 	Name *string `json:"name,omitempty"`
-	// namespace of the WampCluster; the namespace of this object when absent. A WampCluster in
-	// another namespace has to allow this one in its allowedNamespaces.
+	// namespace of the WampCluster. Defaults to the namespace of this object. A WampCluster in another namespace must
+	// allow this one in its allowedNamespaces.
 	Namespace *string `json:"namespace,omitempty"`
 }
 

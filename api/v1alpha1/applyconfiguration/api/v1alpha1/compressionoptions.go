@@ -9,15 +9,14 @@ import (
 // CompressionOptionsApplyConfiguration represents a declarative configuration of the CompressionOptions type for use
 // with apply.
 //
-// CompressionOptions are those of permessage-deflate.
+// CompressionOptions configures permessage-deflate.
 type CompressionOptionsApplyConfiguration struct {
-	// level from 1 (fast) to 9 (small); 1 when absent.
+	// level is the compression level, from 1 (fastest) to 9 (smallest). Defaults to 1, or to 6 with contextTakeover.
 	Level *int32 `json:"level,omitempty"`
-	// minSize is the size, in bytes, from which on a message is compressed, 1 to 16Mi; 256 when
-	// absent.
+	// minSize is the size in bytes of the smallest message that is compressed, 1 to 16Mi. Defaults to 256.
 	MinSize *resource.Quantity `json:"minSize,omitempty"`
-	// contextTakeover lets messages refer to those before them: far smaller, for up to 1.3 MiB
-	// of memory a connection.
+	// contextTakeover keeps the compression context between messages. It compresses much better, and uses up to 1.3
+	// MiB per connection.
 	ContextTakeover *bool `json:"contextTakeover,omitempty"`
 }
 

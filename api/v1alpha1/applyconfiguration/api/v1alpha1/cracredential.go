@@ -7,10 +7,10 @@ package v1alpha1
 //
 // CRACredential is a secret with which the client signs.
 type CRACredentialApplyConfiguration struct {
-	// secretRef is where the secret is: as the client has it, or, with salted, the key that
-	// was derived from it (PBKDF2 with SHA-256, in base64).
+	// secretRef references the shared secret or, if salted is set, the key derived from it (PBKDF2 with SHA-256, in
+	// base64).
 	SecretRef *SecretKeyReferenceApplyConfiguration `json:"secretRef,omitempty"`
-	// salted says how the key was derived; clients are told, and derive it again.
+	// salted holds the key derivation parameters, which are sent to clients in the challenge.
 	Salted *CRASaltApplyConfiguration `json:"salted,omitempty"`
 }
 

@@ -5,9 +5,9 @@ package v1alpha1
 // CRASaltApplyConfiguration represents a declarative configuration of the CRASalt type for use
 // with apply.
 //
-// CRASalt is how PBKDF2 with SHA-256 derived a key.
+// CRASalt holds the parameters of PBKDF2 with SHA-256.
 type CRASaltApplyConfiguration struct {
-	// salt, as it stands; for keys that are made anew 16 random bytes in base64. From 1 to 255 characters.
+	// salt is used verbatim, 1 to 255 characters. For a new key, use 16 random bytes in base64.
 	Salt *string `json:"salt,omitempty"`
 	// iterations of PBKDF2. From 100 to 10000000.
 	Iterations *int32 `json:"iterations,omitempty"`

@@ -7,8 +7,8 @@ package v1alpha1
 //
 // CryptosignCredential is the keys with which the client may sign.
 type CryptosignCredentialApplyConfiguration struct {
-	// publicKeys are Ed25519 public keys, 32 bytes in hex. From 1 to 16: write the next one
-	// beside the last one while clients change over.
+	// publicKeys lists 1 to 16 Ed25519 public keys, each 32 bytes in hex. List both the old and the new key during a
+	// rotation.
 	PublicKeys []string `json:"publicKeys,omitempty"`
 }
 

@@ -10,7 +10,7 @@ type EgressRuleApplyConfiguration struct {
 	// host is compared with the host in a URL. It is a name in lower case, *.example.com for all names
 	// below a domain, an IP address, a range such as 10.8.0.0/16, or * for all hosts with a public address.
 	Host *string `json:"host,omitempty"`
-	// ports that are allowed; all when absent.
+	// ports lists the allowed ports. If unset, all ports are allowed.
 	Ports []int32 `json:"ports,omitempty"`
 }
 

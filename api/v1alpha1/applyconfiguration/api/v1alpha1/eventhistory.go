@@ -9,15 +9,14 @@ import (
 // EventHistoryApplyConfiguration represents a declarative configuration of the EventHistory type for use
 // with apply.
 //
-// EventHistory lets the routers remember the last events of a topic, or of all topics that match a
-// pattern, for wamp.subscription.get_events. Every replica remembers them, in memory: they are
-// there as long as one replica is, and 64 MiB a realm at most, shared evenly by the entries.
+// EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every replica keeps
+// them in memory, so they are lost with the last replica. The entries of a realm share 64 MiB evenly.
 type EventHistoryApplyConfiguration struct {
 	// uri or pattern of the topics.
 	URI *string `json:"uri,omitempty"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	Match *apiv1alpha1.PatternMatch `json:"match,omitempty"`
-	// limit is how many events are remembered, the newest. From 1 to 100000.
+	// limit is the number of events to keep, from 1 to 100000.
 	Limit *int32 `json:"limit,omitempty"`
 }
 

@@ -19,28 +19,27 @@ type FailoverApplyConfiguration struct {
 	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
 	// TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
 	UnreachableAfter *v1.Duration `json:"unreachableAfter,omitempty"`
-	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects
-	// frozen processes, and works behind proxies and sidecars. It has to be longer than any handler blocks
-	// the callee. A duration from 1s to 1h; absent, only limits.keepAlive applies.
+	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
+	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
+	// duration from 1s to 1h. If unset, only limits.keepAlive applies.
 	UnresponsiveAfter *v1.Duration `json:"unresponsiveAfter,omitempty"`
-	// maxAttempts is how often a call of an idempotent procedure is delivered at most, including the
-	// first time. From 1 to 16; absent, 16.
+	// maxAttempts is how often a call of an idempotent procedure is delivered at most, including the first time. From
+	// 1 to 16. Defaults to 16.
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// returnWithin is how long an instance keeps its place, its single registration and its keys after a
-	// router has ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash
-	// the standby takes over at once. A draining router keeps the place no longer than its drainTimeout.
-	// A duration from 0s to 5m; absent or 0s, no place is kept.
+	// returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
+	// ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes
+	// over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
+	// unset or 0s, no place is kept.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
 	// prefer lists instances in the order in which they should be active; other callees come after them.
 	// An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
 	Prefer []string `json:"prefer,omitempty"`
-	// failbackAfter is how long a preferred instance has to be registered and healthy before it replaces
-	// the active callee. A switchover is not undone until the preferred instance has restarted. A duration
-	// from 0s to 720h.
+	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
+	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is how long the active callee has to finish its calls in a planned change, while new
-	// calls wait. After that a switchover or a failback is given up; in other changes the next callee
-	// begins. A duration from 100ms to 5m.
+	// finishWithin is how long the active callee must finish its calls in a planned change, while new calls wait.
+	// After that a switchover or a failback is given up; in other changes the next callee begins. A duration from
+	// 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
 	// activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router

@@ -5,7 +5,7 @@ package v1alpha1
 // GossipKeyStatusApplyConfiguration represents a declarative configuration of the GossipKeyStatus type for use
 // with apply.
 //
-// GossipKeyStatus tells of the key that protects what routers say to one another.
+// GossipKeyStatus reports the state of the gossip encryption key.
 type GossipKeyStatusApplyConfiguration struct {
 	// rotated is the value of the annotation wamp-operator.io/rotate-gossip-key for which the key was
 	// replaced last.

@@ -11,7 +11,7 @@ import (
 //
 // HTTPTarget describes the requests of a webhook or a procedure.
 type HTTPTargetApplyConfiguration struct {
-	// url of the requests. spec.egress of the WampCluster has to allow its host.
+	// url of the requests. spec.egress of the WampCluster must allow its host.
 	URL *string `json:"url,omitempty"`
 	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
 	URLSecretRef *SecretKeyReferenceApplyConfiguration `json:"urlSecretRef,omitempty"`
@@ -19,9 +19,9 @@ type HTTPTargetApplyConfiguration struct {
 	Method *string `json:"method,omitempty"`
 	// headers are added to each request. At most 16.
 	Headers []HTTPHeaderApplyConfiguration `json:"headers,omitempty"`
-	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed
-	// by a key in base64. Several of them, separated by white space, give one signature each. Without it
-	// requests are not signed.
+	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
+	// in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
+	// signed.
 	SigningSecretRef *SecretKeyReferenceApplyConfiguration `json:"signingSecretRef,omitempty"`
 	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
 	Timeout *v1.Duration `json:"timeout,omitempty"`

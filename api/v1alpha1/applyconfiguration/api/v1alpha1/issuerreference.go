@@ -9,8 +9,7 @@ package v1alpha1
 type IssuerReferenceApplyConfiguration struct {
 	// name of the issuer.
 	Name *string `json:"name,omitempty"`
-	// kind: Issuer, in the namespace of the WampCluster, ClusterIssuer, or that of an issuer of
-	// another group.
+	// kind is Issuer (in the WampCluster's namespace), ClusterIssuer, or the kind of an external issuer.
 	Kind *string `json:"kind,omitempty"`
 	// group of the issuer.
 	Group *string `json:"group,omitempty"`

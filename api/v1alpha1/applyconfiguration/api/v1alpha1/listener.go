@@ -5,22 +5,19 @@ package v1alpha1
 // ListenerApplyConfiguration represents a declarative configuration of the Listener type for use
 // with apply.
 //
-// Listener is the one port for clients, WebSocket and RawSocket alike. A change of it restarts the
-// routers, one at a time; renewed certificates do not.
+// Listener configures the client port, which serves both WebSocket and RawSocket. A change restarts the routers one
+// at a time; renewing a certificate does not.
 type ListenerApplyConfiguration struct {
-	// port in the container, from 1024 to 65535; the client Service has it too unless it says
-	// otherwise.
+	// port is the container port, from 1024 to 65535. It is also the default of service.port.
 	Port *int32 `json:"port,omitempty"`
-	// tls, when there, makes the port speak TLS only.
+	// tls, if set, makes the port accept only TLS connections.
 	TLS *ListenerTLSApplyConfiguration `json:"tls,omitempty"`
-	// webSocket is about clients that use WebSocket.
+	// webSocket configures the WebSocket transport.
 	WebSocket *WebSocketOptionsApplyConfiguration `json:"webSocket,omitempty"`
-	// longPoll, when there (an empty map will do), serves the HTTP long-poll transport too. A
-	// client has to come back to the router that it began with: let the load balancer see to
-	// that, or service.sessionAffinity.
+	// longPoll enables the HTTP long-poll transport; {} uses the defaults. It requires session affinity, from the load
+	// balancer or service.sessionAffinity.
 	LongPoll *LongPollOptionsApplyConfiguration `json:"longPoll,omitempty"`
-	// proxyProtocol is for routers behind load balancers that say, ahead of each connection, for
-	// whom they make it (PROXY protocol, versions 1 and 2).
+	// proxyProtocol accepts PROXY protocol headers (versions 1 and 2) from load balancers.
 	ProxyProtocol *ProxyProtocolOptionsApplyConfiguration `json:"proxyProtocol,omitempty"`
 }
 

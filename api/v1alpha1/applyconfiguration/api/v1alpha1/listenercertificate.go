@@ -12,14 +12,14 @@ import (
 //
 // ListenerCertificate is a Certificate of cert-manager.
 type ListenerCertificateApplyConfiguration struct {
-	// issuerRef names who issues it.
+	// issuerRef references the cert-manager issuer.
 	IssuerRef *IssuerReferenceApplyConfiguration `json:"issuerRef,omitempty"`
-	// dnsNames that clients connect by, beside those of the client Service.
+	// dnsNames lists names for the certificate in addition to those of the client Service.
 	DNSNames []string `json:"dnsNames,omitempty"`
 	// serviceNames: Omit leaves the names of the client Service out of the certificate. Public
 	// authorities (Let's Encrypt among them) sign no certificate with such names.
 	ServiceNames *apiv1alpha1.ServiceNames `json:"serviceNames,omitempty"`
-	// duration for which it is valid, 1h to 87600h (ten years); cert-manager's default when absent.
+	// duration is the lifetime of the certificate, 1h to 87600h (ten years). If unset, cert-manager's default applies.
 	Duration *v1.Duration `json:"duration,omitempty"`
 }
 

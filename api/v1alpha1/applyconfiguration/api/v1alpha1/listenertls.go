@@ -11,18 +11,16 @@ import (
 //
 // ListenerTLS names the certificate of the client port.
 type ListenerTLSApplyConfiguration struct {
-	// secretName is a Secret of type kubernetes.io/tls (tls.crt, tls.key) in the namespace of
-	// the WampCluster. A renewed certificate is picked up without a restart. Either this or
-	// certificate is there.
+	// secretName names a Secret of type kubernetes.io/tls in the WampCluster's namespace. A renewed certificate is
+	// loaded without a restart. Exactly one of secretName and certificate must be set.
 	SecretName *string `json:"secretName,omitempty"`
-	// certificate lets the operator ask cert-manager for the certificate, which comes in a Secret
-	// with the name of the WampCluster and "-tls".
+	// certificate requests the certificate from cert-manager. It is stored in the Secret CLUSTER-tls.
 	Certificate *ListenerCertificateApplyConfiguration `json:"certificate,omitempty"`
-	// clientCA has the authorities whose clients' certificates are taken. Realms name the
-	// certificates of their principals.
+	// clientCA references the CA certificates that verify client certificates. Realms map client certificates to
+	// principals.
 	ClientCA *ClientCAApplyConfiguration `json:"clientCA,omitempty"`
-	// clientAuth says whether clients show a certificate: None, Request (they may, and one that
-	// is shown must be good) or Require. Request with a clientCA when absent, else None.
+	// clientAuth is the policy for client certificates: None, Request (optional, but verified if presented) or
+	// Require. Defaults to Request if clientCA is set, otherwise to None.
 	ClientAuth *apiv1alpha1.RouterClientAuth `json:"clientAuth,omitempty"`
 }
 

@@ -9,17 +9,14 @@ import (
 // LongPollOptionsApplyConfiguration represents a declarative configuration of the LongPollOptions type for use
 // with apply.
 //
-// LongPollOptions are those of the HTTP long-poll transport (WAMP advanced profile, "HTTP Longpoll
-// Transport").
+// LongPollOptions configures the HTTP long-poll transport (WAMP advanced profile, "HTTP Longpoll Transport").
 type LongPollOptionsApplyConfiguration struct {
-	// path of its base URL; /longpoll when absent.
+	// path is the base path of the transport. Defaults to /longpoll.
 	Path *string `json:"path,omitempty"`
-	// pollTimeout is how long a request for messages waits, 1s to 5m, before it is answered that
-	// there is none; 10s when absent. It must be shorter than what clients and proxies in
-	// between wait.
+	// pollTimeout is how long a poll waits for a message, 1s to 5m. Defaults to 10s. Must be shorter than the timeouts
+	// of clients and proxies.
 	PollTimeout *v1.Duration `json:"pollTimeout,omitempty"`
-	// idleTimeout is how long a session lives, 1s to 1h, that nobody asks for messages; 30s when
-	// absent.
+	// idleTimeout ends a session that is not polled for this long, 1s to 1h. Defaults to 30s.
 	IdleTimeout *v1.Duration `json:"idleTimeout,omitempty"`
 }
 

@@ -10,14 +10,13 @@ import (
 // MonitoringApplyConfiguration represents a declarative configuration of the Monitoring type for use
 // with apply.
 //
-// Monitoring says how the routers' metrics are collected.
+// Monitoring specifies how the routers' metrics are collected.
 type MonitoringApplyConfiguration struct {
-	// podMonitor: Auto makes a PodMonitor (Prometheus Operator) where the Kubernetes cluster knows
-	// that kind; None makes none.
+	// podMonitor is Auto or None. Auto creates a PodMonitor if the Prometheus Operator's CRD is installed.
 	PodMonitor *apiv1alpha1.PodMonitorMode `json:"podMonitor,omitempty"`
 	// labels of the PodMonitor, by which a Prometheus selects it.
 	Labels map[string]string `json:"labels,omitempty"`
-	// interval between two looks at the metrics, 1s to 1h; that of the Prometheus when absent.
+	// interval is the scrape interval, 1s to 1h. If unset, Prometheus' default applies.
 	Interval *v1.Duration `json:"interval,omitempty"`
 }
 

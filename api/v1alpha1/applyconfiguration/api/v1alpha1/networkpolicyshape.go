@@ -10,16 +10,15 @@ import (
 // NetworkPolicyShapeApplyConfiguration represents a declarative configuration of the NetworkPolicyShape type for use
 // with apply.
 //
-// NetworkPolicyShape says who may reach the ports of the routers. It is worth what the network of the
-// Kubernetes cluster makes of NetworkPolicies.
+// NetworkPolicyShape restricts access to the router ports. Requires a CNI plugin that enforces NetworkPolicy.
 type NetworkPolicyShapeApplyConfiguration struct {
-	// mode: Managed makes a NetworkPolicy: gossip and links are open to routers of the same
-	// WampCluster alone. None makes none.
+	// mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
+	// WampCluster.
 	Mode *apiv1alpha1.NetworkPolicyMode `json:"mode,omitempty"`
-	// clients may reach the port for clients; everybody when absent.
+	// clients lists the peers that may reach the client port. If unset, all sources are allowed.
 	Clients []v1.NetworkPolicyPeer `json:"clients,omitempty"`
-	// monitoring may reach the port of administration (metrics and probes; the state of the router
-	// only with a token), beside the operator; every pod when absent.
+	// monitoring lists the peers, besides the operator, that may reach the admin port (metrics and probes; router
+	// state requires a token). If unset, all pods are allowed.
 	Monitoring []v1.NetworkPolicyPeer `json:"monitoring,omitempty"`
 }
 

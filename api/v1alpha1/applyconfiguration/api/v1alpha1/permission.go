@@ -9,21 +9,20 @@ import (
 // PermissionApplyConfiguration represents a declarative configuration of the Permission type for use
 // with apply.
 //
-// Permission lets a role do something with the URIs that match.
+// Permission allows a role actions on matching URIs.
 type PermissionApplyConfiguration struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
 	// everything.
 	URI *string `json:"uri,omitempty"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	Match *apiv1alpha1.PatternMatch `json:"match,omitempty"`
-	// allow lists what the role may do. The empty list is nothing: a narrow permission takes away
-	// with it what a wide one gives.
+	// allow lists the allowed actions. An empty list denies all, which lets a specific permission override a broader
+	// one.
 	Allow []apiv1alpha1.Action `json:"allow,omitempty"`
-	// disclose says when callees are told who calls, and subscribers who publishes. Always: with each
-	// call and each publication that this permission allows, also of clients that do not ask for it or
-	// ask not to be named. Asked, as when absent: when a client asks (disclose_me) that may disclose,
-	// or a callee that may (disclose_caller).
+	// disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
+	// in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
+	// a request with disclose_me or disclose_caller from a role that may disclose.
 	Disclose *apiv1alpha1.Disclosure `json:"disclose,omitempty"`
 }
 

@@ -9,8 +9,7 @@ import (
 // PodShapeApplyConfiguration represents a declarative configuration of the PodShape type for use
 // with apply.
 //
-// PodShape is what can be said about the router pods. A change of it restarts them, one at a
-// time.
+// PodShape customizes the router pods. A change restarts them one at a time.
 type PodShapeApplyConfiguration struct {
 	// resources of the router container.
 	Resources *v1.ResourceRequirements `json:"resources,omitempty"`

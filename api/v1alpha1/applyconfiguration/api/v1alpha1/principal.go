@@ -5,17 +5,16 @@ package v1alpha1
 // PrincipalApplyConfiguration represents a declarative configuration of the Principal type for use
 // with apply.
 //
-// Principal is somebody who may join the realm: a name, a role, and the ways to prove the name. A
-// client may offer several methods; the first in its order that is declared here is used. A
-// principal whose Secret, or whose key in it, is not there cannot log in that way; all others
-// can.
+// Principal is an identity that may join the realm, with its role and credentials. The first method that the client
+// offers and the principal declares is used. A missing Secret or key disables only the credential that references
+// it.
 type PrincipalApplyConfiguration struct {
-	// authid is the name, as clients write it in HELLO.Details.authid. At most 255 characters.
+	// authid is the name that clients send in HELLO.Details.authid. At most 255 characters.
 	AuthID *string `json:"authid,omitempty"`
-	// role that the principal gets; one of the realm's roles.
+	// role is the role of the principal. Must be one of spec.roles.
 	Role *string `json:"role,omitempty"`
-	// ticket: the client sends a secret as it is (WAMP advanced profile, "Ticket-based
-	// Authentication"). Only for encrypted connections.
+	// ticket authenticates with a secret sent in clear text (WAMP advanced profile, "Ticket-based Authentication").
+	// Use it only over TLS.
 	Ticket *TicketCredentialApplyConfiguration `json:"ticket,omitempty"`
 	// wampcra: the client signs a challenge with a shared secret (WAMP advanced profile,
 	// "Challenge Response Authentication").
@@ -26,14 +25,12 @@ type PrincipalApplyConfiguration struct {
 	// cryptosign: the client signs a challenge with an Ed25519 key (WAMP advanced profile,
 	// "Cryptosign-based Authentication").
 	Cryptosign *CryptosignCredentialApplyConfiguration `json:"cryptosign,omitempty"`
-	// certificate: the client has shown a certificate when the TLS connection began. The
-	// method is named "tls" in HELLO.Details.authmethods. The routers have to know the
-	// authorities of client certificates; a certificate that signed itself can be one.
+	// certificate authenticates with a TLS client certificate (method "tls"). The listener's clientCA must verify it;
+	// a self-signed certificate can be its own CA.
 	Certificate *CertificateCredentialApplyConfiguration `json:"certificate,omitempty"`
-	// serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the
-	// header Authorization of its WebSocket request. The audience of the token has to be
-	// CLUSTER.NAMESPACE.svc of the WampCluster, and no other. Routers that are older than this field refuse
-	// it: upgrade them first.
+	// serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the header
+	// Authorization of its WebSocket request. The audience of the token must be CLUSTER.NAMESPACE.svc of the
+	// WampCluster, and no other.
 	ServiceAccount *ServiceAccountCredentialApplyConfiguration `json:"serviceAccount,omitempty"`
 	// http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
 	// With them, wampcra of this principal is valid for sessions only.

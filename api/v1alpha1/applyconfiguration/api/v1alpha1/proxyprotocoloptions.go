@@ -5,7 +5,7 @@ package v1alpha1
 // ProxyProtocolOptionsApplyConfiguration represents a declarative configuration of the ProxyProtocolOptions type for use
 // with apply.
 //
-// ProxyProtocolOptions name the load balancers whose PROXY headers count.
+// ProxyProtocolOptions lists the load balancers whose PROXY headers are trusted.
 type ProxyProtocolOptionsApplyConfiguration struct {
 	// trustedSources are the networks (or addresses) that the load balancers connect from, like
 	// 192.0.2.0/28. A PROXY header from there gives the client's address, so the networks must not contain

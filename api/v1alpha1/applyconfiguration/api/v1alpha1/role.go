@@ -10,14 +10,12 @@ package v1alpha1
 type RoleApplyConfiguration struct {
 	// name of the role, as clients see it in WELCOME.Details.authrole.
 	Name *string `json:"name,omitempty"`
-	// trustLevel is told to those whom the role's sessions call and publish to, in
-	// INVOCATION.Details.trustlevel and EVENT.Details.trustlevel; what it means is up to the
-	// application. From 0 to 1000000; nothing is told when absent.
+	// trustLevel is an application-defined number from 0 to 1000000, sent as Details.trustlevel with the role's calls
+	// and events. If unset, none is sent.
 	TrustLevel *int32 `json:"trustLevel,omitempty"`
 	// permissions of the role; a role without any may join and do nothing.
 	Permissions []PermissionApplyConfiguration `json:"permissions,omitempty"`
-	// authorizer is asked about URIs that no permission of this role matches. Routers that are older than
-	// this field refuse it: upgrade them first.
+	// authorizer is asked about URIs that no permission of this role matches.
 	Authorizer *AuthorizerApplyConfiguration `json:"authorizer,omitempty"`
 }
 

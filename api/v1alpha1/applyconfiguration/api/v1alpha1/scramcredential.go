@@ -9,10 +9,9 @@ import (
 // SCRAMCredentialApplyConfiguration represents a declarative configuration of the SCRAMCredential type for use
 // with apply.
 //
-// SCRAMCredential is what a router has to know to check a password: neither the password nor
-// anything with which one could log in.
+// SCRAMCredential is a password verifier. It does not contain the password and is not sufficient to log in.
 type SCRAMCredentialApplyConfiguration struct {
-	// kdf derived the keys from the password.
+	// kdf is the function that derived the keys from the password.
 	KDF *apiv1alpha1.KDF `json:"kdf,omitempty"`
 	// salt, in base64. From 8 to 64 bytes.
 	Salt *string `json:"salt,omitempty"`
@@ -20,9 +19,9 @@ type SCRAMCredentialApplyConfiguration struct {
 	Iterations *int32 `json:"iterations,omitempty"`
 	// memory that argon2id13 takes, in KiB. From 8 to 4194304; only with argon2id13.
 	Memory *int32 `json:"memory,omitempty"`
-	// storedKeyRef is where the StoredKey is (RFC 5802, section 3), 32 bytes in base64 or hex.
+	// storedKeyRef references the StoredKey (RFC 5802, section 3), 32 bytes in base64 or hex.
 	StoredKeyRef *SecretKeyReferenceApplyConfiguration `json:"storedKeyRef,omitempty"`
-	// serverKeyRef is where the ServerKey is (RFC 5802, section 3), 32 bytes in base64 or hex.
+	// serverKeyRef references the ServerKey (RFC 5802, section 3), 32 bytes in base64 or hex.
 	ServerKeyRef *SecretKeyReferenceApplyConfiguration `json:"serverKeyRef,omitempty"`
 }
 

@@ -5,8 +5,8 @@ package v1alpha1
 // SecretKeyReferenceApplyConfiguration represents a declarative configuration of the SecretKeyReference type for use
 // with apply.
 //
-// SecretKeyReference names one value in a Secret of the namespace that this object is in. White
-// space around the value does not count.
+// SecretKeyReference selects a key of a Secret in the same namespace. Leading and trailing whitespace of the value
+// is ignored.
 type SecretKeyReferenceApplyConfiguration struct {
 	// name of the Secret.
 	Name *string `json:"name,omitempty"`

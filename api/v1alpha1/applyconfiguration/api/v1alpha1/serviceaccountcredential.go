@@ -10,7 +10,7 @@ package v1alpha1
 type ServiceAccountCredentialApplyConfiguration struct {
 	// name of the ServiceAccount.
 	Name *string `json:"name,omitempty"`
-	// namespace of the ServiceAccount; that of the WampRealm when absent.
+	// namespace of the ServiceAccount. Defaults to that of the WampRealm.
 	Namespace *string `json:"namespace,omitempty"`
 }
 

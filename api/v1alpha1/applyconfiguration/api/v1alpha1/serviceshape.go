@@ -9,34 +9,32 @@ import (
 // ServiceShapeApplyConfiguration represents a declarative configuration of the ServiceShape type for use
 // with apply.
 //
-// ServiceShape is what can be said about the Service for clients.
+// ServiceShape customizes the client Service.
 type ServiceShapeApplyConfiguration struct {
 	// type of the Service.
 	Type *v1.ServiceType `json:"type,omitempty"`
-	// port of the Service; listener.port when absent.
+	// port of the Service. Defaults to listener.port.
 	Port *int32 `json:"port,omitempty"`
-	// appProtocol of that port, for gateways and meshes that ask for it: kubernetes.io/ws, or kubernetes.io/wss
-	// with listener.tls. What goes by it takes every client for one that speaks WebSocket: leave it out where
-	// clients use RawSocket on the way through a gateway or a mesh.
+	// appProtocol is the application protocol of the port, for gateways and meshes: kubernetes.io/ws, or
+	// kubernetes.io/wss with listener.tls. Leave it unset if RawSocket clients connect through a gateway or mesh.
 	AppProtocol *string `json:"appProtocol,omitempty"`
-	// nodePort asks for a certain port of the nodes.
+	// nodePort requests a specific node port.
 	NodePort *int32 `json:"nodePort,omitempty"`
-	// sessionAffinity: ClientIP brings all connections from one address to the same router, which
-	// HTTP long-poll needs.
+	// sessionAffinity of the Service. ClientIP routes all connections from one address to the same router, as HTTP
+	// long-poll requires.
 	SessionAffinity *v1.ServiceAffinity `json:"sessionAffinity,omitempty"`
-	// externalTrafficPolicy: Local leaves connections from outside at routers of the node that they
-	// came to, so that the address of the client is kept.
+	// externalTrafficPolicy of the Service. Local routes external connections only to routers on the receiving node,
+	// which preserves the client's address.
 	ExternalTrafficPolicy *v1.ServiceExternalTrafficPolicy `json:"externalTrafficPolicy,omitempty"`
 	// loadBalancerClass of a Service of type LoadBalancer. It cannot be changed later.
 	LoadBalancerClass *string `json:"loadBalancerClass,omitempty"`
-	// ipFamilyPolicy of this Service and of the one by which the routers find one another: with
-	// PreferDualStack they get an address of both families where the Kubernetes cluster has both.
+	// ipFamilyPolicy of the client Service and of the Service for router discovery.
 	IPFamilyPolicy *v1.IPFamilyPolicy `json:"ipFamilyPolicy,omitempty"`
-	// ipFamilies of these Services, the first one preferred; that of the Kubernetes cluster when
-	// absent. The first cannot be changed to another one. When the field is removed, Services that have
-	// another family first than the Kubernetes cluster are made anew, with other addresses.
+	// ipFamilies of these Services, primary family first. Defaults to the Kubernetes cluster's family. The primary
+	// family is immutable. Removing the field recreates Services with a non-default primary family, which changes
+	// their addresses.
 	IPFamilies []v1.IPFamily `json:"ipFamilies,omitempty"`
-	// annotations of the Service, for load balancers and the like.
+	// annotations are added to the Service.
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
 

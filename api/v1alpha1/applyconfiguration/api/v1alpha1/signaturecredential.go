@@ -9,8 +9,8 @@ import (
 // SignatureCredentialApplyConfiguration represents a declarative configuration of the SignatureCredential type for use
 // with apply.
 //
-// SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the
-// principal has to allow the request as well.
+// SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
+// allow the request as well.
 type SignatureCredentialApplyConfiguration struct {
 	// scheme of the signature.
 	Scheme *apiv1alpha1.SignatureScheme `json:"scheme,omitempty"`

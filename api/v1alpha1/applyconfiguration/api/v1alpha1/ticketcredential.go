@@ -7,7 +7,7 @@ package v1alpha1
 //
 // TicketCredential is a secret that the client sends.
 type TicketCredentialApplyConfiguration struct {
-	// secretRef is where the ticket is.
+	// secretRef references the ticket.
 	SecretRef *SecretKeyReferenceApplyConfiguration `json:"secretRef,omitempty"`
 }
 

@@ -11,27 +11,26 @@ package v1alpha1
 // every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
 type TokenIssuerApplyConfiguration struct {
 	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
-	// (/.well-known/openid-configuration) has to name it too.
+	// (/.well-known/openid-configuration) must name it too.
 	Issuer *string `json:"issuer,omitempty"`
 	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
 	// Azure AD B2C.
 	DiscoveryURL *string `json:"discoveryURL,omitempty"`
-	// audience that the tokens must have in the claim aud. Give these routers an audience of their own,
-	// so that a token that was made for them opens nothing else.
+	// audience is the required value of the aud claim. Use a dedicated audience, so that these tokens are not valid
+	// for other services.
 	Audience *string `json:"audience,omitempty"`
 	// audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
 	// of Amazon Cognito.
 	AudienceClaim *string `json:"audienceClaim,omitempty"`
-	// authidClaim is the claim whose value becomes the authid of the client; sub when absent. Choose one
-	// that users cannot change. With email or phone_number, a token that marks the value as not verified is
-	// refused.
+	// authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
+	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
 	// roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
 	// separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
 	// one that comes first in roles. A claim inside another one is written with a dot, for example
 	// realm_access.roles.
 	RoleClaim *string `json:"roleClaim,omitempty"`
-	// role of clients whose token names no role of this realm. Without it they are refused.
+	// role of clients whose token names no role of this realm. If unset, they are refused.
 	Role *string `json:"role,omitempty"`
 	// cookie is the name of a cookie that may have the token, for browsers. Pages of foreign sites cannot
 	// use it, even where the listener allows every origin.

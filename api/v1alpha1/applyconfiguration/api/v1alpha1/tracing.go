@@ -7,12 +7,11 @@ package v1alpha1
 //
 // Tracing sends spans of calls to an OpenTelemetry collector.
 type TracingApplyConfiguration struct {
-	// endpoint is the URL of a receiver of OTLP over gRPC, for example
-	// http://otel-collector.observability:4317. With https it needs a certificate of an authority that the
-	// router's system knows.
+	// endpoint is the URL of an OTLP/gRPC receiver, such as http://otel-collector.observability:4317. With https, its
+	// certificate is verified against the system roots.
 	Endpoint *string `json:"endpoint,omitempty"`
-	// samplingRatePerMillion is the number of traces that a million calls without a trace context begin.
-	// Calls whose context is sampled always have spans. From 0 to 1000000; 0 when absent.
+	// samplingRatePerMillion is the number of calls to sample per million calls without a trace context, from 0 to
+	// 1000000. Defaults to 0. Calls with a sampled context are always traced.
 	SamplingRatePerMillion *int32 `json:"samplingRatePerMillion,omitempty"`
 }
 

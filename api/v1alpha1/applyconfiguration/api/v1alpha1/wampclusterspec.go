@@ -15,15 +15,14 @@ import (
 type WampClusterSpecApplyConfiguration struct {
 	// replicas is the number of routers, from 0 to 64.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// partitionPolicy says what replicas do that cannot reach one another. Available: every part
-	// of a split cluster serves, each exact in itself; when the split heals, the older callee of a
-	// single procedure stays and the younger is revoked. Majority: a part that has not more than
-	// half of spec.replicas refuses new registrations and calls that rotate over the cluster, with
-	// wamp.error.unavailable, and its pods are not ready. Change replicas and this field only
-	// while all replicas reach one another, and with Majority to less than twice as many replicas at
-	// once: until more than half of the new number are there, nobody has the majority.
+	// partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
+	// partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
+	// than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
+	// wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
+	// scale to less than twice the current number at a time, or the running replicas lose their majority until the new
+	// ones start.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
-	// image of the router; the operator's own version when absent.
+	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`
 	// imagePullPolicy of the router's image.
 	ImagePullPolicy *v1.PullPolicy `json:"imagePullPolicy,omitempty"`
@@ -34,33 +33,30 @@ type WampClusterSpecApplyConfiguration struct {
 	// limits bound what one client, and all of them together, may use of each router. A change
 	// restarts the routers, one at a time.
 	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
-	// allowedNamespaces says from where realms and procedures may be attached.
+	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	AllowedNamespaces *AllowedNamespacesApplyConfiguration `json:"allowedNamespaces,omitempty"`
-	// drainTimeout bounds how long a router that is told to stop waits for calls in flight. A
-	// duration from 0s to 1h.
+	// drainTimeout is how long a terminating router waits for calls in flight, 0s to 1h.
 	DrainTimeout *metav1.Duration `json:"drainTimeout,omitempty"`
-	// drainDelay is how long a router that is told to stop goes on admitting and serving clients before it
-	// tells any to go; drainTimeout begins then. Load balancers outside of Kubernetes go on sending clients
-	// for that long: see docs/network.md. A duration from 0s to 1h; 0s when absent.
+	// drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
+	// to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
+	// docs/network.md.
 	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
-	// eventLoop is whether routers read their clients in an event loop, which takes less CPU and memory than a
-	// goroutine for each. Auto, as when absent, enables it where a router may use at most 4 processors. A
-	// change restarts the routers, one at a time. Routers that are older than this field do not start with
-	// Enabled or Disabled.
+	// eventLoop controls whether routers read clients in an event loop, which uses less CPU and memory than a
+	// goroutine for each. Defaults to Auto, which enables it unless a CPU limit or GOMAXPROCS gives the router more
+	// than 4 processors. A change restarts the routers one at a time.
 	EventLoop *apiv1alpha1.EventLoopMode `json:"eventLoop,omitempty"`
-	// service shapes the Service for clients.
+	// service customizes the client Service.
 	Service *ServiceShapeApplyConfiguration `json:"service,omitempty"`
-	// networkPolicy says who may reach the ports of the routers.
+	// networkPolicy restricts access to the router ports.
 	NetworkPolicy *NetworkPolicyShapeApplyConfiguration `json:"networkPolicy,omitempty"`
-	// monitoring says how the routers' metrics are collected.
+	// monitoring specifies how the routers' metrics are collected.
 	Monitoring *MonitoringApplyConfiguration `json:"monitoring,omitempty"`
-	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a
-	// time. Routers that are older than this field do not start with it.
+	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a time.
 	Tracing *TracingApplyConfiguration `json:"tracing,omitempty"`
-	// egress lists the hosts that webhooks and procedures with http may send requests to; none when absent.
-	// A change restarts no router. Routers that are older than this field refuse it: upgrade them first.
+	// egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
+	// restarts no router.
 	Egress *EgressApplyConfiguration `json:"egress,omitempty"`
-	// pod shapes the router pods.
+	// pod customizes the router pods.
 	Pod *PodShapeApplyConfiguration `json:"pod,omitempty"`
 }
 

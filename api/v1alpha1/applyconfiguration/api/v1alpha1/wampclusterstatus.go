@@ -9,19 +9,19 @@ import (
 // WampClusterStatusApplyConfiguration represents a declarative configuration of the WampClusterStatus type for use
 // with apply.
 //
-// WampClusterStatus says how the routers are doing.
+// WampClusterStatus is the observed state of a WampCluster.
 type WampClusterStatusApplyConfiguration struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
-	// replicas is the number of router pods that there are.
+	// replicas is the number of router pods.
 	Replicas *int32 `json:"replicas,omitempty"`
 	// readyReplicas is the number of router pods that are ready.
 	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
-	// selector finds the router pods; the scale subresource hands it to autoscalers.
+	// selector is the label selector of the router pods, for the scale subresource.
 	Selector *string `json:"selector,omitempty"`
-	// updatedReplicas is the number of router pods that are as the spec says.
+	// updatedReplicas is the number of router pods that match the current spec.
 	UpdatedReplicas *int32 `json:"updatedReplicas,omitempty"`
-	// snapshotHash is the hash of the realms and procedures that the routers are told to serve.
+	// snapshotHash is the hash of the realms and procedures published to the routers.
 	SnapshotHash *string `json:"snapshotHash,omitempty"`
 	// programmedReplicas is the number of routers that serve that snapshot.
 	ProgrammedReplicas *int32 `json:"programmedReplicas,omitempty"`
@@ -29,7 +29,7 @@ type WampClusterStatusApplyConfiguration struct {
 	Realms *int32 `json:"realms,omitempty"`
 	// procedures is the number of procedures in the snapshot.
 	Procedures *int32 `json:"procedures,omitempty"`
-	// gossipKey tells of the key that protects what routers say to one another.
+	// gossipKey reports the state of the gossip encryption key.
 	GossipKey *GossipKeyStatusApplyConfiguration `json:"gossipKey,omitempty"`
 	// conditions are Available, Progressing, Programmed, Consistent, Stalled and Ready.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`

@@ -14,9 +14,8 @@ import (
 // WampProcedureApplyConfiguration represents a declarative configuration of the WampProcedure type for use
 // with apply.
 //
-// WampProcedure declares a procedure of a realm: its URI and its invocation policy, for all
-// routers of a WampCluster as one dealer. Deleting it kicks nobody off: callees stay registered
-// under the policy they have.
+// WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
+// is deleted, callees stay registered with their current policy.
 type WampProcedureApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`

@@ -14,66 +14,56 @@ import (
 type WampProcedureSpecApplyConfiguration struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	ClusterRef *ClusterReferenceApplyConfiguration `json:"clusterRef,omitempty"`
-	// realm is the URI of the realm, as clients write it in HELLO; a WampRealm of the same
-	// cluster has to declare it.
+	// realm is the URI of the realm, as clients send it in HELLO; a WampRealm of the same cluster must declare it.
 	Realm *string `json:"realm,omitempty"`
-	// uri of the procedure, or the pattern that match says it is. At most 255 characters.
+	// uri is the URI of the procedure, or a pattern, depending on match. At most 255 characters.
 	URI *string `json:"uri,omitempty"`
-	// match says how the uri is matched with that of a call: exact; prefix, character by
-	// character, so that "com.example" also matches com.examples.add and "com.example." does
-	// not; or wildcard, in which an empty component stands for any one, as in "com..add". A call
-	// goes to the exact procedure if there is one, else to the longest prefix, else to a
-	// wildcard. The same uri with another match is another procedure.
+	// match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
+	// "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
+	// component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
+	// longest prefix, else to a wildcard. The same uri with another match is another procedure.
 	Match *apiv1alpha1.MatchPolicy `json:"match,omitempty"`
 	// invoke is the invocation policy: which callee gets a call.
 	Invoke *apiv1alpha1.InvocationPolicy `json:"invoke,omitempty"`
-	// enforcement says what happens to a REGISTER that asks for another policy: Require refuses
-	// it, Override applies the declared one.
+	// enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
+	// applies the declared one.
 	Enforcement *apiv1alpha1.EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation says how far a roundrobin rotation reaches: Cluster is one rotation for all
-	// replicas, exact in itself; with Replica each replica has a rotation of its own over all
-	// callees, which saves a call the way over the replica that deals the turns. Other policies
-	// are not affected.
+	// rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
+	// replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
 	Rotation *apiv1alpha1.RotationScope `json:"rotation,omitempty"`
-	// selection chooses the callee of a call. It applies to the policies random and roundrobin. Callees
-	// and callers need no change. Without it, invoke alone decides, as in routers that do not know this
-	// field.
+	// selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
+	// If unset, invoke alone decides.
 	Selection *CalleeSelectionApplyConfiguration `json:"selection,omitempty"`
-	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees
-	// then, with every policy and selection. outlierDetection: {} has the defaults. Without it, no callee
-	// is ejected.
+	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
+	// policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. failover: {} has the defaults.
 	Failover *FailoverApplyConfiguration `json:"failover,omitempty"`
-	// idempotent says that the procedure may be called twice for one call: when a callee, or its
-	// replica, is lost with the call, the call is sent to the next callee instead of being
-	// answered with wamp.error.canceled. Progressive calls are not sent again, nor is a call of
-	// which a progressive result has been passed on.
+	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
+	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
+	// a progressive result, are not sent again.
 	Idempotent *bool `json:"idempotent,omitempty"`
-	// hold is how long a call waits while the procedure has no callee, so that the restart of the
-	// only callee loses no call; after that the call is answered with
-	// wamp.error.no_such_procedure. A duration from 0s to 5m; absent or 0s, calls do not wait.
+	// hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
+	// call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
+	// 0s, calls do not wait.
 	Hold *v1.Duration `json:"hold,omitempty"`
-	// timeout is how long a call of the procedure may take: a call that asks for no timeout, or for a
-	// longer one, gets this one. When it is over the caller gets wamp.error.timeout and the callee is
-	// told to stop. With progressive results it counts from one to the next. A duration from 1ms to
-	// 24h; absent, calls have the timeout that they ask for.
+	// timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
+	// one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets
+	// it. If unset, only the caller's timeout applies.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
-	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call:
-	// routers count the calls that take longer, and an alert fires when they are more than 1 %. A
-	// duration from 1ms to 24h; absent, there is no such alert.
+	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
+	// the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
+	// unset, there is no such alert.
 	LatencyTarget *v1.Duration `json:"latencyTarget,omitempty"`
-	// concurrency is how many calls a callee has at once at most, whichever callers they come from; a
-	// callee that registers with a smaller one keeps its own. Calls beyond what all callees may have
-	// wait, and their senders with them. From 1 to 1000000; absent, callees decide.
+	// concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
+	// a lower limit. Further calls wait. If unset, only the callee's own limit applies.
 	Concurrency *int32 `json:"concurrency,omitempty"`
-	// standbys is how many callees besides the first make the procedure redundant; it decides
-	// the condition Redundant and nothing else. With invoke: single, which has no standbys, it is not
-	// looked at, and Redundant holds with the reason SingleCallee. From 0 to 1000.
+	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
+	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	Standbys *int32 `json:"standbys,omitempty"`
-	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke has
-	// to be random or roundrobin; without selection the caller's router sends the request. The WampProcedure
-	// has to be in the namespace of its WampRealm.
+	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
+	// or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+	// namespace of its WampRealm.
 	HTTP *HTTPServiceApplyConfiguration `json:"http,omitempty"`
 }
 

@@ -9,13 +9,11 @@ import (
 // WampProcedureStatusApplyConfiguration represents a declarative configuration of the WampProcedureStatus type for use
 // with apply.
 //
-// WampProcedureStatus says what the routers know of the procedure. It is written when something
-// changed in it, never for a call.
+// WampProcedureStatus is the observed state of a WampProcedure. Individual calls do not update it.
 type WampProcedureStatusApplyConfiguration struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
-	// registration is the id of the registration, the same on every router; absent when
-	// nobody has registered the procedure.
+	// registration is the registration id, which is the same on every router. Unset if there is no callee.
 	Registration *int64 `json:"registration,omitempty"`
 	// callees is the number of callees.
 	Callees *int32 `json:"callees,omitempty"`

@@ -9,46 +9,35 @@ import (
 // WampRealmSpecApplyConfiguration represents a declarative configuration of the WampRealmSpec type for use
 // with apply.
 //
-// WampRealmSpec declares who may join a realm and what they may do there. Nobody gets in where
-// nothing is declared.
+// WampRealmSpec declares authentication and permissions for a realm. By default no client can join.
 type WampRealmSpecApplyConfiguration struct {
 	// clusterRef names the WampCluster that serves the realm.
 	ClusterRef *ClusterReferenceApplyConfiguration `json:"clusterRef,omitempty"`
-	// realm is the URI that clients write in HELLO. At most 255 characters.
+	// realm is the URI that clients send in HELLO. At most 255 characters.
 	Realm *string `json:"realm,omitempty"`
-	// dialect says whose answers clients get where Crossbar.io answers otherwise than the text of WAMP.
-	// Crossbar, for applications that come from there: the timeout of calls is in seconds; who asks with
-	// disclose_me or disclose_caller and may not is not refused, and named to nobody; a permission with match:
-	// wildcard decides before one with match: prefix, alone; publishers get their own retained events; and the
-	// meta API answers as there: wamp.session.on_leave with the session id alone, wamp.session.get and on_join
-	// with authextra, wamp.session.kill_by_authrole with session ids, wamp.session.flush_testaments with a
-	// number, the lists of registrations and subscriptions with those of a session, and
-	// wamp.subscription.get_events with one list, the newest event first, of 10 when no limit is given. WAMP
-	// when absent. Routers that are older than this field refuse it: upgrade them first.
+	// dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
+	// Crossbar, call timeouts are in seconds, a forbidden disclose_me or disclose_caller is ignored instead of
+	// refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
+	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	Dialect *apiv1alpha1.Dialect `json:"dialect,omitempty"`
-	// anonymous, when there, lets clients in that do not say who they are.
+	// anonymous, if set, admits unauthenticated clients.
 	Anonymous *AnonymousAccessApplyConfiguration `json:"anonymous,omitempty"`
-	// principals are those who may join with a name and a proof of it. At most 512, each authid
-	// once; more than that is for an authenticator. A change holds for the sessions that begin
-	// after it; the sessions of a principal that is removed, or gets another role, are told to
-	// leave.
+	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
+	// Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
 	Principals []PrincipalApplyConfiguration `json:"principals,omitempty"`
-	// authenticators are procedures that are asked about clients whom principals does not name.
+	// authenticators lists procedures that authenticate clients not listed in principals.
 	Authenticators []AuthenticatorApplyConfiguration `json:"authenticators,omitempty"`
 	// tokens admits clients with JSON Web Tokens of these issuers, such as Keycloak or Microsoft Entra ID.
-	// Routers that are older than this field refuse it: upgrade them first.
 	Tokens []TokenIssuerApplyConfiguration `json:"tokens,omitempty"`
-	// roles and what they may do.
+	// roles lists the roles and their permissions.
 	Roles []RoleApplyConfiguration `json:"roles,omitempty"`
-	// eventHistory says which events are remembered. Clients that may subscribe to them get them
-	// from wamp.subscription.get_events. At most 64 entries.
+	// eventHistory selects the topics whose events are stored. Clients that may subscribe to them can read them with
+	// wamp.subscription.get_events. At most 64 entries.
 	EventHistory []EventHistoryApplyConfiguration `json:"eventHistory,omitempty"`
-	// http, when there (an empty map will do), lets clients call, publish and receive events by HTTP, at
-	// /REALM/call, /REALM/publish and /REALM/events of the listener's port, with the log-ins and permissions
-	// of this realm. Routers that are older than this field refuse it: upgrade them first.
+	// http, if set (even to {}), serves /REALM/call, /REALM/publish and /REALM/events on the listener's port, with the
+	// authentication and permissions of this realm.
 	HTTP *apiv1alpha1.HTTPAccess `json:"http,omitempty"`
-	// webhooks send events to URLs. At most 64. Routers that are older than this field refuse it: upgrade
-	// them first.
+	// webhooks send events to URLs. At most 64.
 	Webhooks []WebhookApplyConfiguration `json:"webhooks,omitempty"`
 	// authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
 	// authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.

@@ -9,9 +9,9 @@ import (
 // WampRealmStatusApplyConfiguration represents a declarative configuration of the WampRealmStatus type for use
 // with apply.
 //
-// WampRealmStatus says whether the routers serve the realm.
+// WampRealmStatus is the observed state of a WampRealm.
 type WampRealmStatusApplyConfiguration struct {
-	// observedGeneration is the generation that this status speaks of.
+	// observedGeneration is the generation that this status is based on.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
 	// conditions are Accepted, ResolvedRefs, Programmed, Stalled and Ready.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`

@@ -17,7 +17,7 @@ type WebhookApplyConfiguration struct {
 	Name *string `json:"name,omitempty"`
 	// uri or pattern of the topics.
 	URI *string `json:"uri,omitempty"`
-	// match says how uri is compared.
+	// match specifies how uri is compared.
 	Match                        *apiv1alpha1.PatternMatch `json:"match,omitempty"`
 	HTTPTargetApplyConfiguration `json:""`
 	// maxAge is how long after its publication an event is still sent. A duration from 1ms to 24h.

@@ -5,17 +5,15 @@ package v1alpha1
 // WebSocketOptionsApplyConfiguration represents a declarative configuration of the WebSocketOptions type for use
 // with apply.
 //
-// WebSocketOptions are about clients that use WebSocket.
+// WebSocketOptions configures the WebSocket transport.
 type WebSocketOptionsApplyConfiguration struct {
-	// allowedOrigins are the web origins whose pages may connect, as browsers send them:
-	// https://app.example.com, https://*.example.com for all names below, "null" for pages from
-	// files and for sandboxed frames of any site, "file://" for pages from files in WebViews, "*" for
-	// every page. They hold for long-poll too. Pages of the routers' own host name when absent. What is
-	// no web page sends no origin and is always taken.
+	// allowedOrigins lists the origins that browsers may connect from, also for long-poll: https://app.example.com,
+	// https://*.example.com for all subdomains, "null" for local files and sandboxed frames of any site, "file://" for
+	// local files in WebViews, or "*" for all. If unset, only the routers' own host is allowed. Requests without an
+	// Origin header are always accepted.
 	AllowedOrigins []string `json:"allowedOrigins,omitempty"`
-	// compression, when there (an empty map will do), lets clients that offer it compress
-	// messages (permessage-deflate, RFC 7692). It costs about ten times the CPU of all else
-	// that a message needs.
+	// compression enables permessage-deflate (RFC 7692) for clients that offer it; {} uses the defaults. A compressed
+	// message costs about ten times as much CPU.
 	Compression *CompressionOptionsApplyConfiguration `json:"compression,omitempty"`
 }
 

@@ -1,0 +1,63 @@
+package interop
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	own "github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const followedRealm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: dev}
+  realm: realm1
+  anonymous: {role: all}
+  eventHistory: [{uri: com.example.greeting, limit: 2}]
+  roles:
+  - name: all
+    permissions: [{uri: com.example.greeting, allow: [publish, subscribe]}, {uri: wamp., match: prefix, allow: [call]}]
+`
+
+// The recipes of docs/events.md get the events of a time without a session, or report a gap.
+func TestFollowerExamples(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	interpreter, err := python()
+	check(err)
+	port, err := freePort()
+	check(err)
+	file, url := filepath.Join(t.TempDir(), "realm.yaml"), fmt.Sprintf("ws://127.0.0.1:%d/ws", port)
+	check(os.WriteFile(file, []byte(followedRealm), 0o600))
+	startExampleProcess(t, []string{program, "dev", "--replicas", "1", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", file}).prints("ready after")
+	admin, err := own.Dial(t.Context(), own.Config{Addresses: []string{url}, Realm: "realm1"})
+	check(err)
+	defer admin.Close()
+	for _, command := range [][]string{{interpreter, "../../examples/python/follower.py"}, {"node", "../../examples/javascript/follower.js"}} {
+		p := startExampleProcess(t, command, "WAMP_ADDRESS="+url, "NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1")
+		p.prints("following")
+		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e", "events may be missing\nevent d\nevent e\n"}} {
+			check(p.cmd.Process.Signal(syscall.SIGSTOP))
+			_, err := admin.Call(t.Context(), "wamp.session.kill_all")
+			check(err)
+			for v := range strings.FieldsSeq(step[0]) {
+				check(admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
+			}
+			check(p.cmd.Process.Signal(syscall.SIGCONT))
+			if before := p.prints(step[1]); strings.Contains(before, "\nevent") {
+				t.Errorf("%s also printed %q", command, before)
+			}
+		}
+	}
+}

@@ -91,6 +91,10 @@ FIRST ?= 1
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
 	go test ./router/cluster -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
+.PHONY: oracle
+oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
+	$(GO_TEST) ./router/internal/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
+
 .PHONY: starts
 starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)
 	go test ./router/cluster -count=1 -timeout 0 -run 'TestFounding$$' -args -founding.seeds=$(SEEDS) -founding.first=$(FIRST)

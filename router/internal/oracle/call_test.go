@@ -1,0 +1,234 @@
+package oracle
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// Outcomes beside the errors of the router.
+	succeeded = "ok"
+	failed    = "app.error"
+
+	pieceEvery = 50 * ms
+)
+
+// call is what the clients saw of a job. A nested job is called once for each delivery of its parent.
+type call struct {
+	*job
+	id          int
+	from        *session
+	life        span // from CALL to its answer
+	canceled    time.Duration
+	outcome     string
+	message     string
+	results     int // progressive ones
+	invocations []*invocation
+}
+
+// invocation lasts until the callee answers, is interrupted or leaves.
+type invocation struct {
+	*registration
+	call            *call
+	request         wamp.ID
+	life            span
+	pieces, results int
+	answer          string // empty if the work was not completed
+}
+
+// ended returns when the caller stopped waiting.
+func (c *call) ended() time.Duration { return min(c.life.to, c.from.life.to) }
+
+func (c *call) String() string {
+	text := fmt.Sprintf("call %d of %v to %s, sent %v", c.id, c.from, c.procedure.uri, c.life.from)
+	if c.key != "" {
+		text += ", key " + c.key
+	}
+	if c.pieces > 0 || c.stream > 0 {
+		text += ", progressive"
+	}
+	if c.timeout > 0 {
+		text += fmt.Sprint(", timeout ", c.timeout)
+	}
+	if c.canceled != forever {
+		text += fmt.Sprintf(", CANCEL %s %v", c.mode, c.canceled)
+	}
+	for _, inv := range c.invocations {
+		text += fmt.Sprintf(", at %v %v-%v %s", inv.callee, inv.life.from, inv.life.to, inv.answer)
+	}
+	if c.outcome != "" {
+		text += fmt.Sprintf(", answered %v: %s %s", c.life.to, c.outcome, c.message)
+	}
+	if !c.from.open() {
+		text += fmt.Sprint(", session ended ", c.from.life.to)
+	}
+	return text
+}
+
+// call sends a CALL. then, which may be nil, runs after its answer.
+func (s *session) call(j *job, then func()) {
+	r := s.run
+	c := &call{job: j, id: len(r.calls), from: s, life: span{r.now(), forever}, canceled: forever}
+	r.calls, r.lastEvent = append(r.calls, c), r.now()
+	m := &wamp.Message{Type: wamp.Call, URI: j.procedure.uri, Dict: s.dict(j.options()), Payload: s.payload(uint64(c.id), 0, j.size)}
+	s.ask(m, func(m *wamp.Message, args []any) {
+		if c.receive(m, args); c.outcome != "" && then != nil {
+			then()
+		}
+	})
+	request := m.Request
+	for piece := 1; piece <= j.pieces; piece++ {
+		r.after(time.Duration(piece)*pieceEvery, func() {
+			s.send(&wamp.Message{
+				Type: wamp.Call, Request: request, URI: j.procedure.uri,
+				Dict: s.dict(map[string]any{"progress": piece < j.pieces}), Payload: s.payload(uint64(c.id), piece, j.size),
+			})
+		})
+	}
+	if j.cancel > 0 {
+		r.after(j.cancel, func() {
+			if c.ended() == forever {
+				c.canceled, r.lastEvent = r.now(), r.now()
+				s.send(&wamp.Message{Type: wamp.Cancel, Request: request, Dict: s.dict(map[string]any{"mode": j.mode})})
+			}
+		})
+	}
+}
+
+func (j *job) options() map[string]any {
+	options := map[string]any{}
+	if j.key != "" {
+		options["rkey"] = j.key
+	}
+	if j.timeout > 0 {
+		options["timeout"] = j.timeout.Milliseconds()
+	}
+	if j.pieces > 0 {
+		options["progress"] = true
+	}
+	if j.stream > 0 {
+		options["receive_progress"] = true
+	}
+	return options
+}
+
+func (c *call) receive(m *wamp.Message, args []any) {
+	r := c.from.run
+	if m.Type == wamp.Result && (number(args[0]) != c.id || number(args[1]) != c.results) && c.canceled == forever {
+		r.failf("result", "result %v of call %v arrived in place of result %d: %v", args[1], args[0], c.results, c)
+	}
+	if progress, _ := m.Dict.Bool("progress"); progress {
+		c.results++
+		return
+	}
+	c.life.to, c.outcome, r.lastEvent = r.now(), succeeded, r.now()
+	if m.Type == wamp.Error {
+		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprint(args)
+	}
+}
+
+func (s *session) invoked(m *wamp.Message, args []any) {
+	r := s.run
+	c, piece, inv := r.calls[number(args[0])], number(args[1]), s.invocations[m.Request]
+	if inv == nil {
+		reg := s.registrations[m.ID]
+		if reg == nil || reg.procedure != c.procedure {
+			r.failf("protocol", "%v is not registered for %v", s, c)
+			return
+		}
+		inv = &invocation{registration: reg, call: c, request: m.Request, life: span{r.now(), forever}}
+		inv.begin()
+	}
+	more, _ := m.Dict.Bool("progress")
+	if inv.call != c || piece != inv.pieces || len(args[2].(string)) != c.size || more != (piece < c.pieces) {
+		r.failf("pieces", "piece %d arrived in place of %d: %v", piece, inv.pieces, c)
+	}
+	if inv.pieces++; !more {
+		inv.work()
+	}
+}
+
+func (inv *invocation) begin() {
+	s, r := inv.callee, inv.callee.run
+	s.invocations[inv.request], r.lastEvent = inv, r.now()
+	inv.call.invocations, r.invocations = append(inv.call.invocations, inv), append(r.invocations, inv)
+	s.checkRoster(inv.call.from, "a call")
+	inv.open++
+	if inv.procedure.concurrency > 0 { // answers in transit may use up the rest
+		inv.roomSince = r.now()
+	}
+	if limit := inv.procedure.concurrency; inv.open == limit {
+		inv.roomSince = forever
+	} else if limit > 0 && inv.open > limit {
+		r.failf("concurrency", "%v has %d invocations with %v", s, inv.open, inv.call)
+	}
+}
+
+func (inv *invocation) work() {
+	s, c := inv.callee, inv.call
+	if c.stream > 1000 {
+		s.streams = append(s.streams, inv)
+	}
+	if c.stream > 0 {
+		inv.progress()
+	}
+	if c.work == forever {
+		return
+	}
+	s.run.after(c.work, func() {
+		if c.nested != nil && inv.life.to == forever {
+			s.call(c.nested, inv.complete)
+		} else {
+			inv.complete()
+		}
+	})
+}
+
+// maxResults ends the results of a stream that is never interrupted.
+const maxResults = 120
+
+func (inv *invocation) progress() {
+	if s := inv.callee; inv.life.to == forever && inv.results < maxResults {
+		s.send(&wamp.Message{
+			Type: wamp.Yield, Request: inv.request, Dict: s.dict(map[string]any{"progress": true}),
+			Payload: s.payload(uint64(inv.call.id), inv.results, inv.call.stream),
+		})
+		inv.results++
+		s.run.after(pieceEvery, inv.progress)
+	}
+}
+
+func (inv *invocation) complete() {
+	switch s := inv.callee; {
+	case !inv.end():
+	case inv.call.fails:
+		inv.answer = failed
+		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: failed})
+	default:
+		inv.answer = succeeded
+		s.send(&wamp.Message{Type: wamp.Yield, Request: inv.request, Payload: s.payload(uint64(inv.call.id), inv.results, 0)})
+	}
+}
+
+func (s *session) interrupted(m *wamp.Message) {
+	inv := s.invocations[m.Request]
+	if inv == nil {
+		s.run.failf("protocol", "%v got INTERRUPT for %d, which it never had", s, m.Request)
+	} else if mode, _ := m.Dict.Str("mode"); inv.end() && mode == "kill" {
+		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrCanceled})
+	}
+}
+
+// end reports false if the invocation has ended before.
+func (inv *invocation) end() bool {
+	if inv.life.to != forever {
+		return false
+	}
+	r := inv.callee.run
+	inv.open--
+	inv.life.to, inv.roomSince, r.lastEvent = r.now(), min(inv.roomSince, r.now()), r.now()
+	return true
+}

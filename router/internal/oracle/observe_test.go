@@ -1,0 +1,150 @@
+package oracle
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+var (
+	callGauges    = []string{"calls_in_flight", "calls_queued", "calls_held", "procedure_calls_in_flight", "procedure_calls_waiting"}
+	sessionGauges = []string{"sessions", "connections", "callees", "procedures", "topics", "client_memory_bytes"}
+)
+
+// drainPause is how long a callee that is about to be sent away may get no calls.
+const drainPause = 3 * time.Second
+
+// observe checks the rules that are about a moment.
+func (r *run) observe(tick int, faultless bool) {
+	r.do(func() {
+		r.checkIdleCallees()
+		if tick%5 == 0 {
+			r.checkEjections()
+			for _, s := range r.current {
+				s.ping()
+			}
+		}
+	})
+	if faultless && tick == 14 {
+		r.checkAccounting()
+	}
+}
+
+func (c *call) waiting() bool { return c.ended() == forever && len(c.invocations) == 0 }
+
+// checkIdleCallees checks that no call waits while a callee that may take it has room.
+func (r *run) checkIdleCallees() {
+	if r.throttled() {
+		return
+	}
+	checked := map[*procedure]bool{}
+	for _, c := range r.calls {
+		p, lately := c.procedure, span{r.now() - 2*slack, r.now()}
+		if !c.waiting() || checked[p] {
+			continue
+		}
+		callees := slices.DeleteFunc(slices.Clone(r.registrations[p]), func(reg *registration) bool { return !reg.life.overlaps(lately) })
+		draining := slices.ContainsFunc(callees, func(reg *registration) bool { return r.draining(reg.callee, lately) })
+		if draining || r.draining(c.from, lately) {
+			lately.from = r.now() - drainPause
+		}
+		if c.life.from > lately.from || r.delayed(lately, c.from) || r.calleeStalled(p, lately) {
+			continue
+		}
+		checked[p] = true
+		idle := slices.DeleteFunc(slices.Clone(callees), func(reg *registration) bool { return reg.roomSince > lately.from || reg.life.to != forever })
+		anyCallee := p.shared() && !p.keyWaits && !draining && (!p.outliers || r.healthy(p))
+		if len(idle) > 0 && (anyCallee || len(idle) == len(callees)) {
+			r.failf("idle", "at %v %v has had room since %v for %v", r.now(), idle[0].callee, idle[0].roomSince, c)
+		}
+	}
+}
+
+// calleeStalled reports whether an INVOCATION may have been written and not read.
+func (r *run) calleeStalled(p *procedure, when span) bool {
+	return slices.ContainsFunc(p.callees, func(callee *program) bool { return callee.stalls.overlaps(when.widen(slack)) })
+}
+
+// healthy reports whether the callees of a procedure answer every call well within its declared timeout.
+func (r *run) healthy(p *procedure) bool {
+	always := span{0, forever}
+	return !r.calleeStalled(p, always) && !r.during(always, pause, split) && !slices.ContainsFunc(r.jobs, func(j *job) bool {
+		return j.procedure == p && (j.nested != nil || j.pieces > 0 || j.work > 500*ms)
+	})
+}
+
+func (r *run) checkEjections() {
+	for _, i := range r.cluster.Running() {
+		for state := range r.cluster.Router(i).Procedures {
+			if !slices.ContainsFunc(state.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil != 0 }) {
+				continue
+			}
+			p := r.procedures[slices.IndexFunc(r.procedures, func(p *procedure) bool { return p.uri == state.URI })]
+			if !r.ejected[p] && r.healthy(p) {
+				r.failf("ejected", "at %v a healthy callee of %s is ejected", r.now(), p.uri)
+			}
+			r.ejected[p] = true
+		}
+	}
+}
+
+// checkAccounting checks that waiting calls are counted once, and stay within the memory limit.
+func (r *run) checkAccounting() {
+	began, counted := r.now(), map[*procedure]int{}
+	for i := range r.cluster.Size() {
+		metrics := r.cluster.Metrics(i)
+		for _, p := range r.procedures {
+			counted[p] += int(metrics.Sum("procedure_calls_waiting", `"`+p.uri+`"`))
+		}
+		// Small amounts may exceed the limit by a quarter.
+		if used := int64(metrics.Sum("client_memory_bytes")); r.memory > 0 && used > r.memory*5/4 {
+			r.do(func() { r.failf("memory", "replica %d keeps %d bytes with a limit of %d", i, used, r.memory) })
+		}
+	}
+	when := span{began, r.now()}.widen(transit)
+	time.Sleep(transit)
+	r.do(func() {
+		for p, n := range counted {
+			if least, most := r.waitingCalls(p, when); n < least || n > most {
+				r.failf("counted", "at %v procedure_calls_waiting of %s is %d, want %d to %d", began, p.uri, n, least, most)
+			}
+		}
+	})
+}
+
+// waitingCalls returns how many calls waited in a router during all of a span, and during any of it.
+func (r *run) waitingCalls(p *procedure, when span) (least, most int) {
+	for _, c := range r.calls {
+		if c.procedure != p {
+			continue
+		}
+		waited := span{c.life.from, c.ended()}
+		if len(c.invocations) > 0 && (!p.idempotent || p.stable()) {
+			waited.to = c.invocations[0].life.from
+		}
+		if waited.overlaps(when) || r.throttled() && c.from.left {
+			most++
+		}
+		if c.waiting() && c.life.from < when.from && !r.throttled() && !r.delayed(when, c.from) && !r.calleeStalled(p, when) {
+			least++
+		}
+	}
+	return least, most
+}
+
+// checkGauges checks that gauges return to 0.
+func (r *run) checkGauges(names ...string) {
+	for wait := slack; ; wait *= 3 {
+		time.Sleep(wait)
+		metrics := r.cluster.Metrics()
+		at := slices.IndexFunc(names, func(name string) bool { return metrics.Sum(name) != 0 })
+		if at < 0 {
+			return
+		}
+		if wait > recovery {
+			r.do(func() { r.failf("gauges", "%s stays at %v", names[at], metrics.Sum(names[at])) })
+			return
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package oracle
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	firstSeed = flag.Uint64("oracle.first", 1, "the first seed")
+	seeds     = flag.Uint64("oracle.seeds", 13, "how many applications to generate")
+)
+
+func TestOneReplicaIsTheOracle(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			p := generate(seed)
+			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
+			three.compare(one)
+			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {
+				t.Errorf("make oracle FIRST=%d SEEDS=1\n%s%v", seed, found, p)
+			}
+		})
+	}
+}
+
+// report returns the first violation of each rule.
+func (r *run) report(name string) string {
+	if len(r.findings) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	for _, rule := range slices.Sorted(maps.Keys(r.findings)) {
+		fmt.Fprintf(&b, "%s: [%s] %dx: %s\n", name, rule, len(r.findings[rule]), r.findings[rule][0])
+	}
+	for _, o := range r.outages {
+		fmt.Fprintf(&b, "%s of r%d: %v-%v\n", o.kind, o.replica, o.from, o.to)
+	}
+	return b.String()
+}
+
+// compare checks outcomes, callees and orders against the run on one replica.
+func (r *run) compare(oracle *run) {
+	expected, compared := map[*job]*call{}, map[*job]bool{}
+	for _, c := range oracle.calls {
+		expected[c.job] = c
+	}
+	for _, c := range r.calls {
+		want := expected[c.job]
+		if want == nil || !oracle.determined(want) || !r.determined(c) {
+			continue
+		}
+		if c.outcome != want.outcome {
+			r.failf("differs", "%v; on one replica: %v", c, want)
+		} else if p := c.procedure; c.outcome == succeeded && c.caller != nil && (!p.shared() || len(p.callees) == 1) {
+			compared[c.job] = true
+		}
+	}
+	got := r.arrivals(compared)
+	for path, want := range oracle.arrivals(compared) {
+		if !slices.Equal(got[path], want) {
+			r.failf("differs", "%s: calls arrive as %.200s, on one replica as %.200s", path, fmt.Sprint(got[path]), fmt.Sprint(want))
+		}
+	}
+}
+
+// determined reports whether the outcome of a call depends on no race.
+func (r *run) determined(c *call) bool {
+	p := c.procedure
+	if !p.stable() || r.ejected[p] || c.from.leaves > 0 || r.throttled() && (len(c.from.offers) > 0 || c.pieces > 0) {
+		return false
+	}
+	ends := min(orForever(c.cancel), c.deadline())
+	if ends == forever {
+		return true
+	}
+	mayWait := p.concurrency > 0 || c.nested != nil || c.pieces > 0 || r.calleeStalled(p, c.life)
+	return !r.throttled() && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
+		(c.work > ends+slack && c.stream == 0 || c.work < ends-slack && !mayWait)
+}
+
+// arrivals returns the order in which jobs arrived, by caller, procedure, key and callee.
+func (r *run) arrivals(jobs map[*job]bool) map[string][]int {
+	arrived := map[string][]int{}
+	for _, inv := range r.invocations {
+		if c := inv.call; jobs[c.job] {
+			path := fmt.Sprintf("p%d to %s %s at p%d", c.from.number, c.procedure.uri, c.key, inv.callee.number)
+			arrived[path] = append(arrived[path], c.number)
+		}
+	}
+	return arrived
+}

@@ -63,7 +63,7 @@ func (r *Router) newAttempt(s *session.Session, hello *session.Hello) (*auth.Att
 		Methods: hello.AuthMethods, AuthID: hello.AuthID, AuthRole: hello.AuthRole,
 		Guest:      "anonymous-" + strconv.FormatUint(uint64(wamp.RandomID()), 36),
 		Session:    uint64(wamp.RandomID()),
-		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s) },
+		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, r.realms.access(hello.Realm).Crossbar()) },
 		Caller: (*authenticators)(r), AuthenticatorWait: r.cfg.AuthenticatorWait, OtherRealm: r.realms.access,
 		AnyOrigin: slices.Contains(r.cfg.Configuration.WebSocket.AllowedOrigins, "*"),
 	}
@@ -88,8 +88,11 @@ func (r *Router) newAttempt(s *session.Session, hello *session.Hello) (*auth.Att
 // connectionDetails returns what authenticators get about a connection: the same as the session
 // meta API, and the headers and cookies of the HTTP request with which it began. Header names are
 // in lower case, as from Crossbar.io.
-func connectionDetails(s *session.Session) map[string]any {
+func connectionDetails(s *session.Session, crossbar bool) map[string]any {
 	about := s.Transport()
+	if crossbar {
+		about = s.CrossbarTransport(nil)
+	}
 	info := s.Info()
 	request := info.Request
 	if request == nil { // a later session of the connection has only some of the headers
@@ -98,14 +101,11 @@ func connectionDetails(s *session.Session) map[string]any {
 	if request == nil {
 		return about
 	}
-	headers, cookies := make(map[string]any, len(request)), map[string]any{}
-	for name, values := range request {
-		headers[strings.ToLower(name)] = strings.ToValidUTF8(strings.Join(values, ", "), "?")
-	}
+	cookies := map[string]any{}
 	for _, cookie := range (&http.Request{Header: request}).Cookies() {
 		cookies[cookie.Name] = strings.ToValidUTF8(cookie.Value, "?")
 	}
-	about["http_headers_received"], about["http_cookies"] = headers, cookies
+	about["http_headers_received"], about["http_cookies"] = session.HeaderDetails(request), cookies
 	return about
 }
 

@@ -113,14 +113,13 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	if a.Transport != nil {
 		details["transport"] = a.Transport()
 	}
+	if r.crossbar && (method == WampCRA || method == Cryptosign) {
+		details["authid"], details["authrole"] = textOrNull(a.AuthID), textOrNull(a.AuthRole)
+	}
 	if ticket != nil {
 		details["ticket"] = *ticket
 	}
-	var realm any // null when the client names none
-	if r.name != "" {
-		realm = r.name
-	}
-	args, kwargs, err := by.call(ctx, a, []any{realm, a.AuthID, details})
+	args, kwargs, err := by.call(ctx, a, []any{textOrNull(r.name), a.AuthID, details})
 	var no *ProcedureError
 	switch {
 	case errors.Is(err, ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil:
@@ -140,6 +139,13 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 		return nil, failed(fmt.Errorf("%v: %w", by, err), "the authenticator's answer is invalid")
 	}
 	return v, nil
+}
+
+func textOrNull(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
 }
 
 // refusedBy returns the refusal for the client with the authenticator's error. Runtime errors of
@@ -222,7 +228,11 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 	name, _ := answer["role"].(string)
 	v := &verdict{role: realm.roles[name]}
 	if v.role == nil {
-		return nil, fmt.Errorf("its answer has the role %q, which the realm %s does not have", name, realm.name)
+		err := fmt.Errorf("its answer has the role %q, which the realm %s does not have", name, realm.name)
+		if realm.crossbar {
+			err = &Refusal{URI: wamp.ErrNoSuchRole, Message: "the authenticator named a role that the realm does not have", Cause: fmt.Errorf("%v: %w", by, err)}
+		}
+		return nil, err
 	}
 	if realm != r {
 		v.realm = realm.name

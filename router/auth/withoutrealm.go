@@ -22,6 +22,7 @@ func WithoutRealm(realms []*Realm) *Realm {
 				continue
 			case known == nil:
 				lobby.authenticators[method] = by
+				lobby.crossbar = lobby.crossbar || r.crossbar
 			case !known.same(by):
 				several[method] = true
 			}

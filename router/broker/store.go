@@ -84,3 +84,6 @@ func (b *Broker) Forget() {
 
 // served reports whether the realm exists. Without it nothing is stored.
 func (b *Broker) served() bool { return b.access == nil || b.access.Load() != nil }
+
+// HasHistory reports whether a topic has a history.
+func (b *Broker) HasHistory(topic string) bool { return b.history.Load().wants(topic) }

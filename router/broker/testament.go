@@ -89,6 +89,14 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	return nil
 }
 
+// LastTestament returns the publication id of the newest testament, or 0.
+func (c *Client) LastTestament() wamp.ID {
+	if list := c.testaments.list; len(list) > 0 {
+		return list[len(list)-1].event.Publication
+	}
+	return 0
+}
+
 // FlushTestaments removes the testaments of a scope, and returns how many there were.
 func (c *Client) FlushTestaments(scope Scope) int {
 	t := &c.testaments

@@ -64,7 +64,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.session.Refuse(wamp.Call, m.Request, wamp.ErrUnavailable, cl.memoryText()+": "+awaitAnswers)
 		return
 	}
-	c := &call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI)}
+	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
 	if c.figures != nil {
 		c.since = s.Via().Now()
 	}
@@ -143,6 +143,7 @@ type call struct {
 	callState
 	client  *Client
 	request wamp.ID
+	rules   *auth.Realm // that allowed it
 	extras  *callExtras
 	figures *Figures // nil if the procedure is not declared
 	since   backlog.Moment

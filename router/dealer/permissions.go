@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,7 +20,7 @@ func (c *call) Role() []byte { return c.client.role }
 // Refusal implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {
 	s := c.client.session
-	if s.Access.Load().Role(s.Identity.Role.Name).Keeps(auth.Call, wamp.Exact, procedure) {
+	if access.CallContinues(c.rules.Role(s.Identity.Role.Name), s.Role(), procedure) {
 		return nil
 	}
 	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}
@@ -28,7 +29,7 @@ func (c *call) Refusal(procedure string) *cluster.Error {
 // forbidden returns why a queued call is no longer allowed, or nil.
 func (cl *Client) forbidden(w *queuedCall) error {
 	rules, procedure := cl.session.Access.Load(), w.delivery.Procedure()
-	if rules == w.rules || w.role == "" || rules.Role(w.role).Keeps(auth.Call, wamp.Exact, procedure) {
+	if rules == w.rules || w.role == "" || access.CallContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
 		return nil
 	}
 	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf("the role %q may no longer call %s", w.role, procedure)}

@@ -72,7 +72,7 @@ func (cl *Client) Register(m *wamp.Message) {
 		refuse(wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(s.Identity.Role.Name, "disclose_caller", m.URI))
 		return
 	}
-	if options.force && !s.Allowed(auth.Call, removeCallee) {
+	if options.force && !s.Crossbar() && !s.Allowed(auth.Call, removeCallee) {
 		refuse(wamp.ErrNotAuthorized, fmt.Sprintf(
 			"the role %q may not use the option force_reregister: it needs a permission to call %s", s.Identity.Role.Name, removeCallee))
 		return

@@ -78,6 +78,10 @@ func refusedWith(err error, uri string) bool {
 // removeOthers removes the callees that registered before the session, or all of them when the
 // session could not register. It returns when calls from this replica no longer go to them.
 func (cl *Client) removeOthers(ctx context.Context, id wamp.ID, registered bool) {
+	reason := wamp.ErrProcedureAlreadyExists
+	if cl.session.Crossbar() {
+		reason = "wamp.error.unregistered"
+	}
 	var told time.Time
 	for ctx.Err() == nil {
 		others, own := cl.olderCallees(id)
@@ -87,7 +91,7 @@ func (cl *Client) removeOthers(ctx context.Context, id wamp.ID, registered bool)
 		if cl.dealer.meta != nil && time.Since(told) >= forceRemoveEvery {
 			told = time.Now()
 			for _, callee := range others {
-				cl.dealer.meta.RemoveCallee(id, callee, wamp.ErrProcedureAlreadyExists)
+				cl.dealer.meta.RemoveCallee(id, callee, reason)
 			}
 		}
 		sleep(ctx, forcePoll)

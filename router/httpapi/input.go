@@ -47,6 +47,9 @@ func (q *request) parse(body []byte) (*input, error) {
 		return nil, fmt.Errorf(`the body is %s: write a JSON object with the field "%s"`, value.Kind(), q.operation.field)
 	}
 	for key, field := range dict.All() {
+		if q.lenient() && ignoredByCrossbar(key, field) {
+			continue
+		}
 		if err := in.set(q, key, field); err != nil {
 			return nil, err
 		}
@@ -92,6 +95,9 @@ func (in *input) set(q *request, key string, value wamp.Value) error {
 	default:
 		if pieces, _ := dict.Bool("progress"); pieces {
 			return errors.New("the option progress is for WAMP clients: an HTTP request is a whole call")
+		}
+		if q.lenient() {
+			dict = withAudienceLists(dict)
 		}
 		in.options = dict
 	}

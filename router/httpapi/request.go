@@ -70,7 +70,7 @@ func (q *request) serve() {
 		q.refuse(http.StatusMethodNotAllowed, wamp.ErrInvalidArgument, "the method "+q.r.Method+" is not supported here: "+use)
 		return
 	}
-	if why := unsupportedType(q.r.Header.Get("Content-Type")); why != "" && q.eventMode() == ordinaryMode {
+	if why := unsupportedType(q.r.Header.Get("Content-Type")); why != "" && q.eventMode() == ordinaryMode && !q.acceptsText() {
 		q.refuse(http.StatusUnsupportedMediaType, wamp.ErrInvalidArgument, why)
 		return
 	}
@@ -147,10 +147,10 @@ func unsupportedType(contentType string) string {
 	if contentType == "" {
 		return ""
 	}
-	kind, parameters, err := mime.ParseMediaType(contentType)
+	kind, parameters, _ := mime.ParseMediaType(contentType) // it returns the type of "application/json; utf-8" too
 	charset := strings.ToLower(parameters["charset"])
 	switch {
-	case err != nil || kind != "application/json" && kind != "application/cloudevents+json" && kind != "application/x-www-form-urlencoded":
+	case kind != "application/json" && kind != "application/cloudevents+json" && kind != "application/x-www-form-urlencoded":
 		return fmt.Sprintf("the Content-Type %q is not supported: send JSON as application/json", contentType)
 	case charset != "" && charset != "utf-8" && charset != "utf8":
 		return fmt.Sprintf("the charset %q is not supported: send JSON in UTF-8", charset)
@@ -251,12 +251,14 @@ func (q *request) call(in *input) {
 
 func (q *request) publish(in *input) {
 	mode := q.eventMode()
-	if mode == batchMode {
+	if mode == batchMode && !q.crossbarWebhook() {
 		q.publishBatch(in)
 		return
 	}
 	switch a := q.publishOne(in); {
 	case a == nil:
+	case q.crossbarWebhook():
+		q.acceptWebhook()
 	case mode == binaryMode:
 		q.acknowledge()
 	default:

@@ -130,11 +130,17 @@ func checkStamp(header, stamp string, now time.Time) string {
 // webhook returns the input for the payload of a webhook: it is the only argument, and the keyword argument headers
 // has the headers of the request.
 func (q *request) webhook(body []byte) (*input, error) {
+	if q.crossbarWebhook() {
+		return q.textWebhook(body)
+	}
 	if data, ok := q.opaqueData(body); ok {
 		payload, err := wamp.NewPayload(wamp.MessagePack, []any{data}, q.webhookKeywords())
 		return &input{uri: q.uri, payload: payload}, err
 	}
 	value, err := wamp.ParseValue(wamp.JSON, body)
+	if err != nil && q.acceptsText() {
+		return q.textWebhook(body)
+	}
 	if err != nil {
 		if strings.HasPrefix(q.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 			return nil, errors.New("the payload of the webhook is a form: choose application/json as its content type")

@@ -9,16 +9,22 @@ import (
 // crossbarHistory is the default number of events in an answer of Crossbar.io.
 const crossbarHistory = 10
 
+// Errors of Crossbar.io.
+const (
+	errHistoryUnavailable = "wamp.error.history_unavailable"
+	errTestament          = "wamp.error.testament_error"
+)
+
 // MaxAuthExtra is the maximum size in bytes of an authextra that other sessions can read: every
 // replica stores it.
 const MaxAuthExtra = 4 << 10
 
-// crossbarExtra returns WELCOME.Details.authextra if wamp.session.get and on_join include it, or
-// nil.
+// crossbarExtra returns WELCOME.Details.authextra for wamp.session.get and on_join. It is empty when
+// other clients may not read it.
 func crossbarExtra(s *session.Session) map[string]any {
 	extra := s.Identity.Extra
-	if len(extra) == 0 || !s.Crossbar() || !s.Identity.ExtraIsPublic() || len(wamp.MustDict(wamp.CBOR, extra).Raw) > MaxAuthExtra {
-		return nil
+	if len(extra) == 0 || !s.Identity.ExtraIsPublic() || len(wamp.MustDict(wamp.CBOR, extra).Raw) > MaxAuthExtra {
+		return map[string]any{}
 	}
 	return extra
 }
@@ -37,20 +43,23 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 		if err != nil {
 			continue
 		}
-		args, kwargs, err := e.Payload.Decode()
-		if err != nil {
-			continue
-		}
 		said := map[string]any{
 			"time_ns": e.Stamp * 1000, "realm": a.caller.Realm, "publication": uint64(e.Publication), "topic": e.Topic,
 			"session_id": details["publisher"], "authid": details["publisher_authid"], "authrole": details["publisher_authrole"],
 			"args": nil, "kwargs": nil,
 		}
-		if args != nil {
+		p := e.Payload
+		args := wamp.Value{Format: p.Format, Raw: p.Args}
+		if _, isList := args.Elements(); isList {
 			said["args"] = args
+		} else if p.Args != nil { // encrypted
+			said["payload"] = args
+			for _, key := range []string{"enc_algo", "enc_key", "enc_serializer"} {
+				said[key] = details[key]
+			}
 		}
-		if kwargs != nil {
-			said["kwargs"] = kwargs
+		if p.Kwargs != nil {
+			said["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
 		}
 		list = append(list, said)
 	}

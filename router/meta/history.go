@@ -39,6 +39,9 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 		return m.eventsAfter(a, id, match, uri, filter)
 	}
 	if m.crossbar() {
+		if match == wamp.Exact && !m.broker.HasHistory(uri) {
+			return result{}, &cluster.Error{URI: errHistoryUnavailable, Message: "the topic " + uri + " has no eventHistory"}
+		}
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}
 	events, full := m.broker.History(a.caller, match, uri, filter)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -13,6 +14,9 @@ import (
 // GOODBYE.Reason, and message, which becomes part of GOODBYE.Details.
 func (a *arguments) killCommand(place int) (command, error) {
 	o := command{Do: doKill, Reason: wamp.CloseKilled}
+	if a.caller.Crossbar() {
+		o.Reason = session.CloseNormal
+	}
 	if v, ok := a.get(place, "reason"); ok {
 		reason, _ := v.Str()
 		if err := a.checkURI("reason", reason, wamp.Exact); err != nil {

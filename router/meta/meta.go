@@ -132,6 +132,9 @@ func (m *Meta) Call(caller *session.Session, procedure string, _ wamp.Dict, p wa
 	if err != nil {
 		return wamp.Payload{}, err
 	}
+	if r.args == nil && m.crossbar() {
+		r.args = []any{nil}
+	}
 	payload, err := wamp.NewPayload(caller.Format(), r.args, r.kwargs)
 	if err != nil {
 		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "the answer cannot be encoded in " + caller.Format().String() + ": " + err.Error()}

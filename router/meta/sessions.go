@@ -14,13 +14,13 @@ import (
 func Info(s *session.Session) *cluster.SessionInfo {
 	details := map[string]any{
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
-		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": s.Transport(),
+		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": s.PublicTransport(),
 	}
 	if s.Identity.Instance != "" {
 		details["instance"] = s.Identity.Instance
 	}
-	if extra := crossbarExtra(s); extra != nil {
-		details["authextra"] = extra
+	if s.Crossbar() {
+		details["realm"], details["authextra"] = s.Realm, crossbarExtra(s)
 	}
 	return &cluster.SessionInfo{
 		Realm: s.Realm, Session: s.ID, AuthID: s.Identity.AuthID, AuthRole: s.Identity.Role.Name,

@@ -2,6 +2,7 @@ package meta
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -11,6 +12,9 @@ func (a *arguments) scope(place int) (broker.Scope, error) {
 		return 0, err
 	}
 	scope, err := broker.ParseScope(name)
+	if err != nil && a.caller.Crossbar() {
+		return 0, &cluster.Error{URI: errTestament, Message: err.Error()}
+	}
 	if err != nil {
 		return 0, a.invalid("scope", "is wrong: %s", err)
 	}
@@ -50,6 +54,9 @@ func (m *Meta) addTestament(a *arguments) (result, error) {
 	}
 	if refusal := client.AddTestament(topic, payload, options, scope); refusal != nil {
 		return result{}, refusal
+	}
+	if m.crossbar() {
+		return single(client.LastTestament()), nil
 	}
 	return result{}, nil
 }

@@ -114,10 +114,12 @@ func (s *Session) ask(q *access.Question) *reply {
 	who := &s.Identity
 	about := map[string]any{
 		"realm": s.Realm, "session": uint64(s.ID), "authid": who.AuthID, "authrole": who.Role.Name,
-		"authmethod": who.Method, "authprovider": who.Provider, "transport": s.Transport(),
+		"authmethod": who.Method, "authprovider": who.Provider, "transport": s.PublicTransport(),
 	}
 	if who.ExtraIsPublic() && who.Extra != nil {
 		about["authextra"] = who.Extra
+	} else if s.Crossbar() {
+		about["authextra"] = map[string]any{}
 	}
 	answer := s.cfg.Authorizers.Ask(s.ctx, about, q)
 	s.cache.Put(q, answer)

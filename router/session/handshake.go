@@ -129,6 +129,8 @@ func (s *Session) welcome() wamp.Dict {
 	}
 	if len(s.Identity.Extra) > 0 {
 		details["authextra"] = s.Identity.Extra
+	} else if s.Crossbar() {
+		details["authextra"] = map[string]any{}
 	}
 	return wamp.MustDict(s.format, details)
 }

@@ -258,7 +258,7 @@ func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) 
 			if err := s.URIFits(m.URI); err != nil {
 				return s.abort(&Refusal{URI: wamp.ErrInvalidURI, Message: "GOODBYE: " + err.Error()}), false
 			}
-			return goodbye(wamp.CloseGoodbyeAndOut), false
+			return goodbye(s.farewellReason()), false
 		case Close:
 			return nil, false
 		}

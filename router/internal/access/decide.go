@@ -79,3 +79,14 @@ type Grant struct {
 	// Answer holds nil where permissions decided.
 	Answer *atomic.Pointer[Answer]
 }
+
+// CallContinues reports whether a call that a role was allowed to make may go on under its new rules.
+// An authorizer counts only if it is the one that allowed the call.
+func CallContinues(before, now *auth.Role, procedure string) bool {
+	r := Request{Action: auth.Call, URI: procedure}
+	var answer *Answer
+	if by := Decide(before, r, nil).Ask; by != nil {
+		answer = &Answer{By: *by, May: auth.Call}
+	}
+	return Decide(now, r, answer).Allows(auth.Call)
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const mayListen = "permissions: [{uri: a.news, allow: [subscribe]}]"
@@ -84,6 +85,7 @@ func TestCallOfRemovedPrincipalEnds(t *testing.T) {
 		s.must(s.backend.Register("a.slow", nil, func(*wamptest.Message) {
 			s.Declare(strings.Replace(documents(withAuthorizer), "authid: ann", "authid: bob", 1))
 		}))
+		s.backend.On(wamp.Interrupt, func(*wamptest.Message) {})
 		if got := s.status(http.MethodPost, "call/a.slow", "", asAnn); got != http.StatusBadGateway {
 			t.Errorf("status %d", got)
 		}
@@ -135,6 +137,23 @@ func TestEligibleOptionsOfThruway(t *testing.T) {
 			if got := in.take(); !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
+		}
+	})
+}
+
+// The role has an authorizer, but that has never allowed this call.
+func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
+	t.Parallel()
+	runSite(t, "permissions: [{uri: a.feed, allow: [call]}], "+withAuthorizer, func(t *testing.T, s *site) {
+		s.must(s.backend.Register("a.feed", nil, func(m *wamptest.Message) {
+			s.Declare(documents(withAuthorizer))
+			s.backend.YieldOptions(m, map[string]any{"progress": true}, "private")
+		}))
+		s.backend.On(wamp.Interrupt, func(*wamptest.Message) {})
+		ann := s.ann()
+		_, reply := ann.StartOptions("a.feed", map[string]any{"receive_progress": true}, func(m *wamptest.Message) { t.Errorf("got %v", m.Args) })
+		if _, err := ann.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("the call ended with %v", err)
 		}
 	})
 }

@@ -1,0 +1,80 @@
+package httpapi
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// lenient reports whether the body is read as the HTTP bridge of Crossbar.io reads it.
+func (q *request) lenient() bool { return q.uri == "" && q.realm.Access.Load().Crossbar() }
+
+// ignoredByCrossbar reports whether Crossbar.io ignores a field of the body: an unknown one, or one that
+// is false in Python. PHP writes an empty dictionary as []. The URI of the other operation is not
+// ignored, so that a signed call is no valid publication.
+func ignoredByCrossbar(key string, value wamp.Value) bool {
+	switch key {
+	case "procedure", "topic":
+		return false
+	case "args", "kwargs", "options":
+		if !value.Scalar() {
+			return empty(value.Raw)
+		}
+		return slices.ContainsFunc([]string{`""`, "0", "false"}, func(text string) bool { return text == string(value.Raw) })
+	}
+	return true
+}
+
+var audienceOptions = []string{"eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole"}
+
+// withAudienceLists returns the options with a list in place of each single session, name or role.
+func withAudienceLists(options wamp.Dict) wamp.Dict {
+	w := wamp.StartDict(wamp.JSON, nil)
+	for key, value := range options.All() {
+		if slices.Contains(audienceOptions, key) && value.Scalar() && !value.IsNull() {
+			value.Raw = slices.Concat([]byte("["), value.Raw, []byte("]"))
+		}
+		w.Value(key, value)
+	}
+	return w.Dict()
+}
+
+// crossbarWebhook reports whether a webhook asks for the event and the answer of Crossbar.io.
+func (q *request) crossbarWebhook() bool {
+	return q.isWebhook() && q.r.URL.Query().Get("format") == "crossbar"
+}
+
+// acceptsText reports whether the request is a webhook whose payload need not be JSON.
+func (q *request) acceptsText() bool {
+	return q.crossbarWebhook() || q.isWebhook() && q.realm.Access.Load().Crossbar()
+}
+
+// textWebhook returns the input for a webhook whose payload is passed on as text.
+func (q *request) textWebhook(body []byte) (*input, error) {
+	if !utf8.Valid(body) {
+		return nil, errors.New("the payload of the webhook is not text in UTF-8")
+	}
+	args, kwargs := []any{string(body)}, q.webhookKeywords()
+	if q.crossbarWebhook() {
+		public, _ := kwargs["headers"].(map[string]any)
+		headers := map[string]any{"Host": []any{q.r.Host}}
+		for name, value := range public {
+			headers[http.CanonicalHeaderKey(name)] = []any{value}
+		}
+		args, kwargs = []any{map[string]any{"body": args[0], "headers": headers}}, nil
+	}
+	payload, err := wamp.NewPayload(wamp.MessagePack, args, kwargs)
+	return &input{uri: q.uri, payload: payload}, err
+}
+
+// acceptWebhook answers a webhook as Crossbar.io does.
+func (q *request) acceptWebhook() {
+	q.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	q.r.LimitAnswer(q.w)
+	q.w.WriteHeader(http.StatusAccepted)
+	_, _ = io.WriteString(q.w, "OK")
+}

@@ -1,0 +1,83 @@
+package session
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// CloseNormal is the reason of GOODBYE with which Crossbar.io ends a session without a fault. Components
+// of Autobahn|Python treat others as an error.
+const CloseNormal = "wamp.close.normal"
+
+// farewellReason returns the reason in the answer to the client's GOODBYE.
+func (s *Session) farewellReason() string {
+	if s.Access != nil && s.Crossbar() {
+		return CloseNormal
+	}
+	return wamp.CloseGoodbyeAndOut
+}
+
+// CrossbarTransport is Transport with the fields of Crossbar.io. The headers become its
+// http_headers_received.
+func (s *Session) CrossbarTransport(headers http.Header) map[string]any {
+	info, about := s.Info(), s.Transport()
+	maps.Copy(about, map[string]any{
+		"channel_type": "tcp", "channel_framing": string(info.Protocol), "channel_id": map[string]any{},
+		"is_server": true, "is_secure": info.TLS != nil, "peer_cert": nil, "http_cbtid": nil,
+		"websocket_protocol": nil, "http_headers_received": nil,
+	})
+	if info.TLS != nil {
+		about["channel_type"] = "tls"
+	}
+	if info.Protocol == transport.WebSocket {
+		about["websocket_protocol"] = info.Subprotocol
+	}
+	if headers != nil {
+		about["http_headers_received"] = HeaderDetails(headers)
+	}
+	if peer, ok := info.Peer.(*net.TCPAddr); ok {
+		network := "tcp6"
+		if peer.IP.To4() != nil {
+			network = "tcp4"
+		}
+		about["peer"] = fmt.Sprintf("%s:%s:%d", network, peer.IP, peer.Port)
+	}
+	return about
+}
+
+// HeaderDetails returns HTTP headers as a dictionary, with names in lower case.
+func HeaderDetails(headers http.Header) map[string]any {
+	details := make(map[string]any, len(headers))
+	for name, values := range headers {
+		details[strings.ToLower(name)] = strings.ToValidUTF8(strings.Join(values, ", "), "?")
+	}
+	return details
+}
+
+// maxPublicHeader bounds a header that every replica stores for a session, in bytes.
+const maxPublicHeader = 256
+
+// PublicTransport returns the description of the connection for other clients, in the dialect of the
+// realm. It has no headers with credentials.
+func (s *Session) PublicTransport() map[string]any {
+	if !s.Crossbar() {
+		return s.Transport()
+	}
+	all := s.Info().Header
+	if all == nil {
+		return s.CrossbarTransport(nil)
+	}
+	public := http.Header{}
+	for _, name := range []string{"Origin", "User-Agent", "X-Forwarded-For"} {
+		if value := strings.Join(all.Values(name), ", "); value != "" {
+			public.Set(name, value[max(0, len(value)-maxPublicHeader):]) // proxies append the address that they saw
+		}
+	}
+	return s.CrossbarTransport(public)
+}

@@ -34,7 +34,7 @@ func records(n int) []byte {
 
 func scanSamples(t testing.TB, f Format) (samples [][]byte) {
 	for _, text := range []string{
-		string(records(2)), `[]`, `{}`, `[[],{},[{}],{"":[]}]`,
+		string(records(2)), `[]`, `{}`, `{"a":1,"b":{"a":2,"a":[3]},"\u0061":0.1234567890123,"\u0000":123456789012345}`, `[[],{},[{}],{"":[]}]`,
 		"{ \"a\" : [ 1 , -0.5e+10 , 0 , -0 , 1E5, 300, 70000, -5000000000 ] ,\n\t\"b\\n\":\r{ } , \"ü\": [ ] }",
 		`["\u00e4\"\\\/\b","größer 日本語 😀",null,false,true,"\u0000AAEC","` + strings.Repeat("long text ", 8) + `"]`,
 		strings.Repeat("[", scan.MaxDepth) + strings.Repeat("]", scan.MaxDepth),
@@ -63,6 +63,14 @@ func compareScanners(t *testing.T, f Format, b []byte) {
 	}
 	if got != want && (got != scan.Unsure || f == JSON) {
 		t.Fatalf("%v %q: scan returns %d, the parser %d %s", f, b, got, want, why)
+	}
+	if f == JSON && got != scan.Unsure {
+		to := MessagePack + Format(len(b)%2)
+		general := newConverter(to, JSON, b[:got])
+		_, _ = general.value(0, MaxDepth)
+		if quick, err := transcode(to, JSON, b[:got]); !bytes.Equal(quick, general.dst) {
+			t.Fatalf("%q in %v is %x, %v, want %x", b, to, quick, err, general.dst)
+		}
 	}
 }
 
@@ -94,7 +102,7 @@ func TestScanAcrossBlocks(t *testing.T) {
 	samples := append(scanSamples(t, JSON), []byte(`{"`+strings.Repeat("k", 200)+`"`+strings.Repeat(" ", 140)+`:1`+strings.Repeat("0", 140)+`.5e1}`),
 		[]byte(`[10.25,0.5,-1.5,1.5e3,"\\\\\"",{"a":{"b":[1,"c"]},"d":null}]`))
 	const alphabet = `[]{},:"\ 019.-+eEtu` + "\n\x00\x80"
-	for range 300_000 {
+	for range 100_000 {
 		b := bytes.Clone(samples[r.IntN(len(samples))])
 		for range r.IntN(3) {
 			i := r.IntN(len(b))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 )
 
@@ -16,6 +17,10 @@ func transcode(to, from Format, raw []byte) ([]byte, error) {
 	c := newConverter(to, from, raw)
 	if c == nil {
 		return nil, fmt.Errorf("%w: no serialization %d or %d", ErrUnrepresentable, from, to)
+	}
+	if from == JSON && to != JSON && len(raw) > 0 && (raw[0] == '[' || raw[0] == '{') && scan.JSON(raw, 0) == len(raw) {
+		c.fromCheckedJSON()
+		return c.dst, nil
 	}
 	next, why := c.value(jsonStart(from, raw), MaxDepth)
 	if why == "" && c.in.end(raw, next) != len(raw) {
@@ -32,13 +37,14 @@ const whyMore = "something follows the value"
 // converter writes values of one serialization in another, in one pass over the bytes. It takes more than
 // the checks of Decode let through: see mend.go.
 type converter struct {
-	in, out  syntax
-	from, to Format
-	b, dst   []byte
-	entries  []entry // of the maps that are being written, the innermost last
-	it       item
-	scratch  [9]byte // for the head of a list or map
-	inKey    bool    // a list or map that is a key is being written
+	in, out      syntax
+	from, to     Format
+	b, dst       []byte
+	entries      []entry // of the maps that are being written, the innermost last
+	it           item
+	scratch      [9]byte // for the head of a list or map
+	firstEntries [8]entry
+	inKey        bool // a list or map that is a key is being written
 }
 
 // entry is where an entry of a map stands in dst.
@@ -49,6 +55,7 @@ func newConverter(to, from Format, b []byte) *converter {
 	if c.in == nil || c.out == nil {
 		return nil
 	}
+	c.entries = c.firstEntries[:0]
 	c.dst = make([]byte, 0, len(b)+len(b)/8+16)
 	return c
 }

@@ -127,7 +127,8 @@ func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	if n := len(next.ActiveChanges); n > 0 && next.ActiveChanges[n-1].ToStamp == to.Stamp {
 		e.Cause = next.ActiveChanges[n-1].Cause
 	}
-	if !listed(next.Callees, *from) {
+	// A lost router's callee is replaced before it leaves the list.
+	if !listed(next.Callees, *from) || e.Cause == "" || e.Cause == v1alpha1.CauseRouterLost {
 		e.measured, e.Milliseconds = true, h.duration(e)
 	}
 }

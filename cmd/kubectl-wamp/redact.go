@@ -43,7 +43,7 @@ func redact(v any) {
 			switch key {
 			case "env", "headers", "httpHeaders":
 				redactValues(item)
-			case "url", "endpoint":
+			case "url", "endpoint", "discoveryURL":
 				v[key] = redactURL(fmt.Sprint(item))
 			default:
 				redact(item)

@@ -67,6 +67,9 @@ and the documents, so run it where the router will run.`,
 			for _, ignored := range docs.Ignored {
 				fmt.Fprintln(cmd.OutOrStdout(), ignored)
 			}
+			if docs.Refused > 0 {
+				return fmt.Errorf("%s would not be served", count(docs.Refused, "document"))
+			}
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
 			}

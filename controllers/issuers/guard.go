@@ -3,9 +3,11 @@ package issuers
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"syscall"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -42,6 +44,9 @@ func guardProxy(proxy proxyFunc, lookup func(ctx context.Context, network, host 
 		if via == nil || err != nil {
 			return nil, err
 		}
+		if host := r.URL.Hostname(); numericHost.MatchString(host) && net.ParseIP(host) == nil {
+			return nil, fmt.Errorf("the host %q is neither a name nor an IP address in its standard form", host)
+		}
 		// In some networks only the proxy resolves public names, so a failed look-up is no refusal.
 		ctx, cancel := context.WithTimeout(r.Context(), readTimeout/5)
 		defer cancel()
@@ -54,3 +59,6 @@ func guardProxy(proxy proxyFunc, lookup func(ctx context.Context, network, host 
 		return via, nil
 	}
 }
+
+// numericHost matches hosts that a proxy may read as an IPv4 address, such as 2130706433 and 0x7f.1.
+var numericHost = regexp.MustCompile(`(?i)(^|\.)([0-9]+|0x[0-9a-f]*)\.?$`)

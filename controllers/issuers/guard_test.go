@@ -28,3 +28,12 @@ func TestAddressGuard(t *testing.T) {
 		}
 	}
 }
+
+func TestProxyGetsNoOtherSpellingOfAnAddress(t *testing.T) {
+	proxy := guardProxy(http.ProxyURL(&url.URL{Host: "proxy.test"}), func(context.Context, string, string) ([]netip.Addr, error) { return nil, nil })
+	for host, allowed := range map[string]bool{"2130706433": false, "0x7f.1": false, "0177.0.0.1.": false, "1.issuer.test": true, "192.0.2.1": true} {
+		if _, err := proxy(&http.Request{URL: &url.URL{Host: host}}); (err == nil) != allowed {
+			t.Errorf("%s: %v", host, err)
+		}
+	}
+}

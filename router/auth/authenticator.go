@@ -221,6 +221,9 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 			return nil, errors.New("its answer is neither the name of a role nor a dictionary")
 		}
 	}
+	if reason := answer["error"]; answer["allow"] == false || reason != nil && reason != "" && reason != false {
+		return nil, denied()
+	}
 	realm, err := r.joinedRealm(by, method, a, answer["realm"])
 	if err != nil {
 		return nil, err

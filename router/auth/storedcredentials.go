@@ -40,7 +40,7 @@ func readCredentials(answer map[string]any, method string) (c storedCredentials,
 	if err != nil || c.ticket != "" || c.cra != nil || c.keys != nil {
 		return c, err
 	}
-	for _, field := range slices.Concat(credentialFields[Ticket], credentialFields[Cryptosign]) {
+	for _, field := range slices.Concat(credentialFields[Ticket], credentialFields[Cryptosign], []string{"stored-key", "server-key"}) {
 		value, has := answer[field]
 		if has && (value != nil || slices.Contains(credentialFields[method], field)) {
 			return c, fmt.Errorf("its answer has a field %s that the client cannot prove by %s: leave it out if the authenticator has verified the client", field, method)

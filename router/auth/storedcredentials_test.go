@@ -59,6 +59,10 @@ func TestClientsProveWhatTheAuthenticatorStores(t *testing.T) {
 		{Ticket, nil, fields{"pubkey": own}, failed},
 		{Ticket, nil, fields{"pubkey": nil}, in},
 		{Ticket, nil, fields{"authid": int64(7)}, failed},
+		{Ticket, nil, fields{"allow": false}, denied},
+		{Ticket, nil, fields{"error": "wrong"}, denied},
+		{Ticket, nil, fields{"allow": true, "error": nil}, in},
+		{Ticket, nil, fields{"stored-key": "ab", "server-key": "ab"}, failed},
 		{Anonymous, nil, fields{"secret": "hush"}, failed},
 	} {
 		c.answer["role"] = "user"

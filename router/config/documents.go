@@ -34,6 +34,8 @@ type Documents struct {
 	// Ignored has the parts of the documents that have no effect on a router, with file and line,
 	// such as most of a WampCluster.
 	Ignored []string
+	// Refused is how many of them lack the consent of another namespace.
+	Refused int
 	// Unknown has the fields of procedures that this version of the router does not support. They
 	// have no effect.
 	Unknown []string

@@ -27,6 +27,7 @@ func (p *parser) enforceGrants() {
 		}
 		if err != nil {
 			refused[d.object] = true
+			p.docs.Refused++
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: %s is not served: %v", d.path, d.doc.Line, nameOf(d.doc), err))
 		}
 	}

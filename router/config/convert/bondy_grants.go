@@ -61,7 +61,7 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 		role.Permissions = append(role.Permissions, p)
 	}
 	// A wide grant did not include these, which end the sessions and registrations of others.
-	for _, procedure := range []string{"wamp.session.kill", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber"} {
+	for _, procedure := range []string{"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber"} {
 		r.deny(&role, procedure)
 	}
 	r.addRole(name, role)

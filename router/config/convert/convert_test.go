@@ -116,9 +116,9 @@ func TestCrossbar(t *testing.T) {
 			text: node(user+`, {"name": "anonymous"}`, `{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {"ws": {"type": "websocket"},
 				"hooks/git": {"type": "webhook", "realm": "shop", "role": "user", "options": {"topic": "com.shop.pushed", "github_secret": "signs"}},
 				"open": {"type": "webhook", "realm": "shop", "role": "anonymous", "options": {"topic": "com.shop.opened"}}}}`, ""),
-			want: []string{"http: {}", "The path /hooks/git is /shop/publish/com.shop.pushed?webhook=hooks-git-webhook here.",
+			want: []string{"http: {}", "The path /hooks/git is /shop/publish/com.shop.pushed?webhook=hooks-git-webhook&format=crossbar here.",
 				"authid: hooks-git-webhook", "scheme: GitHub", "uri: com.shop.pushed", "hooks-git-webhook: signs",
-				"The path /open is /shop/publish/com.shop.opened?webhook here.", "Events of /open have the payload and the headers as arguments"},
+				"The path /open is /shop/publish/com.shop.opened?webhook&format=crossbar here."},
 			not: []string{"Without counterpart"},
 		},
 		"permissions in YAML 1.1": {

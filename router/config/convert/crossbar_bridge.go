@@ -53,7 +53,7 @@ func (b *bridge) address(r *realm) string {
 	if b.secret != "" {
 		address += "=" + url.QueryEscape(b.key)
 	}
-	return address
+	return address + "&format=crossbar"
 }
 
 // open converts a path of the HTTP bridge: it is the same for all requests to a realm.
@@ -65,9 +65,6 @@ func (c *crossbar) open(b bridge) {
 	}
 	r.Spec.HTTP = &v1alpha1.HTTPAccess{}
 	r.warn("spec.http", "The path %s is %s here.", b.path, b.address(r))
-	if b.topic != "" {
-		r.warn("spec.http", "Events of %s have the payload and the headers as arguments, not as one dictionary.", b.path)
-	}
 	switch {
 	case b.secret != "":
 		c.signature(r, b)

@@ -62,6 +62,7 @@ func nexusRealm(r *realm, from *value) {
 		r.note(r.nextRole()+".permissions["+strconv.Itoa(len(permissions))+"]", "not in nexus")
 		r.addRole(role, v1alpha1.Role{Permissions: append(permissions,
 			v1alpha1.Permission{URI: "wamp.registration.remove_callee", Match: v1alpha1.PatternExact, Allow: nothing},
+			v1alpha1.Permission{URI: "wamp.session.rebalance", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.registration.switchover", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.subscription.remove_subscriber", Match: v1alpha1.PatternExact, Allow: nothing},
 		)})

@@ -154,6 +154,7 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it.
 	Order *Order
 
+	since     time.Time // when it first had to wait for memory
 	described bool
 }
 

@@ -117,6 +117,7 @@ type routing struct {
 	lost         int              // how often the call was lost with a callee
 	number       uint64           // the number that it was sent with before it was returned
 	place        *place           // set if it has waited
+	held         time.Duration    // how much of its hold it used while it waited for memory
 	lacks        Waiter           // the memory that it needs, after refusedMemory
 	procedureURI string           // a copy of the URI that outlives the frame
 	progress     *progressiveCall // for progressive calls
@@ -148,7 +149,7 @@ func newCalls(self *registry.Member, t *registry.Table, c clock, pending func(fu
 // its procedure. The answer goes to c.Caller, perhaps before Call returns.
 //
 // It returns a Waiter if the call must be copied and there is no memory. The caller must wait for it
-// and call Call again with the same c.
+// and call Call again with the same c. A call that finds no memory for long is answered with an error.
 func (r *Realm) Call(c *Call) Waiter {
 	x := r.node.calls
 	route := r.routing(c)
@@ -164,10 +165,25 @@ func (r *Realm) Call(c *Call) Waiter {
 	if departing != nil {
 		departing.RUnlock()
 	}
-	if sent || route.lacks != nil {
-		return route.lacks
+	if sent {
+		return nil
 	}
-	return x.wait(route)
+	now := x.clock.Now()
+	if c.since.IsZero() {
+		c.since = now
+	}
+	waited, room := now.Sub(c.since), route.lacks
+	if room == nil {
+		if waited > 0 && x.resolve(&route) == nil {
+			route.held = waited
+		}
+		room = x.wait(route)
+	}
+	if room != nil && waited > routeWait+time.Second { // the dealer ends the wait before, and names the limit
+		route.fail(wamp.ErrUnavailable, "there is no memory for a copy of the call")
+		return nil
+	}
+	return room
 }
 
 func (r *Realm) routing(c *Call) routing {

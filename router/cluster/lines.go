@@ -173,6 +173,7 @@ func (w *waitingRoom) enter(r *routing) {
 	if r.place == nil {
 		r.place = &place{room: w, order: r.order, timeout: r.timeout}
 		r.place.Order, r.place.Since = cmp.Or(r.number, w.x.last.Add(1)), w.now
+		r.place.AddAbsent(r.held)
 		if r.lost == 0 && len(r.skip.Tried) == 0 {
 			r.place.Order |= undelivered
 		}

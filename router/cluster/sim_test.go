@@ -75,6 +75,7 @@ func TestSimulation(t *testing.T) {
 func TestSimulationSeedsThatFailed(t *testing.T) {
 	t.Parallel()
 	for seed, fault := range map[uint64]string{
+		21:     "the wait for memory did not count for the hold of a call",
 		306385: "an owner gave a place before a healed split had met as a whole",
 		309499: "a member was forgotten on an old word of gossip, in the step in which its links broke",
 		459358: "a member that had just been met was a witness that another one is gone",

@@ -58,6 +58,9 @@ func (c *Call[T]) Absent(now time.Time) time.Duration {
 	return c.absent
 }
 
+// AddAbsent counts time without a callee that the call spent outside of a line.
+func (c *Call[T]) AddAbsent(d time.Duration) { c.absent += d }
+
 // Line contains the waiting calls of one procedure. The zero value is empty. It is not safe for
 // concurrent use.
 type Line[T any] struct{ lanes []*lane[T] }

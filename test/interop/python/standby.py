@@ -46,6 +46,8 @@ async def main():
     url = urlparse(CONFIG['urls'][0])
     if url.scheme == 'tcp':
         factory = WampRawSocketClientFactory(session, serializer=JsonSerializer())
+        if not hasattr(factory.protocol, 'transport_details'):  # Debian's Autobahn 22 fails at WELCOME without it
+            factory.protocol.transport_details = None
     else:
         factory = WampWebSocketClientFactory(session, url=url.geturl(), serializers=[JsonSerializer()])
     await asyncio.get_running_loop().create_connection(factory, url.hostname, url.port)

@@ -53,7 +53,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 			case details["authmethod"] == "ticket" && details["ticket"] != password, details["authmethod"] == "cryptosign" && extra["pubkey"] != key:
 				return nil
 			}
-			return map[string]any{"role": "user", "secret": password, "extra": map[string]any{"floor": 3}}
+			return map[string]any{"role": "user", "secret": password, "pubkey": key, "extra": map[string]any{"floor": 3}}
 		})
 		const nobody = "com.example.error.no_such_user"
 		for i, c := range []struct {

@@ -184,15 +184,15 @@ func TestWhatCannotBeChanged(t *testing.T) {
 	} {
 		patch := client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"`+field+`":`+value+`}}`))
 		g.Expect(admin.Patch(t.Context(), procedure.DeepCopy(), patch)).To(MatchError(
-			ContainSubstring(field + " cannot be changed: delete this WampProcedure and create it anew")))
+			MatchRegexp("spec." + field + ": .*field is immutable: delete and recreate the WampProcedure")))
 		if field != "uri" && field != "match" {
 			g.Expect(admin.Patch(t.Context(), realm.DeepCopy(), patch)).To(MatchError(
-				ContainSubstring(field + " cannot be changed: delete this WampRealm and create it anew")))
+				MatchRegexp("spec." + field + ": .*field is immutable: delete and recreate the WampRealm")))
 		}
 	}
 	// The cluster's namespace written out is another reference, and is refused as well.
 	patch := client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"clusterRef":{"namespace":"`+namespace+`"}}}`))
-	g.Expect(admin.Patch(t.Context(), procedure.DeepCopy(), patch)).To(MatchError(ContainSubstring("clusterRef cannot be changed")))
+	g.Expect(admin.Patch(t.Context(), procedure.DeepCopy(), patch)).To(MatchError(MatchRegexp("clusterRef.*field is immutable")))
 
 	procedure.Spec.Invoke, procedure.Spec.Standbys = v1alpha1.InvokeFirst, ptr.To[int32](2)
 	procedure.Spec.Enforcement = v1alpha1.EnforceOverride

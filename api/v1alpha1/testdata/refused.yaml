@@ -28,7 +28,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{is
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-unknown-role, annotations: {says: "an entry of tokens has a role that this realm does not have"}}
+metadata: {name: token-unknown-role, annotations: {says: "the role of each entry of tokens must be listed in roles"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp, role: b}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -59,17 +59,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: "com.example#add"}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: trailing-dot, annotations: {says: "spec.uri|must be a URI of components"}}
+metadata: {name: trailing-dot, annotations: {says: "spec.uri|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: leading-dot, annotations: {says: "spec.uri|must be a URI of components"}}
+metadata: {name: leading-dot, annotations: {says: "spec.uri|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: .com.example}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: no-uri, annotations: {says: "spec.uri|must be a URI of components"}}
+metadata: {name: no-uri, annotations: {says: "spec.uri|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: ""}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -234,12 +234,12 @@ spec: {clusterRef: {name: ""}, realm: realm1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: anonymous-nobody, annotations: {says: "anonymous.role names no role of this realm"}}
+metadata: {name: anonymous-nobody, annotations: {says: "anonymous.role must be listed in roles"}}
 spec: {clusterRef: {name: demo}, realm: realm1, anonymous: {role: guest}, roles: [{name: other}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: anonymous-no-roles, annotations: {says: "add that role to roles, or write the name of one that is there"}}
+metadata: {name: anonymous-no-roles, annotations: {says: "anonymous.role must be listed in roles"}}
 spec: {clusterRef: {name: demo}, realm: realm1, anonymous: {role: guest}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -279,7 +279,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: exact-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: exact, must be a URI of components"}}
+metadata: {name: exact-pattern, annotations: {says: "spec.roles[0].permissions[0]|with match: exact, must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com., allow: [call]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -299,7 +299,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, trustLevel: -1
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: principal-role, annotations: {says: "a principal has a role that this realm does not have"}}
+metadata: {name: principal-role, annotations: {says: "the role of each principal must be listed in roles"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: b, ticket: {secretRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -419,7 +419,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticato
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: authenticator-iterations, annotations: {says: "spec.authenticators[0].wampcra.iterations|must be a number of iterations from 100"}}
+metadata: {name: authenticator-iterations, annotations: {says: "spec.authenticators[0].wampcra.iterations|must be between 100 and"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [wampcra], procedure: com.a, wampcra: {iterations: 10}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -454,12 +454,12 @@ spec: {partitionPolicy: majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: this-name-is-a-good-deal-too-long-for-all-that-hangs-on-it, annotations: {only: server, says: "write a name of at most 40 characters"}}
+metadata: {name: this-name-is-a-good-deal-too-long-for-all-that-hangs-on-it, annotations: {only: server, says: "must be a name of at most 40 characters"}}
 spec: {}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: 1st.cluster, annotations: {only: server, says: "write a name of lower-case letters, digits and '-' that begins with a letter"}}
+metadata: {name: 1st.cluster, annotations: {only: server, says: "must be a name of lower-case letters, digits and '-' that begins with a letter"}}
 spec: {}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -589,7 +589,7 @@ spec: {limits: {messageSize: 1Ki, outboundHard: 64Ki}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: hard-below-message, annotations: {says: "spec.limits|or the largest messages could reach nobody"}}
+metadata: {name: hard-below-message, annotations: {says: "spec.limits|must not be below messageSize"}}
 spec: {limits: {outboundHard: 8Mi}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -729,12 +729,12 @@ spec: {service: {ipFamilyPolicy: Both}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: two-certificates, annotations: {says: "spec.listener.tls|write either secretName"}}
+metadata: {name: two-certificates, annotations: {says: "spec.listener.tls|exactly one of secretName"}}
 spec: {listener: {tls: {secretName: s, certificate: {issuerRef: {name: ours}}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-certificate, annotations: {says: "spec.listener.tls|write either secretName"}}
+metadata: {name: no-certificate, annotations: {says: "spec.listener.tls|exactly one of secretName"}}
 spec: {listener: {tls: {}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -904,7 +904,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-timeout, annotations: {says: "spec.http.timeout|must be a duration from 1ms"}}
+metadata: {name: http-timeout, annotations: {says: "spec.http.timeout|must be a duration between 1ms"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", timeout: 0s}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -934,7 +934,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: grant-procedure, annotations: {says: "spec.authGrants[0].procedure|must be a URI of components"}}
+metadata: {name: grant-procedure, annotations: {says: "spec.authGrants[0].procedure|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1, authGrants: [{procedure: a., namespaces: [a]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -59,6 +59,7 @@ func (r *reader) request(ctx context.Context, path string) (*http.Response, erro
 	if err != nil {
 		return nil, err
 	}
+	request.Host = "localhost" // a forwarded port ends at the loopback address of the pod
 	request.Header.Set("Authorization", "Bearer "+r.token)
 	response, err := r.client.Do(request)
 	if err != nil {

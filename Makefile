@@ -62,7 +62,7 @@ test-unit: ## Run the part of make test that needs no API server
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector
-	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 -skip 'TestSimulation|ManyMembers' \
+	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -skip 'TestSimulation|ManyMembers' \
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 
 .PHONY: test-large

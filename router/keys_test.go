@@ -93,7 +93,7 @@ func lateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, c
 // The replicas take each step at a time of their own. Afterwards a replica with the new key can
 // join, and one with the old key cannot.
 func TestKeysAreReplacedUnderLoad(t *testing.T) {
-	t.Parallel()
+	// Not parallel: other tests can delay heartbeats until a link is closed.
 	old, fresh := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210")
 	dev, files := startKeyed(t, 3, old)
 	for i := range 3 {

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	testrun.Parallel(8)
+	testrun.Parallel(6)
 	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
 	// within the timeout of a connection.
 	goleak.VerifyTestMain(looptest.Main{M: m}, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))

@@ -5,21 +5,24 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
-	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 // A publisher is slowed to the pace of a subscriber that takes its time, on whatever replica that is:
 // it loses no event and is not dropped.
 func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 	t.Parallel()
-	for _, replicas := range []int{1, 3} {
-		dev := start(t, replicas, func(c *router.DevConfig) {
-			c.Limits = transport.Config{SoftLimit: 256 << 10, HardLimit: 16 << 20, MaxMessage: 1 << 20}
-		})
+	limit := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.OutboundSoft, c.Limits.OutboundHard = ptr(resource.MustParse("256Ki")), ptr(resource.MustParse("16Mi"))
+		c.Limits.MessageSize = ptr(resource.MustParse("1Mi"))
+	}
+	routertest.Everywhere(t, routertest.Config{Configure: limit}, func(t *testing.T, c *routertest.Cluster) {
 		const events, size = 600, 64 << 10
-		subscriber, publisher := join(t, dev, 1), join(t, dev, 0)
+		subscriber, publisher := c.Join(1), c.Join(0)
 		all := make(chan struct{})
 		got := 0
 		if _, err := subscriber.Subscribe("com.example.topic", func(*wamptest.Message) {
@@ -41,7 +44,7 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 		select {
 		case <-all:
 		case <-time.After(patience):
-			t.Errorf("%d replicas: %d of %d events", replicas, got, events)
+			t.Errorf("%d of %d events", got, events)
 		}
-	}
+	})
 }

@@ -58,7 +58,7 @@ func run(m *testing.M) int {
 		fmt.Println("skipped: KUBEBUILDER_ASSETS does not name a folder with etcd and kube-apiserver; `make test-operator` builds both")
 		return 0
 	}
-	testrun.Parallel(10)
+	testrun.Parallel(6)
 	// Trade memory for processor time, here and in the API server.
 	debug.SetGCPercent(300)
 	if err := os.Setenv("GOGC", "300"); err != nil {
@@ -144,7 +144,7 @@ type world struct {
 	gone sync.Map
 	// looks is how often the Kubernetes of the test has looked around.
 	looks atomic.Int64
-	// resync of the operator; half a second when it is 0. retry bounds the time between two tries of what
+	// resync of the operator; a second when it is 0. retry bounds the time between two tries of what
 	// fails; a second when it is 0.
 	resync, retry time.Duration
 	// transport, when there, sees what the operator asks the API server.
@@ -188,7 +188,7 @@ func newQuietWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{WithT: NewWithT(t), t: t, ctx: t.Context(), namespace: newNamespace(t, nil), routers: newRouters(t)}
 	w.SetDefaultEventuallyTimeout(patient)
-	w.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
+	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
 	w.SetDefaultConsistentlyPollingInterval(100 * time.Millisecond)
 	return w
 }
@@ -219,7 +219,7 @@ func (w *world) startOperator(more ...string) {
 		Ownership:          w.ownership,
 		Scaler:             w.scaler,
 		SkipNameValidation: true,
-		Resync:             cmp.Or(w.resync, 500*time.Millisecond),
+		Resync:             cmp.Or(w.resync, time.Second),
 		Retry:              cmp.Or(w.retry, time.Second),
 		LocalIssuers:       true,
 		ReadIssuers:        cmp.Or(w.readIssuers, 100*time.Millisecond),

@@ -3,6 +3,8 @@ package testrun
 
 import (
 	"flag"
+	"runtime/debug"
+	"slices"
 	"strconv"
 )
 
@@ -14,6 +16,10 @@ func Parallel(n int) {
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" || f.Name == "test.fuzz" })
 	if given {
 		return
+	}
+	// With the race detector tests compute more and wait less.
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		n = max(1, n/2)
 	}
 	if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
 		panic(err)

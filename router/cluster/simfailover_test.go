@@ -243,7 +243,7 @@ func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(200) {
-				w := playFailover(seed, majority(simTrouble{split: 3 * time.Second, pause: 3 * time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				w := playFailover(seed, majority(simTrouble{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second}), func(w *simWorld) { w.net.flaw = flaw })
 				if err := w.net.failed; err != nil && strings.Contains(err.Error(), "both get calls") {
 					t.Logf("seed %d: %v", seed, err)
 					return

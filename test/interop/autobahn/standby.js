@@ -1,7 +1,13 @@
 // A callee of Autobahn|JS with default options: node standby.js CONFIG. Package test/chaos/autobahn describes
 // CONFIG, the arguments of a call and the lines that are printed.
 'use strict';
-globalThis.WebSocket ??= require('ws').WebSocket;
+// Autobahn does not listen for errors, so with ws a refused connection would end the process.
+globalThis.WebSocket ??= class extends require('ws').WebSocket {
+  constructor(...args) {
+    super(...args);
+    this.on('error', () => {});
+  }
+};
 console.warn = () => {};
 const autobahn = require('autobahn');
 const crypto = require('crypto');
@@ -21,10 +27,12 @@ async function answer(uri, [, waitMs, blockMs]) {
   return config.number;
 }
 
-// register resolves after the first attempt. A refused callee goes on trying, as the standby of single does.
+// register resolves after the first attempt. A refused or revoked callee goes on trying, as the standby of
+// single does.
 async function register(session, uri, invoke) {
   try {
-    await session.register(uri, (args) => answer(uri, args), { invoke });
+    const registration = await session.register(uri, (args) => answer(uri, args), { invoke });
+    registration.on_unregister.then(() => register(session, uri, invoke));
   } catch {
     sleep(100).then(() => session.isOpen && register(session, uri, invoke));
   }

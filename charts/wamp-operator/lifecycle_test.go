@@ -68,7 +68,7 @@ func (r *release) node(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(50 * time.Millisecond):
+		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }
@@ -139,6 +139,10 @@ func (r *release) helm(args ...string) error {
 // output runs helm in the release's namespace, unless args name another one, and gives what it printed.
 func (r *release) output(args ...string) (string, error) {
 	r.t.Helper()
+	if args[0] == "install" || args[0] == "upgrade" {
+		// Reading the server's schema is most of helm's work, and TestServerTakesIt validates strictly.
+		args = append(slices.Clone(args), "--disable-openapi-validation")
+	}
 	command := exec.CommandContext(r.t.Context(), os.Getenv("HELM"), append([]string{"--namespace", releaseNamespace}, args...)...)
 	command.Env = append(os.Environ(), "KUBECONFIG="+r.kubeconfig)
 	var out bytes.Buffer

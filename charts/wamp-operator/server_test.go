@@ -37,6 +37,10 @@ var started = sync.OnceValues(start)
 
 func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard())
+	// helm runs hundreds of times: trade its memory, and the API server's, for processor time.
+	if err := os.Setenv("GOGC", "400"); err != nil {
+		panic(err)
+	}
 	code := m.Run()
 	if os.Getenv("KUBEBUILDER_ASSETS") != "" {
 		if s, err := started(); err == nil {
@@ -159,6 +163,9 @@ func TestServerTakesIt(t *testing.T) {
 	for name, sets := range combinations {
 		t.Run(name, func(t *testing.T) {
 			args := []string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}
+			if name != "defaults" {
+				args = append(args, "--set", "crds.install=false") // the same each time, and slow to validate
+			}
 			for _, set := range sets {
 				args = append(args, "--set-json", set)
 			}

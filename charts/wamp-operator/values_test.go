@@ -136,6 +136,9 @@ var rendered = map[string][]*unstructured.Unstructured{}
 // text renders one object as YAML; nothing when there is none.
 func text(t *testing.T, object string, flags ...string) string {
 	t.Helper()
+	if !strings.HasPrefix(object, "CustomResourceDefinition ") {
+		flags = append([]string{"--set", "crds.install=false"}, flags...) // they are most of the work
+	}
 	objects, known := rendered[strings.Join(flags, " ")]
 	if !known {
 		out, err := helm(t, append([]string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}, flags...)...)

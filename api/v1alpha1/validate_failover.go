@@ -31,14 +31,14 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	}
 	within := func(name string, d *metav1.Duration, least, most time.Duration, bounds string) {
 		if d != nil && (d.Duration < least || d.Duration > most) {
-			errs = append(errs, field.Invalid(path.Child(name), d.Duration.String(), "must be a duration from "+bounds))
+			errs = append(errs, field.Invalid(path.Child(name), d.Duration.String(), "must be a duration between "+bounds))
 		}
 	}
-	within("unreachableAfter", f.UnreachableAfter, 2*time.Second, time.Hour, "2s to 1h, for example 3s")
-	within("unresponsiveAfter", f.UnresponsiveAfter, time.Second, time.Hour, "1s to 1h, for example 10s")
-	within("returnWithin", f.ReturnWithin, 0, 5*time.Minute, "0s to 5m, for example 5s")
-	within("failbackAfter", f.FailbackAfter, 0, 720*time.Hour, "0s to 720h, for example 30s")
-	within("finishWithin", f.FinishWithin, 100*time.Millisecond, 5*time.Minute, "100ms to 5m, for example 20s")
+	within("unreachableAfter", f.UnreachableAfter, 2*time.Second, time.Hour, "2s and 1h, for example 3s")
+	within("unresponsiveAfter", f.UnresponsiveAfter, time.Second, time.Hour, "1s and 1h, for example 10s")
+	within("returnWithin", f.ReturnWithin, 0, 5*time.Minute, "0s and 5m, for example 5s")
+	within("failbackAfter", f.FailbackAfter, 0, 720*time.Hour, "0s and 720h, for example 30s")
+	within("finishWithin", f.FinishWithin, 100*time.Millisecond, 5*time.Minute, "100ms and 5m, for example 20s")
 	if n := f.MaxAttempts; n != nil && (*n < 1 || *n > maxAttempts) {
 		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "must be between 1 and 16"))
 	}

@@ -121,7 +121,7 @@ func TestValidateLengths(t *testing.T) {
 		t.Errorf("a URI of %d characters is refused: %v", MaxURILength, err)
 	}
 	p.Spec.URI += "x"
-	if err := p.Validate(); err == nil || !strings.Contains(err.Error(), "write at most 255") {
+	if err := p.Validate(); err == nil || !strings.Contains(err.Error(), "must have at most 255") {
 		t.Errorf("a URI of %d characters: %v", MaxURILength+1, err)
 	}
 }

@@ -58,10 +58,10 @@ func TestCredentialMistakes(t *testing.T) {
 	for _, c := range []struct{ password, args, want string }{
 		{"", "scram alice", "write the password to standard input"},
 		{"x", "scram", "needs the authid of one principal"},
-		{"x", "scram alice --kdf scrypt", "write one of argon2id13, pbkdf2"},
-		{"x", "scram alice --kdf pbkdf2 --iterations 1", "from 4096 to 10000000 for pbkdf2"},
-		{"x", "wampcra alice --iterations 1", "from 100 to 10000000"},
-		{"x", "wampcra alice --role -x", "write a role name"},
+		{"x", "scram alice --kdf scrypt", "must be one of argon2id13, pbkdf2"},
+		{"x", "scram alice --kdf pbkdf2 --iterations 1", "between 4096 and 10000000 for pbkdf2"},
+		{"x", "wampcra alice --iterations 1", "between 100 and 10000000"},
+		{"x", "wampcra alice --role -x", "must be a role name"},
 	} {
 		secret, _, err := makeCredential(t, c.password, strings.Fields(c.args)...)
 		if err == nil || !strings.Contains(err.Error(), c.want) || secret != "" {

@@ -1,6 +1,6 @@
-# What docs/api.md leaves out: lists, and what routers report to the operator.
+# What docs/api.md leaves out: lists, and what routers read and report, which is no resource.
 processor:
-  ignoreTypes: ["List$", "^Router(Activ|Callee|Compression|Documents|Figures|Limits|Link|Load|LongPoll|Lookup|Peers|Procedure|Proxy|Realm|Replica|Rotation|Session|State|Times|Topic|WebSocket)"]
+  ignoreTypes: ["List$", "[.]Router"]
   ignoreFields: ["TypeMeta$"]
 render:
   kubernetesVersion: "1.36"

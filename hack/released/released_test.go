@@ -80,6 +80,7 @@ func missing(file string, released, now []string) (gone []string) {
 	known := map[string]bool{}
 	for _, line := range now {
 		known[line] = true
+		known[strings.Replace(line, `,omitempty"`, `"`, 1)] = true // a required field may become optional
 	}
 	for _, line := range released {
 		if !known[line] {

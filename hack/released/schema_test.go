@@ -55,8 +55,10 @@ var (
 
 // relaxed are rules that replaced released ones and accept more.
 var relaxed = []string{
-	// A ServiceAccount is a credential too.
-	"has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount)",
+	// A ServiceAccount and signatures are credentials too.
+	"has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount) || has(self.http)",
+	// url was required, and can come from a Secret instead.
+	"has(self.url) != has(self.urlSecretRef)",
 	// allowedOrigins accepts file:// too.
 	`self.all(o, o == '*' || o == 'null' || o == 'file://' || o.matches('^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\\s]+$'))`,
 }

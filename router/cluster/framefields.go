@@ -78,8 +78,8 @@ func (f *frame) ticket() waiting.Ticket {
 	return waiting.Ticket{Calls: int(f.call), Bytes: int(f.seq), Waited: time.Duration(f.epoch), Reason: f.reason, Settles: f.credited}
 }
 
-func creditFrame(via *backlog.Via, key gateKey, c grant) *frame {
+func creditFrame(via *backlog.Via, key gateKey, c gateCredit) *frame {
 	return &frame{via: via, kind: frameCredit, procedure: uint64(key.procedure), stamp: key.stamp, reason: c.Reason, call: uint64(c.Calls)}
 }
 
-func (f *frame) credit() grant { return grant{Calls: int(f.call), Reason: f.reason} }
+func (f *frame) credit() gateCredit { return gateCredit{Calls: int(f.call), Reason: f.reason} }

@@ -31,7 +31,7 @@ type gate struct {
 	removed bool
 }
 
-type grant = waiting.Credit[*registry.Member]
+type gateCredit = waiting.Credit[*registry.Member]
 
 // roomer is what the dealer's callees add to Callee.
 type roomer interface {
@@ -97,7 +97,7 @@ func (x *calls) admit(p *registry.Procedure, e *registry.Entry, r *routing, orig
 }
 
 // askGate passes the ticket of a member to the gate of a callee here. The result is that of grant.
-func (x *calls) askGate(via *backlog.Via, key gateKey, from *registry.Member, t waiting.Ticket) grant {
+func (x *calls) askGate(via *backlog.Via, key gateKey, from *registry.Member, t waiting.Ticket) gateCredit {
 	for {
 		var g *gate
 		x.gates.byKey.Update(key, func(found *gate, ok bool) (*gate, bool) {
@@ -121,7 +121,7 @@ func (x *calls) askGate(via *backlog.Via, key gateKey, from *registry.Member, t 
 
 // grant sends credits for the room of a callee. It returns the one for this replica, which is empty
 // if there is none. g.mu must be held.
-func (x *calls) grant(via *backlog.Via, key gateKey, g *gate) (own grant) {
+func (x *calls) grant(via *backlog.Via, key gateKey, g *gate) (own gateCredit) {
 	if g.Empty() || g.resting {
 		return own
 	}

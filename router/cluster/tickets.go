@@ -196,12 +196,12 @@ func (l *line) ask(t *ticket, ask waiting.Ticket) {
 		if t.queueFull {
 			pause, t.queueFull = queueFullPause, false
 		}
-		x.clock.AfterFunc(pause, func() { x.onCredit(nil, to, gateKey{l.id, t.stamp}, grant{Calls: queueCredit}) })
+		x.clock.AfterFunc(pause, func() { x.onCredit(nil, to, gateKey{l.id, t.stamp}, gateCredit{Calls: queueCredit}) })
 	}
 }
 
 // credit applies the answer of a gate, which may be empty.
-func (l *line) credit(t *ticket, c grant) {
+func (l *line) credit(t *ticket, c gateCredit) {
 	switch {
 	case c.Calls > 0:
 		t.credit = c.Calls
@@ -212,7 +212,7 @@ func (l *line) credit(t *ticket, c grant) {
 }
 
 // onCredit handles the answer of a gate at a member, which may be this one.
-func (x *calls) onCredit(via *backlog.Via, from *registry.Member, key gateKey, c grant) {
+func (x *calls) onCredit(via *backlog.Via, from *registry.Member, key gateKey, c gateCredit) {
 	if c.Calls == 0 && c.Reason == 0 {
 		return
 	}

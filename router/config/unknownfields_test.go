@@ -45,7 +45,7 @@ func TestUnknownFieldsThatAreRefused(t *testing.T) {
 	for content, want := range map[string]string{
 		goodRealm + "---\n" + later(1): "spec.retries: unknown field",
 		v1alpha1.SnapshotHeader + "\n---\n" + goodRealm + "  forbidden: [everything]\n":                                        "spec.forbidden: unknown field",
-		v1alpha1.SnapshotHeader + "\n---\n" + goodRealm + "---\n" + strings.Replace(goodProcedure, "roundrobin", "fairest", 1): "write one of single",
+		v1alpha1.SnapshotHeader + "\n---\n" + goodRealm + "---\n" + strings.Replace(goodProcedure, "roundrobin", "fairest", 1): "must be one of single",
 	} {
 		dir := t.TempDir()
 		write(t, dir, "snapshot.yaml", content)

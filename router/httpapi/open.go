@@ -2,9 +2,8 @@ package httpapi
 
 import (
 	"errors"
-	"maps"
-	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -14,30 +13,24 @@ import (
 var errRevoked = errors.New("the realm no longer admits the sender of this request")
 
 // admitted holds the requests of a realm from their authentication to their end.
-type admitted struct {
-	mu       sync.Mutex
-	requests map[*request]struct{}
-}
+type admitted struct{ requests atomic.Pointer[sync.Map] } // a pointer keeps Realm comparable
 
-func (a *admitted) add(q *request) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.requests == nil {
-		a.requests = map[*request]struct{}{}
+func (a *admitted) set() *sync.Map {
+	if a.requests.Load() == nil {
+		a.requests.CompareAndSwap(nil, new(sync.Map))
 	}
-	a.requests[q] = struct{}{}
+	return a.requests.Load()
 }
 
-func (a *admitted) remove(q *request) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	delete(a.requests, q)
-}
+func (a *admitted) add(q *request) { a.set().Store(q, nil) }
 
-func (a *admitted) all() []*request {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Collect(maps.Keys(a.requests))
+func (a *admitted) remove(q *request) { a.set().Delete(q) }
+
+func (a *admitted) all() (requests []*request) {
+	for q := range a.set().Range {
+		requests = append(requests, q.(*request))
+	}
+	return requests
 }
 
 // Recheck ends the requests and streams that the current rules no longer allow.

@@ -9,7 +9,7 @@ import (
 
 // Crossbar reports whether the client gets the answers of Crossbar.io where these differ from the
 // WAMP specification, by the current rules. It may be called from any goroutine.
-func (s *Session) Crossbar() bool { return s.Access.Load().Crossbar() }
+func (s *Session) Crossbar() bool { return s.Access != nil && s.Access.Load().Crossbar() }
 
 // TrustLevel returns the trust level of the session's role, by the current rules; ok is false when
 // the role has none. It is part of INVOCATION and EVENT (WAMP advanced profile, "Call Trust

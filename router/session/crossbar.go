@@ -17,7 +17,7 @@ const CloseNormal = "wamp.close.normal"
 
 // farewellReason returns the reason in the answer to the client's GOODBYE.
 func (s *Session) farewellReason() string {
-	if s.Access != nil && s.Crossbar() {
+	if s.Crossbar() {
 		return CloseNormal
 	}
 	return wamp.CloseGoodbyeAndOut

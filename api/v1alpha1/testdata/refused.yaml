@@ -99,12 +99,12 @@ spec: {clusterRef: {name: ""}, realm: realm1, uri: com.example.add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-policy, annotations: {says: "spec.invoke|\"single\", \"roundrobin\", \"random\", \"first\", \"last\"", validate: "write one of single, roundrobin, random, first, last"}}
+metadata: {name: bad-policy, annotations: {says: "spec.invoke|\"single\", \"roundrobin\", \"random\", \"first\", \"last\"", validate: "must be one of single, roundrobin, random, first, last"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: round-robin}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-match, annotations: {says: "spec.match|\"exact\", \"prefix\", \"wildcard\"", validate: "write one of exact, prefix, wildcard"}}
+metadata: {name: bad-match, annotations: {says: "spec.match|\"exact\", \"prefix\", \"wildcard\"", validate: "must be one of exact, prefix, wildcard"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, match: fuzzy}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -134,7 +134,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: "", match: wildcard}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-enforcement, annotations: {says: "spec.enforcement|\"Require\", \"Override\"", validate: "write one of Require, Override"}}
+metadata: {name: bad-enforcement, annotations: {says: "spec.enforcement|\"Require\", \"Override\"", validate: "must be one of Require, Override"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, enforcement: Always}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -144,7 +144,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, standbys: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-rotation, annotations: {says: "spec.rotation|\"Cluster\", \"Replica\"", validate: "write one of Cluster, Replica"}}
+metadata: {name: bad-rotation, annotations: {says: "spec.rotation|\"Cluster\", \"Replica\"", validate: "must be one of Cluster, Replica"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, rotation: Node}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -264,7 +264,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: unknown-action, annotations: {says: "spec.roles[0].permissions[0].allow[0]|\"call\", \"register\", \"publish\", \"subscribe\"", validate: "write one of call, register, publish, subscribe"}}
+metadata: {name: unknown-action, annotations: {says: "spec.roles[0].permissions[0].allow[0]|\"call\", \"register\", \"publish\", \"subscribe\"", validate: "must be one of call, register, publish, subscribe"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com.example.add, allow: [invoke]}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -274,7 +274,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: unknown-disclose, annotations: {says: "spec.roles[0].permissions[0].disclose|\"Asked\", \"Always\"", validate: "write one of Asked, Always"}}
+metadata: {name: unknown-disclose, annotations: {says: "spec.roles[0].permissions[0].disclose|\"Asked\", \"Always\"", validate: "must be one of Asked, Always"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, permissions: [{uri: com.example.add, allow: [call], disclose: Never}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -344,7 +344,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: scram-kdf, annotations: {says: "spec.principals[0].scram.kdf|\"argon2id13\", \"pbkdf2\"", validate: "write one of argon2id13, pbkdf2"}}
+metadata: {name: scram-kdf, annotations: {says: "spec.principals[0].scram.kdf|\"argon2id13\", \"pbkdf2\"", validate: "must be one of argon2id13, pbkdf2"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, scram: {kdf: scrypt, salt: c2FsdHNhbHQ=, iterations: 4096, memory: 64, storedKeyRef: {name: s, key: k}, serverKeyRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -404,7 +404,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticato
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: unknown-method, annotations: {says: "spec.authenticators[0].methods[0]|\"anonymous\", \"ticket\"", validate: "write one of anonymous, ticket"}}
+metadata: {name: unknown-method, annotations: {says: "spec.authenticators[0].methods[0]|\"anonymous\", \"ticket\"", validate: "must be one of anonymous, ticket"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [password], procedure: com.example.authenticate}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -449,7 +449,7 @@ spec: {replicas: -1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: bad-partition-policy, annotations: {says: "spec.partitionPolicy|\"Available\", \"Majority\"", validate: "write one of Available, Majority"}}
+metadata: {name: bad-partition-policy, annotations: {says: "spec.partitionPolicy|\"Available\", \"Majority\"", validate: "must be one of Available, Majority"}}
 spec: {partitionPolicy: majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -859,7 +859,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: bad-selection, annotations: {says: "spec.selection.by|\"Key\", \"LocalFirst\", \"LeastBusy\"", validate: "write one of Key, LocalFirst, LeastBusy"}}
+metadata: {name: bad-selection, annotations: {says: "spec.selection.by|\"Key\", \"LocalFirst\", \"LeastBusy\"", validate: "must be one of Key, LocalFirst, LeastBusy"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: Chance}}
 ---
 apiVersion: wamp-operator.io/v1alpha1

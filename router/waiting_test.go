@@ -378,3 +378,20 @@ func TestCallerBeyondItsMemoryIsOnlySlowedDown(t *testing.T) {
 		w.gotInOrder(t, 30)
 	})
 }
+
+func TestBacklogDoesNotTravelToEachNewCallee(t *testing.T) {
+	withLines(t, "invoke: roundrobin, concurrency: 1", []string{uri}, func(t *testing.T, c *routertest.Cluster) {
+		newLineWorker(t, c, 0, neverAnswers, uri)
+		numberedCalls(c.Join(1), 100, 10_000, uri)
+		time.Sleep(time.Second)
+		before := c.LinkBytes()
+		for range 3 {
+			w := newLineWorker(t, c, 2, neverAnswers, uri)
+			time.Sleep(100 * time.Millisecond)
+			w.gotInOrder(t, 1)
+		}
+		if sent := c.LinkBytes() - before; sent > 100_000 {
+			t.Errorf("the replicas exchanged %d bytes for three calls of 10 kB", sent)
+		}
+	})
+}

@@ -38,6 +38,8 @@ func (x *calls) choose(p *registry.Procedure, v *registry.CalleeList, r *routing
 			why = t.why
 		} else if x.paused(p, v, e) {
 			why = refusedPaused
+		} else if l != nil && r.place.needsCredit {
+			why = r.assumedReason(v)
 		} else if why = send(e); why == 0 {
 			return verdict{}
 		}
@@ -45,6 +47,15 @@ func (x *calls) choose(p *registry.Procedure, v *registry.CalleeList, r *routing
 			return verdict{why, e}
 		}
 	}
+}
+
+// assumedReason returns why a call waits for a callee whose gate has not answered yet. Busy moves no key
+// and keeps the order across procedures; the gate corrects it.
+func (r *routing) assumedReason(v *registry.CalleeList) refusal {
+	if v.Open() && !r.keyed(v) && len(v.Entries) > 1 {
+		return refusedLimit
+	}
+	return refusedBusy
 }
 
 // passOver makes a call skip a callee that does not take it. It reports false if the call has to

@@ -13,7 +13,7 @@ func (x *calls) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *
 		x.refuseInMinority(r)
 		return verdict{}
 	}
-	if l := r.line(); l != nil && len(l.tickets) > 0 {
+	if l := r.line(); l != nil && (len(l.tickets) > 0 || r.place.needsCredit) {
 		// The owner skips the callees that the line waits for. If these are all, it is not asked.
 		if result := x.choose(p, v, r, 0, func(*registry.Entry) refusal { return 0 }); result.why != 0 {
 			return result

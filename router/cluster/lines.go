@@ -77,15 +77,18 @@ type line struct {
 // place is the state of a call that waits, or has waited. The waiting room guards it.
 type place struct {
 	waiting.Call[*routing]
-	room    *waitingRoom
-	line    *line
-	number  uint64 // for Realm.Cancel
-	order   *Order
-	chain   chainKey
-	buffer  *waiting.Buffer // has the payload, unless the caller keeps a copy
-	returns int             // how often it was returned
-	timeout uint32          // as it was when the call began to wait
-	left    chan struct{}   // closed when it leaves the line; nil unless a piece waits for that
+	room   *waitingRoom
+	line   *line
+	number uint64 // for Realm.Cancel
+	order  *Order
+	chain  chainKey
+	buffer *waiting.Buffer // has the payload, unless the caller keeps a copy
+	// needsCredit reports that it has waited for room. Without that, a whole backlog would travel to
+	// each new callee and back.
+	needsCredit bool
+	returns     int           // how often it was returned
+	timeout     uint32        // as it was when the call began to wait
+	left        chan struct{} // closed when it leaves the line; nil unless a piece waits for that
 }
 
 // line returns the line that the call is in, or nil.

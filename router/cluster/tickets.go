@@ -83,6 +83,7 @@ func (l *line) awaitRoom(r *routing, v verdict) bool {
 		return true
 	}
 	l.put(r, waiting.ForRoom, stamp)
+	r.place.needsCredit = true
 	if v.why == refusedBusy {
 		l.room.chain(r, l.soleCallee(r))
 	} else {

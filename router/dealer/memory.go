@@ -26,6 +26,8 @@ const (
 	// memoryPoll is how long a call waits for memory before it checks whether it still needs a
 	// copy.
 	memoryPoll = 100 * time.Millisecond
+	// awaitedWait is how long a call may delay the answers of its session for the router's memory.
+	awaitedWait = 20 * time.Millisecond
 )
 
 // reservation is the memory that a copy has taken from a budget.
@@ -138,7 +140,7 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 		return true
 	}
 	if !room.Of(cl.memory) && (cl.lacked == 0 || time.Duration(backlog.Now()-cl.lacked) > callEndWait) {
-		short, cancel := context.WithTimeout(ctx, callEndWait)
+		short, cancel := context.WithTimeout(ctx, awaitedWait)
 		defer cancel()
 		if room.WaitRoom(short) == nil {
 			return true

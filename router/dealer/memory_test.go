@@ -393,7 +393,7 @@ func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 		for range 100 {
 			c.start("x.queued", 2000, nil)
 		}
-		if _, failures := c.Answered(); time.Since(began) != callEndWait || w.router.Used() > 33<<10 || failures < 80 {
+		if _, failures := c.Answered(); time.Since(began) != awaitedWait || w.router.Used() > 33<<10 || failures < 80 {
 			t.Errorf("after %v, %d calls were refused and %d bytes are kept", time.Since(began), failures, w.router.Used())
 		}
 		close(c.todo)

@@ -74,7 +74,7 @@ func TestMistakes(t *testing.T) {
 		{[]string{"check", "-f", wide}, "wide.yaml:1: this is not UTF-8 text, perhaps UTF-16: save the file as UTF-8"},
 		{[]string{"dev", "-f", bad}, "bad.yaml:6: spec.relm: unknown field"},
 		{[]string{"dev", "--listen", "8080"}, "write host:port"},
-		{[]string{"dev", "--listen", "127.0.0.1:65530"}, "must be between 0 and 65505"},
+		{[]string{"dev", "--listen", "127.0.0.1:65530"}, "write a number from 0 to 65505"},
 		{[]string{"dev", "--replicas", "0"}, "from 1 to 64"},
 		{[]string{"dev", "--replicas", "65"}, "from 1 to 64"},
 		{[]string{"convert", filepath.Dir(bad)}, "is a folder: name the file in it, for example "},

@@ -14,20 +14,20 @@ var (
 	inCode = regexp.MustCompile(`(?m)^func (Test[A-Za-z0-9_]+)\(`)
 )
 
-// What wamp.md says is shown by tests: each that it names has to be there.
+// Every test that conformance.md names has to exist.
 func TestWampNamesTestsThatExist(t *testing.T) {
-	text, err := os.ReadFile("wamp.md")
+	text, err := os.ReadFile("conformance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	there := tests(t, "..", "router", "test")
 	named := inText.FindAllStringSubmatch(string(text), -1)
 	if len(named) < 50 {
-		t.Errorf("wamp.md names %d tests; has its form changed?", len(named))
+		t.Errorf("conformance.md names %d tests; has its form changed?", len(named))
 	}
 	for _, name := range named {
 		if !there[name[1]] {
-			t.Errorf("wamp.md names %s, and there is no such test in router/ or test/", name[1])
+			t.Errorf("conformance.md names %s, and there is no such test in router/ or test/", name[1])
 		}
 	}
 }

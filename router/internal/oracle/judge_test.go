@@ -49,9 +49,9 @@ func (r *run) checkOutcome(c *call) {
 		explained = c.life.to-c.life.from >= c.deadline()
 	case wamp.ErrCanceled:
 		resent := c.procedure.idempotent && c.pieces == 0 && c.results == 0
-		explained = c.canceled != forever || r.mayBeLost(c) && (!resent || r.hadNoCallee(c))
+		explained = c.canceled != forever || r.mayBeLost(c) && (!resent || r.withoutCallee(c) > resendWait)
 	case wamp.ErrNoSuchProcedure:
-		explained = r.hadNoCallee(c)
+		explained = r.withoutCallee(c) > c.procedure.hold
 	case wamp.ErrUnavailable:
 		mayDeadlock := r.throttled() && (len(c.from.offers) > 0 || c.pieces > 0)
 		explained = mayDeadlock || r.sentAway(c)
@@ -97,10 +97,9 @@ func (r *run) mayBeSent(c *call, when span) bool {
 		}))
 }
 
-// hadNoCallee reports whether a procedure had no reachable callee for as long as its hold during a call.
-func (r *run) hadNoCallee(c *call) bool {
+// withoutCallee returns how long the procedure of a call may have had no reachable callee.
+func (r *run) withoutCallee(c *call) (without time.Duration) {
 	const step = 10 * ms
-	var without time.Duration
 	for t := c.life.from; t < c.life.to+step; t += step {
 		when := around(t, 3*step)
 		if !slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
@@ -111,7 +110,7 @@ func (r *run) hadNoCallee(c *call) bool {
 			without += step
 		}
 	}
-	return without > c.procedure.hold
+	return without
 }
 
 // checkPromptness checks that nothing holds up a timeout, a CANCEL or an answer.

@@ -24,6 +24,8 @@ const (
 	recovery = 4 * time.Second
 	// drainTime is when a drain with the default timeout may begin to end sessions with open calls.
 	drainTime = 18 * time.Second
+	// resendWait is how long an idempotent call that was lost waits for another callee.
+	resendWait = 10 * time.Second
 	// stuckAfter ends a run in which nothing happens any more.
 	stuckAfter = 12 * time.Second
 	// joinEvery separates the programs at the start, which fixes the order of callees.

@@ -99,7 +99,9 @@ func (r *Router) review(in *realm) bool {
 	reconsider := func(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 		for _, g := range grants {
 			last := g.Answer.Load()
-			if !s.Outdated(g.Request, last) {
+			// Few callees register again, so cleared answers end no registration: only new rules do.
+			kept := g.Action == auth.Register && access.Decide(s.Role(), g.Request, last).Ask == nil
+			if kept || !s.Outdated(g.Request, last) {
 				continue
 			}
 			open <- struct{}{}

@@ -24,6 +24,11 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			first, second := newModel(random), newModel(random)
+			for _, q := range questions("register") { // an authorizer cannot take back a registration
+				if first.authorizer[q] && second.authorizer != nil {
+					second.authorizer[q] = true
+				}
+			}
 			t.Logf("roles:\n%s\n%s", first.role(), second.role())
 			runSite(t, first.role(), func(_ *testing.T, s *site) {
 				s.answer(first.answer)

@@ -157,3 +157,14 @@ func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 		}
 	})
 }
+
+func TestClearedAnswersEndNoRegistration(t *testing.T) {
+	t.Parallel()
+	runSite(t, withAuthorizer, func(_ *testing.T, s *site) {
+		ann := s.ann()
+		s.must(ann.Register("a.work", nil, func(m *wamptest.Message) { ann.Yield(m) }))
+		s.answer(func(question) any { return false })
+		time.Sleep(settle)
+		s.must(s.backend.Call("a.work"))
+	})
+}

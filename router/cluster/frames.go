@@ -188,7 +188,9 @@ func (x *calls) onTurn(f *frame) {
 	case nil: // the caller's replica is gone, and the caller with it
 		x.skipTurn(f)
 	case x.self:
-		c, ok := x.open.take(f.call)
+		c, ok := x.open.remove(f.call)
+		// Until it is delivered, a later CALL or UNREGISTER could overtake it.
+		defer c.path.ended()
 		if !ok { // already answered, because it was canceled or the links to the owner broke
 			x.skipTurn(f)
 			return

@@ -50,11 +50,17 @@ func (o *openCalls) update(call uint64, change func(*openCall)) bool {
 
 // take removes a call and returns it.
 func (o *openCalls) take(call uint64) (openCall, bool) {
+	c, ok := o.remove(call)
+	c.path.ended()
+	return c, ok
+}
+
+// remove is take for a call that still counts on its path.
+func (o *openCalls) remove(call uint64) (openCall, bool) {
 	s := &o.shards[call%registry.ShardCount]
 	s.Lock()
 	c, ok := s.calls.Take(call/registry.ShardCount + 1)
 	s.Unlock()
-	c.path.ended()
 	return c, ok
 }
 

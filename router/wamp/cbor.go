@@ -189,7 +189,7 @@ func cborChunks(b []byte, i int, major byte) (s string, next int, why string) {
 }
 
 func (cborSyntax) skip(b []byte, i, depth int) (int, string) {
-	if depth >= scan.MaxDepth {
+	if depth >= scan.MaxDepth && len(b)-i >= minScanSize {
 		if next := scan.CBOR(b, i); next != scan.Unsure {
 			return next, ""
 		}

@@ -209,7 +209,7 @@ func mpRaw(b []byte, i int) (start, next int, why string) {
 }
 
 func (msgpackSyntax) skip(b []byte, i, depth int) (int, string) {
-	if depth >= scan.MaxDepth {
+	if depth >= scan.MaxDepth && len(b)-i >= minScanSize {
 		if next := scan.MessagePack(b, i); next != scan.Unsure {
 			return next, ""
 		}

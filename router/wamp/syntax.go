@@ -5,6 +5,9 @@ package wamp
 // message can make the router use.
 const MaxDepth = 128
 
+// minScanSize is the size of MessagePack and CBOR from which package scan is faster than the parser.
+const minScanSize = 32
+
 // kind is what sort of value starts at a place.
 type kind uint8
 

@@ -128,6 +128,26 @@ func TestStandbyTakesOverAtOnceAfterACrash(t *testing.T) {
 	})
 }
 
+func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
+	withStandbys(t, "first", "failover: {prefer: [a, b], failbackAfter: 1s}", standbyTokens(), func(t *testing.T, s *standbyService) {
+		register := func(c *wamptest.Client, answer string) *wamptest.Client {
+			if err := s.register(c, answer); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(2 * time.Second)
+			return c
+		}
+		a := register(s.logIn(0, "a", time.Hour), "a")
+		register(s.logIn(1, "b", time.Hour), "b")
+		register(s.join(2, "a"), "anonymous")
+		a.Kill()
+		time.Sleep(3 * time.Second)
+		s.answers(2, "b")
+		register(s.logIn(0, "a", time.Hour), "a")
+		s.answers(2, "a")
+	})
+}
+
 func TestTwinsShareTheKeys(t *testing.T) {
 	withStandbys(t, "random", "selection: {by: Key}, failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")

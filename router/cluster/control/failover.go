@@ -57,6 +57,7 @@ type watch struct {
 type seat struct {
 	instance, authID string
 	identity         uint64
+	nameTaken        bool // another principal had the preferred name first; it stays set when that one fails
 	healthySince     time.Time
 	closedAt         time.Time // when the session of a callee that is away ended
 	returnVersion    uint64    // the version of the own list that has the place of a callee that returned

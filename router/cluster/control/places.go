@@ -57,12 +57,12 @@ func (m *Machine) healthySince(session wamp.ID) time.Time {
 
 // deriveName sets identity and rank. A name belongs to the oldest callee that has it.
 func (m *Machine) deriveName(c *callee) {
-	twin, taken := false, false
+	twin := false
 	for i := range c.list.Entries {
 		e := &c.list.Entries[i]
 		if o := e.Standing(); o.Instance == c.instance && o.Identity != 0 && e.Place() < c.entry.Place() {
 			twin = twin || o.Identity == c.identity && !o.Left
-			taken = taken || o.Identity != c.identity
+			c.nameTaken = c.nameTaken || o.Identity != c.identity && o.Rank > 0
 		}
 	}
 	s := &c.next
@@ -77,7 +77,7 @@ func (m *Machine) deriveName(c *callee) {
 	s.Identity = c.identity
 	at := slices.IndexFunc(c.declared.Prefer, func(preferred string) bool {
 		instance, authID, qualified := strings.Cut(preferred, "@")
-		return instance == c.instance && (qualified && authID == c.authID || !qualified && !taken)
+		return instance == c.instance && (qualified && authID == c.authID || !qualified && !c.nameTaken)
 	})
 	if at >= 0 {
 		s.Rank = len(c.declared.Prefer) - at

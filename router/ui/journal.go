@@ -127,8 +127,8 @@ func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	if n := len(next.ActiveChanges); n > 0 && next.ActiveChanges[n-1].ToStamp == to.Stamp {
 		e.Cause = next.ActiveChanges[n-1].Cause
 	}
-	// A lost router's callee is replaced before it leaves the list.
-	if !listed(next.Callees, *from) || e.Cause == "" || e.Cause == v1alpha1.CauseRouterLost {
+	// A callee can be replaced before it leaves the list.
+	if !listed(next.Callees, *from) || e.Cause != v1alpha1.CauseSwitchover && e.Cause != v1alpha1.CauseFailback {
 		e.measured, e.Milliseconds = true, h.duration(e)
 	}
 }

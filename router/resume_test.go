@@ -232,3 +232,20 @@ func TestTemporaryRefusalOfEventSource(t *testing.T) {
 		}
 	})
 }
+
+func TestResumeBeyondTheHistory(t *testing.T) {
+	withResumer(t, 2, func(_ *testing.T, _ *routertest.Cluster, r *resumer) {
+		wider, estimate := *r, *r
+		r.path, wider.path = "h.t?get_retained=true", "h?match=prefix"
+		wider.want(1, "gap")
+		r.publish(0, "h.t", map[string]any{"retain": true}, "state")
+		r.publish(0, "h.t", nil, "a", "b")
+		r.want(1, "state", "gap", "a", "b")
+		estimate.id = "1-1"
+		estimate.want(2, "gap", "a", "b")
+
+		estimate.id = fmt.Sprint("1-", time.Now().Add(time.Hour).UnixMicro())
+		time.AfterFunc(time.Second, func() { r.publish(0, "h.t", nil, "live") })
+		estimate.want(2, "live")
+	})
+}

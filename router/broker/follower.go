@@ -23,7 +23,8 @@ type follower struct {
 // follow makes s a follower if its topic has a history. Called with journal.mu and s.mu held, before SUBSCRIBED.
 func (b *Broker) follow(s *subscription, r *request) {
 	h := b.history.Load()
-	if _, since := h.bounds(s.match, s.uri); since == 0 || s.ready || s.follower != nil {
+	dropped, since := h.bounds(s.match, s.uri)
+	if since == 0 || s.ready || s.follower != nil {
 		return
 	}
 	b.journal.followed = true
@@ -31,9 +32,13 @@ func (b *Broker) follow(s *subscription, r *request) {
 		s.follower = &follower{at: b.present(), live: true}
 		return
 	}
-	s.follower = &follower{at: *r.after}
+	s.follower = &follower{at: *r.after, gap: r.after.Issuer != 0 && !h.covers(s.match, s.uri)}
 	s.dropEarly(func(e *cluster.Event) bool { return place(e) != 0 })
-	r.events = slices.DeleteFunc(slices.Clone(r.events), func(e *cluster.Event) bool { return h.wants(e.Topic) })
+	r.events = slices.DeleteFunc(slices.Clone(r.events), func(e *cluster.Event) bool {
+		origin, _ := e.Options.Uint(originOption)
+		inGap := r.after.Of(uint32(origin)) < e.Stamp && e.Stamp <= dropped.Of(uint32(origin))
+		return h.wants(e.Topic) && !inGap
+	})
 }
 
 // resume begins to catch up, directly after SUBSCRIBED. Called with s.mu held.
@@ -77,7 +82,8 @@ func (b *Broker) catchUp(s *subscription) (more bool) {
 	}
 	f, to := s.follower, s.client.session
 	p := b.pageAfter(to, s.match, s.uri, f.at, s.answer.Load())
-	if f.at = p.start; p.gap {
+	if f.at = p.start; p.gap || f.gap {
+		f.gap = false
 		s.notify(position.Gap)
 	}
 	for _, e := range p.events {

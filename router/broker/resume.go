@@ -32,6 +32,14 @@ func (r HistoryRule) overlaps(match wamp.Match, uri string) bool {
 	return true
 }
 
+// covers reports whether one rule stores all topics of a pattern.
+func (h *history) covers(match wamp.Match, uri string) bool {
+	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
+		r := t.rule
+		return (match == wamp.Exact || r.Match == match || r.Match == wamp.Prefix) && (r.URI == uri || pattern.Matches(r.Match, r.URI, uri))
+	})
+}
+
 // bounds returns what was dropped from the history of a topic or pattern, and when that history began: 0 if there
 // is none.
 func (h *history) bounds(match wamp.Match, uri string) (dropped position.Position, since uint64) {
@@ -73,18 +81,19 @@ func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, fr
 	j, h := &b.journal, b.history.Load()
 	events, _ := h.of(match, uri)
 	missing, since := h.bounds(match, uri)
-	missing = missing.Union(j.lost).With(0, since)
+	if missing = missing.Union(j.lost); from.Issuer != 0 { // an estimate may lie just before the history began
+		missing = missing.With(0, since)
+	}
 	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
 		if e.Origin != 0 {
 			return e.Stamp <= p.start.Of(e.Origin) || e.Stamp > j.admitted.Of(e.Origin)
 		}
 		// Another replica may have received the event on the other side of the position.
-		p.gap = p.gap || from.Issuer != j.origin && max(place(e), from.Time)-min(place(e), from.Time) < clockMargin
+		p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && max(place(e), from.Time)-min(place(e), from.Time) < clockMargin
 		return place(e) <= from.Time
 	})
 	slices.SortStableFunc(events, func(x, y *cluster.Event) int { return cmp.Compare(place(x), place(y)) })
-	p.gap = p.gap && from.Issuer != 0
 	p.start.Issuer = j.origin
 	p.end = p.start
 	bytes := 0
@@ -129,7 +138,7 @@ var errNoHistory = errors.New("the topic has no history: add it to eventHistory 
 
 // EstimatePosition returns a position near an event that a subscriber got at some time, for one that has no position.
 func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp.ID, at time.Time) string {
-	stamp := max(uint64(max(at.UnixMicro(), 0)), clockMargin) - clockMargin
+	stamp := max(uint64(max(min(at.UnixMicro(), time.Now().UnixMicro()), 0)), clockMargin) - clockMargin
 	events, _ := b.history.Load().of(match, uri)
 	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
 		stamp = place(events[i])

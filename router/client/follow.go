@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/position"
 )
@@ -13,10 +14,10 @@ var errFollowed = errors.New("a client that follows a topic can have no other su
 
 // following is the state of a subscription of Follow. It is guarded by Subscription.queue.
 type following struct {
-	onGap      func()
-	position   string
-	subscribed bool // in some session
-	resuming   bool // the router has not confirmed the position yet
+	onGap    func()
+	position string
+	sessions int  // in which it was subscribed
+	resuming bool // the router has not confirmed the position yet
 }
 
 // Follow is Subscribe for events that must not be missed unnoticed. After a reconnect, the handler gets the events
@@ -58,10 +59,28 @@ func (sub *Subscription) subscribedAgain() {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
 	if f := sub.following; f != nil {
-		if f.resuming = f.position != ""; f.subscribed && !f.resuming {
+		if f.resuming = f.position != ""; f.sessions > 0 && !f.resuming {
 			sub.queueGap()
 		}
-		f.subscribed = true
+		f.sessions++
+		if n := f.sessions; f.resuming {
+			time.AfterFunc(confirmWait, func() { sub.giveUpResuming(n) })
+		}
+	}
+}
+
+// confirmWait is how long the first notice may take after SUBSCRIBED. A router without the history sends none.
+const confirmWait = 5 * time.Second
+
+func (sub *Subscription) giveUpResuming(session int) {
+	if _, _, ended := sub.place(); ended {
+		return
+	}
+	sub.queue.Lock()
+	defer sub.queue.Unlock()
+	if f := sub.following; f.resuming && f.sessions == session {
+		f.resuming, f.position = false, ""
+		sub.queueGap()
 	}
 }
 

@@ -100,6 +100,7 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (spread, erro
 	if err != nil {
 		return err
 	}
+	fewest := now.total() - now.total()/20 // some clients leave anyway
 	for best, idle := now.excess(), 0; ; idle++ {
 		if err := show(now); err != nil || now.excess() == 0 {
 			return err
@@ -114,7 +115,7 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (spread, erro
 		if err != nil {
 			return err
 		}
-		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < before.total()-before.Asked/10; waited += time.Second {
+		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < max(fewest, before.total()-before.Asked/10); waited += time.Second {
 			if waited == returnWait {
 				return fmt.Errorf("stopped: %d clients did not connect again within %v", before.total()-now.total(), returnWait)
 			}

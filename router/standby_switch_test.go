@@ -96,6 +96,7 @@ func TestSwitchoverRefusals(t *testing.T) {
 			{"svc.a", map[string]any{"to": true}, wamp.ErrInvalidArgument},
 			{"svc.a", map[string]any{"timeout": 1 << 30}, wamp.ErrInvalidArgument},
 			{"svc.a", map[string]any{"match": "prefix"}, wamp.ErrNoSuchRegistration},
+			{"svc.a", map[string]any{"too": "x"}, wamp.ErrInvalidArgument},
 			{7, nil, wamp.ErrNoSuchRegistration},
 			{"single", nil, wamp.ErrInvalidArgument},
 			{"random", nil, wamp.ErrInvalidArgument},

@@ -2,6 +2,7 @@ package meta
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -106,6 +107,11 @@ func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, 
 }
 
 func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
+	for name := range a.dict.All() { // a mistyped "to" would choose some standby
+		if !slices.Contains([]string{"registration", "registration_id", "match", "to", "timeout", "force"}, name) {
+			return s, a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use match, to, timeout or force")
+		}
+	}
 	p, _, err := m.activation(a)
 	if err != nil {
 		return s, err

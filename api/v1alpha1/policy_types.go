@@ -7,15 +7,15 @@ type InvocationPolicy string
 
 const (
 	// InvokeSingle allows one callee and refuses others.
-	InvokeSingle     InvocationPolicy = "single"
+	InvokeSingle InvocationPolicy = "single"
 	// InvokeRoundRobin sends calls to the callees in turn.
 	InvokeRoundRobin InvocationPolicy = "roundrobin"
 	// InvokeRandom sends each call to a random callee.
-	InvokeRandom     InvocationPolicy = "random"
+	InvokeRandom InvocationPolicy = "random"
 	// InvokeFirst sends all calls to the callee that registered first; the others stand by.
-	InvokeFirst      InvocationPolicy = "first"
+	InvokeFirst InvocationPolicy = "first"
 	// InvokeLast sends all calls to the callee that registered last; the others stand by.
-	InvokeLast       InvocationPolicy = "last"
+	InvokeLast InvocationPolicy = "last"
 )
 
 // MatchPolicy specifies how the URI of a registration is matched with that of a call (WAMP advanced profile,

@@ -34,7 +34,7 @@ func (c *crossbar) anonymous(r *realm) {
 		given = slices.MinFunc(safe, func(a, b guests) int { return cmp.Compare(breadth(a.role), breadth(b.role)) }).role.Name
 		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: given}
 		for _, way := range c.entrances {
-			if !c.listener.exposes(way.endpoint) && !slices.ContainsFunc(all, func(g guests) bool { return g.entrance.where == way.where }) {
+			if !c.listener.exposes(way.endpoint) && !slices.ContainsFunc(all, func(g guests) bool { return g.where == way.where }) {
 				c.hint("realm %s admits clients without credentials as %s, which %s did not: remove spec.anonymous if a firewall or proxy kept them out",
 					r.Spec.Realm, given, way.where)
 			}

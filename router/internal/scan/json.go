@@ -66,7 +66,7 @@ value:
 		goto value
 	case c == 't' && n-i >= 3 && string(b[i:i+3]) == "rue", c == 'n' && n-i >= 3 && string(b[i:i+3]) == "ull":
 		i += 3
-	case c == 'f' && n-i >= 4 && string(b[i:i+4]) == "alse":
+	case c == 'f' && n-i >= 4 && string(b[i-1:i+4]) == "false":
 		i += 4
 	case c == '0':
 		goto fraction

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Budget bounds a figure that the end-to-end test measures on real pods. docs/operations.md quotes
+// Budget bounds a figure that the end-to-end test measures on real pods. test/README.md quotes
 // all of them.
 type Budget struct {
 	Name string
@@ -126,7 +126,7 @@ func budget(name string) (Budget, bool) {
 	return Budget{}, false
 }
 
-// Table is the table in docs/operations.md.
+// Table is the table in test/README.md.
 func Table() string {
 	var out strings.Builder
 	out.WriteString("| figure | at most | what is measured |\n|---|---|---|\n")

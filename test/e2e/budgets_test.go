@@ -12,8 +12,8 @@ const (
 )
 
 // What the documentation promises is what the end-to-end test demands.
-func TestOperationsQuotesTheBudgets(t *testing.T) {
-	const file = "../../docs/operations.md"
+func TestREADMEQuotesTheBudgets(t *testing.T) {
+	const file = "../README.md"
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -118,10 +118,10 @@ type keyedReply struct {
 }
 
 // stream starts calls through the balancer. A callee takes the time work for each.
-func (s *service) stream(uri string, every, work time.Duration) (*stream, error) {
+func (s *service) stream(uri string, every, work time.Duration) error {
 	caller, err := client.Dial(s.ctx, client.Config{Addresses: webSocket(s.balancer), Realm: realm, NetDial: s.Dial})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	t := &stream{service: s, uri: uri, caller: caller, cancel: cancel}
@@ -134,13 +134,13 @@ func (s *service) stream(uri string, every, work time.Duration) (*stream, error)
 			<-tick.C
 		}
 	})
-	return t, nil
+	return nil
 }
 
 // streamAll starts a stream for each procedure.
 func (s *service) streamAll(every, work time.Duration) error {
 	for uri := range s.policies {
-		if _, err := s.stream(uri, every, work); err != nil {
+		if err := s.stream(uri, every, work); err != nil {
 			return err
 		}
 	}

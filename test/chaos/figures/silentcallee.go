@@ -235,7 +235,7 @@ func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	for uri, every := range map[string]time.Duration{"js.websocket": 50 * time.Millisecond, "python.websocket": 300 * time.Millisecond, "python.rawsocket": time.Second} {
-		if _, err := s.stream(uri, every, 0); err != nil {
+		if err := s.stream(uri, every, 0); err != nil {
 			return nil, err
 		}
 	}

@@ -34,7 +34,7 @@ func switchovers(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	for uri, work := range map[string]time.Duration{"charge": 50 * time.Millisecond, "refund": 5 * time.Millisecond} {
 		for range 2 {
-			if _, err := s.stream(uri, 10*time.Millisecond, work); err != nil {
+			if err := s.stream(uri, 10*time.Millisecond, work); err != nil {
 				return nil, err
 			}
 		}

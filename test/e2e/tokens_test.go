@@ -131,7 +131,7 @@ func (k *tokenSteps) expectLogins(t *testing.T, ctx context.Context, s *site, ro
 	if failure := k.failedLogin(t, ctx, routers); failure != "" {
 		t.Fatal(failure)
 	}
-	expectRefusal(t, ctx, routers, k.retired, badSignature)
+	expectRefusal(t, ctx, routers, k.retired, "the router does not have the key of the token")
 	s.Good("%s admit the pod and the issuer's new key, and refuse its old one", strings.Join(routers.Names, ", "))
 }
 

@@ -11,8 +11,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
+	"strings"
 )
 
 // licensesFile is in the folder of the release and in the images.
@@ -41,7 +41,11 @@ func (r *release) licenses() error {
 	}
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "The programs of wamp-operator are built from these modules, under these licenses.\n")
-	goLicense := filepath.Join(runtime.GOROOT(), "LICENSE") //nolint:staticcheck // the Go that builds the release
+	root, err := exec.Command("go", "env", "GOROOT").Output() // a program built with -trimpath does not know it
+	if err != nil {
+		return fmt.Errorf("finding the license of Go: %w", err)
+	}
+	goLicense := filepath.Join(strings.TrimSpace(string(root)), "LICENSE")
 	if data, err := os.ReadFile(goLicense); err == nil {
 		fmt.Fprintf(&text, "\n==== Go, LICENSE\n\n%s", data)
 	}

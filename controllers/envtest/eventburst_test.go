@@ -94,13 +94,18 @@ func TestManyTransitionsAtOnce(t *testing.T) {
 	}
 	w.Eventually(w.eventsOf("WampCluster")).Should(HaveKey("Warning " + conditions.ReasonEventsLeftOut))
 	bound := conditions.Burst + int(conditions.PerSecond*time.Since(begin).Seconds()) + 1
-	count := 0
-	for _, c := range w.eventsOf("WampProcedure")() {
+	count, warnings := 0, 0
+	for event, c := range w.eventsOf("WampProcedure")() {
 		count += c
+		if strings.HasPrefix(event, "Warning ") {
+			warnings += c
+		}
 	}
 	t.Logf("%d events about %d transitions: %v and %v", count, 4*n, w.eventsOf("WampProcedure")(), w.eventsOf("WampCluster")())
 	w.Expect(count).To(And(BeNumerically(">=", conditions.Burst-1), BeNumerically("<=", bound)))
-	w.Expect(w.eventsOf("WampProcedure")()).To(HaveKeyWithValue("Warning RoutersSilent", BeNumerically(">=", conditions.Burst/2-1)), "half is kept for them")
+	// Procedures that are reconciled before the pod starts use part of that half for NoRouters.
+	w.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half is kept for warnings")
+	w.Expect(w.eventsOf("WampProcedure")()).To(HaveKey("Warning RoutersSilent"))
 	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_events_left_out_total", BeNumerically(">=", 4*n-bound-1)))
 	// Clusters do not wait for it.
 	w.Expect(w.eventsOf("WampCluster")()).To(And(HaveKeyWithValue("Normal Ready", 1), HaveKeyWithValue("Warning RouterUnreachable", 1)),

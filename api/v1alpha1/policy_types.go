@@ -40,7 +40,7 @@ type RotationScope string
 const (
 	// RotationCluster uses one rotation for the whole cluster.
 	RotationCluster RotationScope = "Cluster"
-	// RotationReplica gives each replica its own rotation over all callees.
+	// RotationReplica means that each replica rotates over all callees independently.
 	RotationReplica RotationScope = "Replica"
 )
 

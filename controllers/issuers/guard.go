@@ -47,7 +47,7 @@ func guardProxy(proxy proxyFunc, lookup func(ctx context.Context, network, host 
 		if host := r.URL.Hostname(); numericHost.MatchString(host) && net.ParseIP(host) == nil {
 			return nil, fmt.Errorf("the host %q is neither a name nor an IP address in its standard form", host)
 		}
-		// In some networks only the proxy resolves public names, so a failed look-up is no refusal.
+		// In some networks only the proxy resolves public names, so a failed lookup does not block the request.
 		ctx, cancel := context.WithTimeout(r.Context(), readTimeout/5)
 		defer cancel()
 		addresses, _ := lookup(ctx, "ip", r.URL.Hostname())

@@ -130,7 +130,7 @@ type Identity struct {
 	Provider string // WELCOME.Details.authprovider
 	Role     *Role
 	Extra    map[string]any // WELCOME.Details.authextra
-	// Instance tells the sessions of one principal apart across reconnects. It may be empty.
+	// Instance distinguishes the sessions of one principal across reconnects. It may be empty.
 	Instance string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time

@@ -146,7 +146,7 @@ func (b *Broker) admitPending(origin uint32, complete uint64) {
 	}
 }
 
-// skipHole gives up on the events before the first pending one of an origin.
+// skipHole marks the missing events before the first pending one of an origin as lost.
 func (b *Broker) skipHole(origin uint32) {
 	j := &b.journal
 	missing := j.pending[origin][0].Previous

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// isolate gives a program its own process group. Ctrl-C in the terminal then does not reach it, and
+// isolate puts a program in its own process group. Ctrl-C in the terminal then does not reach it, and
 // canceling it also ends its children.
 func isolate(program *exec.Cmd) {
 	program.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

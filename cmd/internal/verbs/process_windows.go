@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// isolate gives a program its own process group, which Ctrl-C in the console does not reach.
+// isolate puts a program in its own process group, which Ctrl-C in the console does not reach.
 func isolate(program *exec.Cmd) {
 	program.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

@@ -66,7 +66,8 @@ test-race: kube-tool ## Test router, controllers and commands with the race dete
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 
 .PHONY: test-large
-test-large: ## Test the cluster protocol with 300 seeds, 100 members and 10,000 registrations at once
+test-large: ## Test the cluster protocol with 300 seeds, 100 members, 10,000 registrations at once and mutations
+	$(GO_TEST) -tags flaws ./router/cluster -run Flaw
 	$(GO_TEST) ./router/cluster -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100 -bubble.members=60
 	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
 

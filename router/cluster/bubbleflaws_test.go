@@ -10,6 +10,7 @@ import (
 // The judges of whole nodes notice when what they are there for is missing: the same scenario passes
 // with it and fails without it.
 func TestBubbleNoticesFlaws(t *testing.T) {
+	needFlaws(t)
 	t.Parallel()
 	restart := func(moves bool) func(b *bubble) {
 		return func(b *bubble) {

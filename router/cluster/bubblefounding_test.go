@@ -27,6 +27,7 @@ func TestFounding(t *testing.T) {
 
 // Replicas that serve with whom they find are noticed.
 func TestFoundingNoticesFlaw(t *testing.T) {
+	needFlaws(t)
 	t.Parallel()
 	for seed := uint64(1); seed <= 20; seed++ {
 		if k := playFounding(t, seed, registry.FlawFoundAlone); len(k.failed) > 0 {

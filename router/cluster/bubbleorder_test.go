@@ -78,6 +78,11 @@ func TestBubbleCallsInOrder(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOrderNoticesFlaw(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
 	inFlawedBubble(t, 3, registry.FlawNoMarks, func(b *bubble) {
 		if wrong, _ := b.callInOrder(3); len(wrong) == 0 {
 			t.Error("without marks all calls are in order as well")

@@ -128,7 +128,8 @@ func TestFounderBegins(t *testing.T) {
 }
 
 // Replicas of a release that serves with whom it finds are replaced by those of this one.
-func TestUpgradeFromUnguided(t *testing.T) {
+func TestUpgradeFromFlawedFounding(t *testing.T) {
+	needFlaws(t)
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.flaw, k.dns = registry.FlawFoundAlone, dnsFresh

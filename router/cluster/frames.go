@@ -213,7 +213,7 @@ func (x *calls) deliverTurn(origin *registry.Member, f *frame, caller Caller) re
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
-	if f.epoch < p.Slot.Promised.Load() && x.table.Flaw != registry.FlawNoFence {
+	if f.epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
 		return refusedStale
 	}
 	last, t := p.EnsureRotation(), f.turn()

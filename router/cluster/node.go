@@ -159,7 +159,7 @@ func (n *Node) eject(callee *registry.Record, until time.Time) {
 
 // memberID returns a new name for this run of the replica.
 func (c *Config) memberID() member.ID {
-	if c.flaw == registry.FlawReusedName {
+	if c.flaw.Is(registry.FlawReusedName) {
 		return member.ID(c.Replica)
 	}
 	var boot [4]byte
@@ -183,12 +183,12 @@ func (n *Node) startNetwork(c *Config) error {
 	g := membership.Config{
 		Cluster: c.Cluster, Replica: c.Replica, ID: n.self.ID, Listen: c.Network.Gossip, Advertise: c.Network.Advertise,
 		Links: uint16(port), Join: c.Network.Join, Peers: c.Network.Peers, ListVersion: n.listVersion, Versions: c.speaks,
-		Network: c.Fabric, Logger: c.Logger, NoRejoin: c.flaw == registry.FlawNoRejoin,
+		Network: c.Fabric, Logger: c.Logger, NoRejoin: c.flaw.Is(registry.FlawNoRejoin),
 	}
 	if n.keys != nil {
 		g.Keys = n.keys.Gossip
 	}
-	if c.flaw == registry.FlawFoundAlone {
+	if c.flaw.Is(registry.FlawFoundAlone) {
 		g.Peers = founding.Peers{}
 	}
 	n.gossip, err = membership.Start(&g)

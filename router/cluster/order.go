@@ -136,7 +136,7 @@ func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, regi
 // marksFor returns the marks that a call must arrive behind. The call goes to a member, which
 // chooses the callee if dealt is true. If to is nil, it goes to a callee here.
 func (x *calls) marksFor(o *Order, to *registry.Member, dealt bool) string {
-	if x.table.Flaw == registry.FlawNoMarks {
+	if x.table.Flaw.Is(registry.FlawNoMarks) {
 		return ""
 	}
 	open := false

@@ -47,6 +47,11 @@ func TestBusyOwnerKeepsItsSlots(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestOwnershipNoticesFlaw(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
 	pause3(w.n)
 	if w.run(7 * time.Second); w.both == 0 {

@@ -236,6 +236,7 @@ func TestSimulationOfFailover(t *testing.T) {
 }
 
 func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
+	needFlaws(t)
 	t.Parallel()
 	for name, flaw := range map[string]registry.Flaw{
 		"a term outlasts its majority": registry.FlawEndlessTerm, "members vote for every claim": registry.FlawBlindVote,

@@ -11,6 +11,7 @@ import (
 // What keeps the promises is switched off, one mechanism at a time: the judge must notice each.
 // A judge that excuses too much would not.
 func TestSimulationNoticesFlaws(t *testing.T) {
+	needFlaws(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
@@ -87,4 +88,13 @@ func lossy(w *simWorld) {
 	troubled(simTrouble{})(w)
 	w.net.loses = 20_000
 	w.net.heeds = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
+}
+
+// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-large runs
+// the tests that have Flaw in their name with the tag.
+func needFlaws(t *testing.T) {
+	t.Helper()
+	if !registry.FlawNoFence.Is(registry.FlawNoFence) {
+		t.Skip("needs -tags flaws")
+	}
 }

@@ -14,7 +14,7 @@ const waitingLogInterval = 3 * time.Second
 
 // SetPeers replaces the configuration of the other replicas.
 func (n *Node) SetPeers(p founding.Peers) {
-	if n.gossip != nil && n.table.Flaw != registry.FlawFoundAlone {
+	if n.gossip != nil && !n.table.Flaw.Is(registry.FlawFoundAlone) {
 		n.gossip.Search.SetPeers(p)
 	}
 }

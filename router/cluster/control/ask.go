@@ -281,7 +281,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		m.endAsk(a)
 		m.failAsk(a, &registry.Error{URI: g.Error, Message: g.Text})
 		return
-	case m.Table.Slots[registry.SlotOf(id)].Promised.Load() != g.Epoch && m.Table.Flaw != registry.FlawNoFence:
+	case m.Table.Slots[registry.SlotOf(id)].Promised.Load() != g.Epoch && !m.Table.Flaw.Is(registry.FlawNoFence):
 		m.queueAsk(a, time.Time{})
 		return
 	}

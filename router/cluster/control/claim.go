@@ -247,7 +247,7 @@ func (m *Machine) becomeOwner(c *pendingClaim) {
 			m.saveTurn(id, t)
 			continue
 		}
-		if m.Table.Flaw == registry.FlawRotationReset {
+		if m.Table.Flaw.Is(registry.FlawRotationReset) {
 			t.Stamp = 0
 		}
 		// The turn keeps its old epoch until the next one is dealt. With the new epoch it would

@@ -58,14 +58,14 @@ func (m *Machine) answerConfirmations() {
 	}
 	ackedByAll, timeout := m.Own.Version, AckTimeout
 	for _, p := range m.Peers {
-		if p.Live() && m.Table.Flaw != registry.FlawNoAcks {
+		if p.Live() && !m.Table.Flaw.Is(registry.FlawNoAcks) {
 			ackedByAll = min(ackedByAll, p.ackedVersion)
 			if p.Linked && p.ackedVersion < m.Own.Version && m.Now.Sub(p.lastAck) < AckTimeout {
 				timeout = busyAckTimeout
 			}
 		}
 	}
-	if m.confirmations[0].version <= ackedByAll && m.Table.Flaw != registry.FlawNoAcks && m.missesMembers() {
+	if m.confirmations[0].version <= ackedByAll && !m.Table.Flaw.Is(registry.FlawNoAcks) && m.missesMembers() {
 		ackedByAll = 0 // those members are live, and will be linked
 	}
 	n, kept := 0, m.confirmations[:0:0]

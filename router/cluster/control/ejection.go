@@ -14,7 +14,7 @@ func (m *Machine) SetEjected(k registry.RecordKey, stamp uint64, until uint32) b
 	if !ok || e.Stamp != stamp {
 		return false
 	}
-	if until == 0 && m.Table.Flaw == registry.FlawNoReadmission {
+	if until == 0 && m.Table.Flaw.Is(registry.FlawNoReadmission) {
 		return true
 	}
 	if e.EjectedUntil != until {

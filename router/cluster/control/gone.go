@@ -31,7 +31,7 @@ func (m *Machine) noteLinkLost(id member.ID) {
 
 // ReachedByOthers reports whether a linked member has a link to p.
 func (m *Machine) ReachedByOthers(p *Peer) bool {
-	if m.Table.Flaw == registry.FlawNoWitness {
+	if m.Table.Flaw.Is(registry.FlawNoWitness) {
 		return false
 	}
 	for _, q := range m.Peers {
@@ -46,7 +46,7 @@ func (m *Machine) ReachedByOthers(p *Peer) bool {
 // yet or not any more. That may be an owner that this member has not asked, so claims wait. In
 // Available mode they do not wait for ever.
 func (m *Machine) missesMembers() bool {
-	if !m.othersReachMore() || m.Table.Flaw == registry.FlawNoWitness {
+	if !m.othersReachMore() || m.Table.Flaw.Is(registry.FlawNoWitness) {
 		m.unreachedSince = time.Time{}
 		return false
 	}

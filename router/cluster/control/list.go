@@ -264,7 +264,7 @@ func (m *Machine) onVersionProbed(p *Peer, probe uint64) {
 
 // pull requests the whole list of a member, unless a request is open.
 func (m *Machine) pull(p *Peer) {
-	if m.Table.Flaw != registry.FlawNoPull && !p.pullSent {
+	if !m.Table.Flaw.Is(registry.FlawNoPull) && !p.pullSent {
 		p.pullSent = true
 		m.Send(p, &pull{})
 	}

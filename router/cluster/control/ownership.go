@@ -30,7 +30,7 @@ type checkedLink struct {
 // checkOwnership starts a check, or extends the one that is running. The ownership was certain
 // until the time sure.
 func (m *Machine) checkOwnership(sure time.Time) {
-	if m.Table.Flaw == registry.FlawNoOwnershipCheck {
+	if m.Table.Flaw.Is(registry.FlawNoOwnershipCheck) {
 		return
 	}
 	m.claiming = nil // the members that promised the slots may have promised them to another since

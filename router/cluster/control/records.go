@@ -90,7 +90,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 // updateRecord applies the ejection and the standing in a record to its callee, which keeps its place.
 func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	p, ok := m.Table.Find(e.Key.Procedure())
-	if !ok || who != m.Self && m.Table.Flaw == registry.FlawSecretEjection {
+	if !ok || who != m.Self && m.Table.Flaw.Is(registry.FlawSecretEjection) {
 		return
 	}
 	var votes []registry.Vote

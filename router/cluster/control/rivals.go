@@ -30,7 +30,7 @@ type rivalry struct {
 // noteRivals records a procedure whose callees exclude each other. All replicas do so, because any
 // of them may become the owner that decides.
 func (m *Machine) noteRivals(p *registry.Procedure) {
-	if len(p.Callees().Rivals()) > 0 && m.Table.Flaw != registry.FlawNoRevocation {
+	if len(p.Callees().Rivals()) > 0 && !m.Table.Flaw.Is(registry.FlawNoRevocation) {
 		if m.rivals == nil {
 			m.rivals = rivals{}
 		}

@@ -117,7 +117,7 @@ func (m *Machine) renewVotes(c *callee) bool {
 
 // contested reports whether this member may have voted for another callee than e.
 func (m *Machine) contested(v *registry.CalleeList, e *registry.Entry) bool {
-	if m.Table.Flaw == registry.FlawBlindVote {
+	if m.Table.Flaw.Is(registry.FlawBlindVote) {
 		return false
 	}
 	strict := m.needsMajority(v)

@@ -206,7 +206,7 @@ type Vote struct {
 func (t *Table) Backed(votes []Vote, now time.Time) bool {
 	backers, since := int64(1), MonotonicNanos(now)-int64(LeaseDuration)
 	for _, v := range votes {
-		if v.Member.LastConfirmed.Load() > since && v.Member.LinkCount.Load() == v.Links || t.Flaw == FlawEndlessTerm {
+		if v.Member.LastConfirmed.Load() > since && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(FlawEndlessTerm) {
 			backers++
 		}
 	}

@@ -23,3 +23,7 @@ const (
 	FlawEndlessTerm           // the callee of an exclusive procedure keeps its term without a majority
 	FlawBlindVote             // members vote for a callee while another one may hold the procedure
 )
+
+// Is reports whether f is flaw and in effect. Without the build tag "flaws" it is constantly
+// false, so the compiler removes the flawed branches.
+func (f Flaw) Is(flaw Flaw) bool { return flawsBuilt && f == flaw }

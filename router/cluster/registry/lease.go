@@ -29,7 +29,7 @@ func MonotonicNanos(t time.Time) int64 { return processStart.UnixNano() + int64(
 // ends before another replica can take over.
 func (t *Table) HasLease(now time.Time) bool {
 	quorum := t.Quorum.Load()
-	if quorum == 0 || t.Flaw == FlawNoLease {
+	if quorum == 0 || t.Flaw.Is(FlawNoLease) {
 		return true
 	}
 	since := MonotonicNanos(now) - int64(LeaseDuration)
@@ -48,7 +48,7 @@ func (t *Table) HasLease(now time.Time) bool {
 // cut off, and while it lacks the list of a member, as for a moment after a split has healed.
 func (t *Table) ActingEpoch(s *Slot, now time.Time) uint64 {
 	epoch := s.Active.Load()
-	if epoch == 0 || t.ListsIncomplete.Load() || t.OwnershipUnsure.Load() || !t.responsive(now) && t.Flaw != FlawNoOwnershipCheck || !t.HasLease(now) {
+	if epoch == 0 || t.ListsIncomplete.Load() || t.OwnershipUnsure.Load() || !t.responsive(now) && !t.Flaw.Is(FlawNoOwnershipCheck) || !t.HasLease(now) {
 		return 0
 	}
 	return epoch

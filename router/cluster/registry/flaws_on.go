@@ -1,0 +1,5 @@
+//go:build flaws
+
+package registry
+
+const flawsBuilt = true

@@ -143,7 +143,7 @@ func listenAddress(host string, port, above int) string {
 
 // Ready waits until all replicas have joined each other and serve clients.
 func (d *Dev) Ready(ctx context.Context) error {
-	look := time.NewTicker(pollEvery)
+	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
 	for _, r := range d.Routers {
 		for {

@@ -6,10 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 )
 
 // apply serves new documents. When they are invalid, the previous ones stay in use, and the state
@@ -24,7 +23,7 @@ func (r *Router) applyNow(docs *config.Documents, err error) {
 	now := *r.served.Load()
 	if err == nil {
 		var declared map[cluster.ProcedureKey]cluster.Declaration
-		if declared, err = declarations(docs.Procedures); err == nil {
+		if declared, err = realms.Declarations(docs.Procedures); err == nil {
 			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.use(docs, declared)}
 			r.applied = docs
 		}
@@ -52,7 +51,6 @@ const maxWarnings = 20
 func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]cluster.Declaration) string {
 	var warnings []string
 	access := make(map[string]*auth.Realm, len(docs.Realms))
-	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
 	options := auth.Options{Secret: docs.Secret, Key: r.decoyKey()}
 	for _, realm := range docs.Realms {
 		options.Warn = func(message string) { r.log.Warn(message, "realm", realm.Spec.Realm) }
@@ -69,7 +67,6 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 			}
 		}
 		access[realm.Spec.Realm] = rules
-		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
 	}
 	for _, procedure := range docs.Procedures {
 		if access[procedure.Spec.Realm] == nil {
@@ -88,103 +85,29 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	}
 	r.quorum.Store(int64(docs.Quorum()))
 	r.node.SetQuorum(docs.Quorum())
-	r.node.SetDeclared(declared)
-	r.declareSilences(declared)
+	r.realms.Declare(declared)
 	plan := r.planOutgoing(docs)
 	warnings = append(warnings, plan.Problems[:min(len(plan.Problems), maxWarnings-len(warnings))]...)
 	unsafe := r.exclusiveWarnings(docs.Procedures)
 	warnings = append(warnings, unsafe[:min(len(unsafe), maxWarnings-len(warnings))]...)
-	r.realms.serve(access, history, concurrencies(docs.Procedures), measured(docs.Procedures))
-	r.services.Apply(plan)
-	r.watchAuthorizers(access)
-	r.describeProcedures(docs.Procedures)
+	r.realms.Serve(docs, access)
+	r.realms.Services.Apply(plan)
 	r.loaded.Store(true)
 	r.log.Info("serving documents", "realms", len(docs.Realms), "procedures", len(docs.Procedures), "hash", docs.Hash)
 	return strings.Join(warnings, "\n")
 }
 
-func remembered(history []v1alpha1.EventHistory) []broker.HistoryRule {
-	var rules []broker.HistoryRule
-	for _, h := range history {
-		rule := broker.HistoryRule{URI: h.URI, Limit: int(*h.Limit)}
-		rule.Match, _ = wamp.ParseMatch(string(h.Match))
-		rules = append(rules, rule)
+// exclusiveWarnings returns a line for each exclusive procedure of a cluster that serves on both sides of a split.
+func (r *Router) exclusiveWarnings(procedures []*v1alpha1.WampProcedure) (lines []string) {
+	if r.cfg.Configuration.Cluster == nil || r.quorum.Load() != 0 {
+		return nil
 	}
-	return rules
-}
-
-// concurrencies returns the declared concurrency limits of each realm, by registration id.
-func concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
-	all := map[string]map[wamp.ID]int{}
 	for _, p := range procedures {
-		if p.Spec.Concurrency == nil {
-			continue
+		if f := p.Spec.Failover; f != nil && f.Exclusive {
+			const problem = "failover.exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster"
+			r.log.Warn(problem, "procedure", p.Spec.URI, "realm", p.Spec.Realm)
+			lines = append(lines, "procedure "+p.Spec.URI+": "+problem)
 		}
-		in := all[p.Spec.Realm]
-		if in == nil {
-			in = map[wamp.ID]int{}
-			all[p.Spec.Realm] = in
-		}
-		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		in[cluster.RegistrationID(p.Spec.Realm, match, p.Spec.URI)] = int(*p.Spec.Concurrency)
 	}
-	return all
-}
-
-func declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKey]cluster.Declaration, error) {
-	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
-	for _, p := range procedures {
-		invoke, err := cluster.ParsePolicy(string(p.Spec.Invoke))
-		if err != nil {
-			return nil, err
-		}
-		match, err := cluster.ParseMatch(string(p.Spec.Match))
-		if err != nil {
-			return nil, err
-		}
-		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
-		d := cluster.Declaration{
-			Invoke: invoke, Override: p.Spec.Enforcement == v1alpha1.EnforceOverride,
-			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
-		}
-		d.Selection, d.Key = selection(p.Spec.Selection)
-		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
-		d.Failover = failover(p.Spec.Failover)
-		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
-			d.Selection = cluster.LocalFirst // every replica reaches the same service
-		}
-		if o := p.Spec.OutlierDetection; o != nil {
-			d.Outliers = &cluster.OutlierDetection{
-				Failures: int(*o.ConsecutiveFailures), Base: o.BaseEjectionTime.Duration, Most: o.MaxEjectionTime.Duration,
-			}
-		}
-		if p.Spec.Hold != nil {
-			d.Hold = p.Spec.Hold.Duration
-		}
-		if p.Spec.Timeout != nil {
-			d.Timeout = p.Spec.Timeout.Duration
-		}
-		if p.Spec.Concurrency != nil {
-			d.Concurrency = int(*p.Spec.Concurrency)
-		}
-		declared[key] = d
-	}
-	return declared, nil
-}
-
-// selection returns how callees are chosen where the policy leaves that open.
-func selection(s *v1alpha1.CalleeSelection) (cluster.Selection, cluster.KeySource) {
-	switch {
-	case s == nil:
-		return cluster.ByPolicy, cluster.KeySource{}
-	case s.By == v1alpha1.SelectLocalFirst:
-		return cluster.LocalFirst, cluster.KeySource{}
-	case s.By == v1alpha1.SelectLeastBusy:
-		return cluster.LeastBusy, cluster.KeySource{}
-	case s.Key == nil:
-		return cluster.ByKey, cluster.KeySource{}
-	case s.Key.Argument != nil:
-		return cluster.ByKey, cluster.KeySource{Argument: int(*s.Key.Argument) + 1}
-	}
-	return cluster.ByKey, cluster.KeySource{Keyword: s.Key.Keyword}
+	return lines
 }

@@ -2,20 +2,12 @@ package router
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/admin"
 )
 
 const (
-	// waveEvery and waves spread the end of the sessions, so that clients do not all reconnect to
-	// the other replicas at once.
-	waveEvery = 50 * time.Millisecond
-	waves     = 10
-	minWave   = 16 // sessions
-	// pollEvery is how often a session that is to end is checked for open calls.
-	pollEvery = 5 * time.Millisecond
 	// goodbyeWait is the part of the drain's time for the clients' answers to GOODBYE.
 	goodbyeWait = time.Second
 	// lastRequestWait is the time for clients that have just connected to send an HTTP request.
@@ -33,7 +25,7 @@ const (
 func (r *Router) waitDrainDelay(d time.Duration) error {
 	r.draining.Store(true)
 	r.admin.Changed(admin.ProcedureKey{})
-	r.log.Info("stopping; clients are admitted until drainDelay is over", "drainDelay", d, "sessions", r.realms.count())
+	r.log.Info("stopping; clients are admitted until drainDelay is over", "drainDelay", d, "sessions", r.realms.Count())
 	over := time.NewTimer(d)
 	defer over.Stop()
 	select {
@@ -54,7 +46,7 @@ func (r *Router) Drain(ctx context.Context) {
 	}
 	r.draining.Store(true)
 	r.admin.Changed(admin.ProcedureKey{})
-	r.log.Info("draining", "sessions", r.realms.count())
+	r.log.Info("draining", "sessions", r.realms.Count())
 	settled := time.NewTimer(admitTime(ctx))
 	defer settled.Stop()
 	r.handOver(ctx)
@@ -62,18 +54,15 @@ func (r *Router) Drain(ctx context.Context) {
 	case <-settled.C:
 	case <-ctx.Done():
 	}
-	r.refusing.Store(true)
+	r.realms.Refusing.Store(true)
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-goodbyeWait))
 		defer cancel()
 	}
-	sendAway(ctx, r.realms.all())
+	r.realms.SendAway(ctx)
 	r.drainHTTP(ctx)
-	for _, h := range r.realms.all() {
-		h.session.GoAway()
-	}
-	r.awaitEmpty()
+	r.realms.EndAll(goodbyeWait)
 	r.drainOutgoing(ctx)
 	r.node.AwaitReturns(ctx)
 	r.settle()
@@ -113,30 +102,5 @@ func (r *Router) handOver(ctx context.Context) {
 	}
 	if err := r.node.Drain(ctx); err != nil {
 		r.log.Warn("handing over slots failed, draining continues", "error", err)
-	}
-}
-
-// awaitEmpty waits for the clients' answers to GOODBYE.
-func (r *Router) awaitEmpty() {
-	look := time.NewTicker(pollEvery)
-	defer look.Stop()
-	for end := time.Now().Add(goodbyeWait); r.realms.count()+int(r.realms.closing.Load()) > 0 && time.Now().Before(end); {
-		<-look.C
-	}
-}
-
-// sendAway ends sessions in waves, each when it has no open calls or when ctx ends.
-func sendAway(ctx context.Context, sessions []*handler) {
-	var leaving sync.WaitGroup
-	defer leaving.Wait()
-	wave := max(minWave, (len(sessions)+waves-1)/waves)
-	for i, h := range sessions {
-		if i > 0 && i%wave == 0 && ctx.Err() == nil {
-			time.Sleep(waveEvery)
-		}
-		leaving.Go(func() {
-			h.retire(ctx)
-			h.session.GoAway()
-		})
 	}
 }

@@ -2,13 +2,15 @@ package router
 
 import (
 	"math"
+	"os"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 )
 
 // memoryLimit returns how many bytes the router may use for all its clients together: the
@@ -34,10 +36,64 @@ var machineMemory = sync.OnceValue(func() int64 {
 	return int64(min(total, math.MaxInt64))
 })
 
-// callsOf returns the part of the router's memory for calls. The rest is for other purposes, such
-// as the registration of a callee that the calls wait for.
-func callsOf(memory *budget.Budget) *budget.Budget {
-	return budget.NewWithReserve(callsLimit(memory), memory)
+const (
+	// releaseEvery is how often the end of a burst is checked.
+	releaseEvery = 2 * time.Second
+	// clientBurst is the increase in clients that counts as a burst, and changeBurst the increase
+	// in changes of callee lists.
+	clientBurst = 1000
+	changeBurst = 5000
+	// manyProcedures is the number of procedures from which on the garbage collector runs more
+	// often. Their data is large, and as much garbage would double the memory of a replica.
+	manyProcedures = 20000
+	manyPercent    = 30
+)
+
+// releaseMemory returns memory to the system after many clients have joined, or many callees have
+// registered or left. That leaves garbage which an idle router would not collect. It collects once
+// after each burst.
+func (r *Router) releaseMemory() {
+	look := time.NewTicker(releaseEvery)
+	defer look.Stop()
+	clients, changes := burst{least: clientBurst}, burst{least: changeBurst}
+	_, chosen := os.LookupEnv("GOGC")
+	percent := 0 // that was in use before
+	for {
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-look.C:
+		}
+		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // that of a pod may change while it runs
+		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
+		n := r.node.ProcedureCount()
+		switch {
+		case chosen:
+		case n >= manyProcedures && percent == 0:
+			percent = debug.SetGCPercent(manyPercent)
+		case n < manyProcedures/2 && percent != 0:
+			debug.SetGCPercent(percent)
+			percent = 0
+		}
+		joined, changed := clients.over(r.clients.Stats.Open.Load()), changes.over(r.node.ListChanges())
+		if joined || changed {
+			debug.FreeOSMemory()
+		}
+	}
 }
 
-func callsLimit(memory *budget.Budget) int64 { return memory.Limit() / 4 * 3 }
+// burst tracks the changes of a number.
+type burst struct{ least, last, released int64 }
+
+// over reports whether a burst has ended: the number has grown by least since the last burst, and
+// hardly since the last check.
+func (b *burst) over(now int64) bool {
+	came := now - b.last
+	b.last = now
+	b.released = min(b.released, now)
+	if now-b.released < b.least || came > b.least/10 {
+		return false
+	}
+	b.released = now
+	return true
+}

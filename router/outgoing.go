@@ -2,12 +2,14 @@ package router
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"os"
 
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
+	"github.com/wamp-operator/wamp-operator/router/tracing"
 )
 
 // startOutgoing prepares the HTTP requests of webhooks and procedures. It comes before the node starts,
@@ -16,13 +18,13 @@ func (r *Router) startOutgoing(limits *dealer.Limits) {
 	api, _ := netip.ParseAddr(os.Getenv("KUBERNETES_SERVICE_HOST")) // not set outside Kubernetes
 	r.egress = outgoing.NewClient(r.sessions.Agent, api)
 	r.webhooks = outgoing.NewWebhooks(r.egress, r.memory, r.log)
-	r.realms.exporter = r.webhooks.Exporter
-	r.services = outgoing.NewServices(outgoing.ServicesConfig{
+	r.realms.Exporter = r.webhooks.Exporter
+	r.realms.Services = outgoing.NewServices(outgoing.ServicesConfig{
 		Client: r.egress, Sessions: r.sessions, Logger: r.log,
 		Memory: limits.Calls, MessageSize: limits.MessageSize,
 		Realm: func(name string) outgoing.Realm {
-			found := r.realms.get(name)
-			return outgoing.Realm{Node: r.node, Dealer: found.dealer, Access: &found.access}
+			found := r.realms.Get(name)
+			return outgoing.Realm{Node: r.node, Dealer: found.Dealer, Access: &found.Access}
 		},
 	})
 }
@@ -41,7 +43,7 @@ func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 
 // drainOutgoing waits for the open calls of HTTP services and for the queues of webhooks, until ctx ends.
 func (r *Router) drainOutgoing(ctx context.Context) {
-	r.services.Drain(ctx)
+	r.realms.Services.Drain(ctx)
 	r.webhooks.Drain(ctx)
 }
 
@@ -50,7 +52,27 @@ func (r *Router) closeOutgoing() {
 	if r.egress == nil { // Start failed
 		return
 	}
-	r.services.Close()
+	r.realms.Services.Close()
 	r.webhooks.Close()
 	r.egress.Close()
+}
+
+// startTracing starts sending spans if the configuration names a collector.
+func (r *Router) startTracing() error {
+	t := r.cfg.Configuration.Tracing
+	if t == nil {
+		return nil
+	}
+	name := "wamp"
+	if c := r.cfg.Configuration.Cluster; c != nil {
+		name = c.Name
+	}
+	tracer, err := tracing.Start(r.ctx, tracing.Config{
+		Endpoint: t.Endpoint, PerMillion: int(t.SamplingRatePerMillion), Cluster: name, Replica: r.replica(), Version: r.cfg.Version, Logger: r.log,
+	})
+	if err != nil {
+		return fmt.Errorf("tracing.endpoint %s: %w", t.Endpoint, err)
+	}
+	r.realms.Tracer = tracer
+	return nil
 }

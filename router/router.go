@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,12 +21,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/login"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/report"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -69,8 +72,15 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Router is one replica.
+// authenticatorWait is how long a client waits for an authenticator that is not registered.
+const authenticatorWait = 5 * time.Second
+
+// reporter gives a Router the methods of admin.Source that describe realms and procedures.
+type reporter = report.Reporter
+
+// Router is one replica. It implements [admin.Source].
 type Router struct {
+	*reporter
 	cfg     Config
 	log     *slog.Logger
 	node    *cluster.Node
@@ -85,28 +95,20 @@ type Router struct {
 
 	egress   *outgoing.Client
 	webhooks *outgoing.Webhooks
-	services *outgoing.Services
 
 	clientListener, unixListener, adminListener net.Listener
 
-	realms       realms
-	logins       logins
-	silent       silentCallees
-	failedLogins *failedLogins
-	endings      lines.Limit // of log lines about sessions that the router ended
-	refusals     lines.Limit // of log lines about connections that it refused
-	// undecided limits log lines about authentications that the router could not decide.
-	undecided lines.Limit
-	served    atomic.Pointer[v1alpha1.RouterDocumentsState]
-	applying  sync.Mutex        // documents
-	applied   *config.Documents // the last valid ones; guarded by applying
-	keys      keyReport
-	joined    atomic.Bool // the replica has joined the others at some time
-	loaded    atomic.Bool // documents were applied at least once
-	quorum    atomic.Int64
-	draining  atomic.Bool // the replica is to stop
-	stopped   atomic.Bool // drainDelay is over
-	refusing  atomic.Bool // new sessions are refused; set shortly after the drain began
+	realms   *realms.Set
+	logins   *login.Gate
+	served   atomic.Pointer[v1alpha1.RouterDocumentsState]
+	applying sync.Mutex        // documents
+	applied  *config.Documents // the last valid ones; guarded by applying
+	keys     keyReport
+	joined   atomic.Bool // the replica has joined the others at some time
+	loaded   atomic.Bool // documents were applied at least once
+	quorum   atomic.Int64
+	draining atomic.Bool // the replica is to stop
+	stopped  atomic.Bool // drainDelay is over
 
 	ctx    context.Context // ends in Close
 	cancel context.CancelFunc
@@ -136,13 +138,22 @@ func Start(cfg Config) (*Router, error) {
 	}
 	r := &Router{cfg: cfg, log: cfg.Logger, failed: make(chan error, 3), memory: budget.NewWithReserve(memoryLimit(cfg.Configuration), nil)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.silent.monitor = liveness.NewMonitor()
-	r.failedLogins = newFailedLogins()
+	events := &clientlog.Log{Logger: r.log}
+	if cfg.Development {
+		events.Level = slog.LevelWarn
+	}
+	r.realms = realms.New(r.ctx, realms.Config{
+		Replica: r.replica(), Limits: realms.NewLimits(&cfg.Configuration.Limits, r.memory), Log: events,
+		Changed: func(key admin.ProcedureKey) { r.admin.Changed(key) },
+	})
+	r.logins = login.New(r.ctx, login.Config{
+		Realms: r.realms, Log: events, AnyOrigin: slices.Contains(cfg.Configuration.WebSocket.AllowedOrigins, "*"),
+		AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
+	})
 	r.served.Store(&v1alpha1.RouterDocumentsState{})
 	r.sessions = session.Config{
 		Agent: "wamp-router/" + cfg.Version, HandshakeTimeout: cfg.HandshakeTimeout, Logger: cfg.Logger,
-		URIs: uriLimits(&cfg.Configuration.Limits), Ended: r.ended, Authorizers: access.NewAuthorizers((*authenticators)(r), r.log),
-		Memory: r.memory,
+		URIs: r.realms.Limits.URIs, Ended: events.Ended, Authorizers: r.realms.Authorizers, Memory: r.memory,
 	}
 	if err := r.start(); err != nil {
 		r.Close()
@@ -154,7 +165,6 @@ func Start(cfg Config) (*Router, error) {
 func (r *Router) start() error {
 	c := r.cfg.Configuration
 	r.registry = prometheus.NewRegistry()
-	r.registerMetrics()
 	var token func() (string, error)
 	if path := c.Admin.TokenFile; path != "" {
 		token = func() (string, error) { return config.ReadToken(path) }
@@ -168,7 +178,8 @@ func (r *Router) start() error {
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.http = r.newHTTP()
-	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.refused}
+	r.reporter = report.New(r.realms, r.http)
+	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error
 		if r.certificate, err = newCertificate(c.TLS.CertFile, c.TLS.KeyFile, r.log); err != nil {
@@ -195,17 +206,27 @@ func (r *Router) start() error {
 			return err
 		}
 	}
-	limits := newLimits(&c.Limits, r.memory)
-	r.startOutgoing(&limits.dealer)
+	r.startOutgoing(&r.realms.Limits.Dealer)
 	if err := r.join(); err != nil {
 		return err
 	}
-	r.realms.init(r.node, limits, r.log)
 	if err := r.startTracing(); err != nil {
 		return err
 	}
+	r.registerMetrics()
 	r.serve()
 	return nil
+}
+
+// newHTTP returns the server of the HTTP requests that belong to no transport of WAMP.
+func (r *Router) newHTTP() *httpapi.Server {
+	return httpapi.New(httpapi.Config{
+		Realm: r.realms.HTTP, Admit: r.logins.AdmitRequest, Sessions: r.sessions,
+		Rate: r.cfg.Limits.MessageRate, Burst: r.cfg.Limits.MessageBurst, Stopping: r.draining.Load,
+		Mixed:  func() bool { return r.node.Mixed() },
+		Close:  func(session wamp.ID) { r.node.CloseSession(session) },
+		Memory: r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit, MaxBody: r.cfg.Limits.MaxMessage,
+	})
 }
 
 // onLoopback reports whether only this machine can reach a port.
@@ -216,34 +237,6 @@ func onLoopback(l net.Listener) bool {
 
 func (r *Router) clientCAFailed(err error) {
 	r.log.Error("cannot use the new client CA file, the previous authorities stay in use", "error", err)
-}
-
-// join starts the replica's part of the cluster.
-func (r *Router) join() error {
-	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: (*host)(r), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
-	if spec := r.cfg.Configuration.Cluster; spec != nil {
-		c.Cluster, c.Replica = spec.Name, spec.Replica
-		c.Network = &cluster.Network{Gossip: spec.Gossip, Links: spec.Links, Advertise: spec.Advertise, Join: spec.Join}
-		if r.cfg.PeersFile != "" {
-			peers, err := config.LoadPeers(r.cfg.PeersFile, func(string) {}) // WatchPeers logs them
-			if err != nil {
-				return err
-			}
-			c.Network.Peers = clusterPeers(peers)
-		}
-		if spec.KeyFile != "" {
-			var err error
-			if c.Network.Keys, err = config.ReadKeys(spec.KeyFile); err != nil {
-				return err
-			}
-		}
-	}
-	node, err := cluster.Start(c)
-	if err != nil {
-		return fmt.Errorf("starting the cluster: %w", err)
-	}
-	r.node = node
-	return nil
 }
 
 // documentSource is a fabric that also replaces the files of the documents.
@@ -287,13 +280,18 @@ func (r *Router) serve() {
 	}
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.releaseMemory)
-	r.wg.Go(func() { r.silent.monitor.Run(r.ctx) })
+	r.wg.Go(r.realms.WatchCallees)
 }
 
 // connected serves one connection.
 func (r *Router) connected(conn transport.Conn) {
-	liveness.Of(conn).SetRawSocketPings(false) // see handler.allowPings
+	liveness.Of(conn).SetRawSocketPings(false) // until HELLO names a client that answers them
 	session.New(r.ctx, r.sessions, conn).Run(r)
+}
+
+// Join implements session.Router.
+func (r *Router) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
+	return r.logins.Join(s, hello)
 }
 
 // Address returns the address for clients, and AdminAddress that of the administration port.
@@ -301,7 +299,7 @@ func (r *Router) Address() string      { return r.clientListener.Addr().String()
 func (r *Router) AdminAddress() string { return r.adminListener.Addr().String() }
 
 // Realms returns the names of the served realms, sorted.
-func (r *Router) Realms() []string { return r.realms.names() }
+func (r *Router) Realms() []string { return r.realms.Names() }
 
 // GossipAddress returns the address at which other replicas can join this one.
 func (r *Router) GossipAddress() string { return r.node.GossipAddress() }
@@ -358,18 +356,9 @@ func (r *Router) Close() {
 			_ = r.adminListener.Close()
 			_ = r.admin.Close(ctx)
 		}
-		if err := r.realms.tracer.Close(ctx); err != nil {
+		if err := r.realms.Tracer.Close(ctx); err != nil {
 			r.log.Warn("the last spans were not sent", "error", err)
 		}
 		r.wg.Wait()
 	})
-}
-
-// newSessionID returns id, or a random id when a session on this replica has it. Ids are random
-// over 53 bits, so two sessions in the cluster share one about once in 2^53 / sessions.
-func newSessionID(id wamp.ID, taken func(wamp.ID) bool) wamp.ID {
-	for taken(id) {
-		id = wamp.RandomID()
-	}
-	return id
 }

@@ -6,9 +6,12 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
-	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/metrics"
 )
 
 // State implements admin.Source.
@@ -22,14 +25,14 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		Documents: *r.served.Load(),
 		Members:   r.node.Members(),
 		ListHash:  r.node.ListHash(),
-		Sessions:  r.realms.count(),
+		Sessions:  r.realms.Count(),
 		Minority:  r.node.Minority(),
 		Keys:      v1alpha1.KeyFingerprints(r.node.Keys()),
 		KeysError: r.keys.text(),
 		Waiting:   r.waiting(),
 		Lookup:    r.lookup(),
 
-		UnknownTokenKeys: r.realms.unknownTokenKeys(),
+		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
 	}
 }
 
@@ -125,7 +128,7 @@ func (r *Router) watchReadiness() {
 				r.admin.Changed(admin.ProcedureKey{})
 			}
 		}
-		if now := r.realms.unknownTokenKeys(); time.Since(told) >= time.Second && !maps.Equal(now, unknownKeys) {
+		if now := r.realms.UnknownTokenKeys(); time.Since(told) >= time.Second && !maps.Equal(now, unknownKeys) {
 			unknownKeys, told = now, time.Now()
 			r.admin.Changed(admin.ProcedureKey{})
 		}
@@ -148,50 +151,17 @@ func (r *Router) watchReadiness() {
 
 const readinessEvery = 100 * time.Millisecond
 
-// Procedures implements admin.Source.
-func (r *Router) Procedures(yield func(v1alpha1.RouterProcedureState) bool) {
-	r.node.Procedures(func(info cluster.ProcedureInfo) bool { return yield(r.procedureState(info)) })
-}
+// DescribeMetrics sends the descriptions of all metrics of a router, including those without a
+// value. Alerts and dashboards are checked against them.
+func DescribeMetrics(out chan<- *prometheus.Desc) { (&metrics.Collector{}).Describe(out) }
 
-func clusterKey(named admin.ProcedureKey) cluster.ProcedureKey {
-	match, _ := cluster.ParseMatch(string(named.Match))
-	return cluster.ProcedureKey{Realm: named.Realm, Match: match, URI: named.URI}
-}
-
-// Declared implements admin.Source.
-func (r *Router) Declared(named admin.ProcedureKey) bool { return r.node.Declared(clusterKey(named)) }
-
-// Procedure implements admin.Source.
-func (r *Router) Procedure(named admin.ProcedureKey) v1alpha1.RouterProcedureState {
-	key := clusterKey(named)
-	info, ok := r.node.Procedure(key)
-	if !ok {
-		info.ProcedureKey = key
+func (r *Router) registerMetrics() {
+	own := &metrics.Collector{
+		Version: r.cfg.Version, State: r, Documents: r.served.Load, Clients: &r.clients, HTTP: r.http,
+		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory,
 	}
-	return r.procedureState(info)
-}
-
-func (r *Router) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterProcedureState {
-	state := v1alpha1.RouterProcedureState{
-		Realm:         info.Realm,
-		URI:           info.URI,
-		Match:         v1alpha1.MatchPolicy(info.Match.String()),
-		Invoke:        v1alpha1.InvocationPolicy(info.Invoke.String()),
-		Registration:  uint64(info.Registration),
-		Active:        info.Active,
-		Term:          info.Term,
-		ActiveChanges: r.activeChanges(info.ProcedureKey),
+	if r.certificate != nil {
+		own.Certificate = r.certificate.report
 	}
-	for _, c := range info.Callees {
-		name := r.node.CalleeName(&c)
-		callee := v1alpha1.RouterCalleeState{
-			Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),
-			Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
-		}
-		if !c.EjectedUntil.IsZero() {
-			callee.EjectedUntil = c.EjectedUntil.Unix()
-		}
-		state.Callees = append(state.Callees, callee)
-	}
-	return state
+	r.registry.MustRegister(own, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 }

@@ -1,0 +1,69 @@
+// Package clientlog logs what happens to clients, bounded in rate and length.
+package clientlog
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/session"
+)
+
+// maxLoggedText is how many bytes of a client's text are logged.
+const maxLoggedText = 256
+
+// Log is the log of one replica.
+type Log struct {
+	*slog.Logger
+	Level slog.Level // of events
+
+	endings, refusals lines.Limit
+}
+
+// Event logs an event that concerns a client, and how many before it were left out.
+func (l *Log) Event(message string, leftOut int, attributes ...any) {
+	if leftOut > 0 {
+		attributes = append(attributes, slog.Int("leftOut", leftOut))
+	}
+	l.Log(context.Background(), l.Level, message, attributes...)
+}
+
+// Ended logs that the router ended a session, or refused a client without one.
+func (l *Log) Ended(e session.Ending) {
+	ok, leftOut := l.endings.Take(time.Now())
+	if !ok {
+		return
+	}
+	if e.Session == 0 {
+		l.Event("client refused", leftOut, "peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
+		return
+	}
+	l.Event("session ended by the router", leftOut, "peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
+		"authid", Truncate(e.AuthID), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
+}
+
+// Refused logs that the transport refused a client.
+func (l *Log) Refused(remote net.Addr, why string) {
+	if ok, leftOut := l.refusals.Take(time.Now()); ok {
+		l.Event("connection refused", leftOut, "peer", address(remote), "message", Truncate(why))
+	}
+}
+
+// address returns a client's address in the format of the session meta API.
+func address(peer net.Addr) string {
+	if peer == nil {
+		return ""
+	}
+	return peer.Network() + ":" + peer.String()
+}
+
+// Truncate returns the beginning of a client's text, as valid UTF-8.
+func Truncate(name string) string {
+	if len(name) > maxLoggedText {
+		name = name[:maxLoggedText] + "…"
+	}
+	return strings.ToValidUTF8(name, "?")
+}

@@ -1,0 +1,83 @@
+package login
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// newAttempt returns the input of authentication for a client.
+func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attempt, error) {
+	a := &auth.Attempt{
+		Methods: hello.AuthMethods, AuthID: hello.AuthID, AuthRole: hello.AuthRole,
+		Guest:      "anonymous-" + strconv.FormatUint(uint64(wamp.RandomID()), 36),
+		Session:    uint64(wamp.RandomID()),
+		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
+		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
+		AnyOrigin: g.AnyOrigin,
+	}
+	var err error
+	if a.Extra, err = hello.AuthExtra.Decode(); err != nil {
+		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)
+	}
+	a.Challenge = func(method string, extra map[string]any) (string, map[string]any, error) {
+		signature, answer, refusal := s.Challenge(method, extra)
+		if refusal != nil {
+			return "", nil, refusal
+		}
+		decoded, err := answer.Decode()
+		if err != nil {
+			return "", nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "AUTHENTICATE.Extra cannot be read: " + err.Error()}
+		}
+		return signature, decoded, nil
+	}
+	return a, nil
+}
+
+// connectionDetails returns what authenticators get about a connection: the same as the session
+// meta API, and the headers and cookies of the HTTP request with which it began. Header names are
+// in lower case, as from Crossbar.io.
+func connectionDetails(s *session.Session, crossbar bool) map[string]any {
+	about := s.Transport()
+	if crossbar {
+		about = s.CrossbarTransport(nil)
+	}
+	info := s.Info()
+	request := info.Request
+	if request == nil { // a later session of the connection has only some of the headers
+		request = info.Header
+	}
+	if request == nil {
+		return about
+	}
+	cookies := map[string]any{}
+	for _, cookie := range (&http.Request{Header: request}).Cookies() {
+		cookies[cookie.Name] = strings.ToValidUTF8(cookie.Value, "?")
+	}
+	about["http_headers_received"], about["http_cookies"] = session.HeaderDetails(request), cookies
+	return about
+}
+
+// maxInstance is the length of the longest instance, which is that of a pod's name.
+const maxInstance = 253
+
+// claimedInstance returns the instance that a client names in authextra or in its URL. A value that is no
+// name is ignored, since an authenticator may have its own use for authextra.instance.
+func claimedInstance(a *auth.Attempt) string {
+	name, _ := a.Extra["instance"].(string)
+	if name == "" && a.Connection != nil {
+		name = a.Connection.Request.Get(transport.InstanceHeader)
+	}
+	if len(name) > maxInstance || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r == '@' || !unicode.IsPrint(r) }) {
+		return ""
+	}
+	return strings.Clone(name)
+}

@@ -1,0 +1,138 @@
+package login
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func guesserAt(t *testing.T, g *failedLogins, address, name string) loginSource {
+	t.Helper()
+	who, ok := g.source(&net.TCPAddr{IP: net.ParseIP(address), Port: 1}, "realm1", name)
+	if !ok {
+		t.Fatalf("log-ins from %s do not count", address)
+	}
+	return who
+}
+
+// guess is a log-in that takes no time by itself; it returns how long the client waited.
+func guess(ctx context.Context, g *failedLogins, who loginSource, right bool) time.Duration {
+	began := time.Now()
+	g.pause(ctx, who)
+	if !right {
+		g.delay(ctx, who, g.add(ctx, who, time.Now()))
+	}
+	return time.Since(began)
+}
+
+// Wrong log-ins are answered later and later, those of one name at one address; right ones are not, and
+// after a quiet while all is forgotten.
+func TestWrongLoginsSlowDown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		g := newFailedLogins()
+		who := guesserAt(t, g, "192.0.2.1", "alice")
+		for i, want := range []time.Duration{0, 0, 0, minLoginDelay, 2 * minLoginDelay, 4 * minLoginDelay, maxLoginDelay, maxLoginDelay} {
+			if got := guess(t.Context(), g, who, false); got != want {
+				t.Errorf("wrong log-in %d was answered after %v, want %v", i+1, got, want)
+			}
+			if got := guess(t.Context(), g, who, true); got != 0 {
+				t.Errorf("a right log-in after %d wrong ones waited %v", i+1, got)
+			}
+		}
+		for _, other := range []loginSource{guesserAt(t, g, "192.0.2.2", "alice"), guesserAt(t, g, "192.0.2.1", "bob")} {
+			if got := guess(t.Context(), g, other, false); got != 0 {
+				t.Errorf("somebody else waited %v", got)
+			}
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if got := guess(ctx, g, who, false); got != time.Second/2 {
+			t.Errorf("with a second left for the handshake the answer took %v", got)
+		}
+		if g.delayed() != 6 {
+			t.Errorf("%d were counted", g.delayed())
+		}
+		time.Sleep(failureTTL + time.Second)
+		if got := guess(t.Context(), g, who, false); got != 0 {
+			t.Errorf("after a quiet while the answer took %v", got)
+		}
+	})
+}
+
+// Many guesses at once do not hold up those who log in rightly by the same name from the same address,
+// but for a moment; without an attack 15,000 of them do not wait at all, although some client of theirs
+// keeps failing.
+func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		guessers int
+		most     time.Duration
+	}{{maxDelayedAnswers - 1, 0}, {1000, challengePause}} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newFailedLogins()
+			who := guesserAt(t, g, "192.0.2.1", "device")
+			ctx, cancel := context.WithCancel(t.Context())
+			wrong, all := 0, sync.WaitGroup{}
+			var mu sync.Mutex
+			for range test.guessers {
+				all.Go(func() {
+					for ctx.Err() == nil {
+						guess(ctx, g, who, false)
+						mu.Lock()
+						wrong++
+						mu.Unlock()
+					}
+				})
+			}
+			time.Sleep(10 * time.Second)
+			var right sync.WaitGroup
+			for range 15_000 {
+				right.Go(func() {
+					if took := guess(ctx, g, who, true); took > test.most {
+						t.Errorf("with %d who guess a right log-in waited %v", test.guessers, took)
+					}
+				})
+			}
+			right.Wait()
+			cancel()
+			all.Wait()
+			if most := test.guessers * 12; wrong > most {
+				t.Errorf("%d guesses in 10 s by %d at once, at most %d should be", wrong, test.guessers, most)
+			}
+			if count := g.bySource[who]; count.delayed != 0 {
+				t.Errorf("%d answers are still delayed", count.delayed)
+			}
+		})
+	}
+}
+
+// Clients cannot make the table grow, an address of IPv6 is one of a network, and Unix sockets do not count.
+func TestGuessersAreBounded(t *testing.T) {
+	t.Parallel()
+	g := newFailedLogins()
+	now := time.Now()
+	often := guesserAt(t, g, "192.0.2.1", "alice")
+	for i := range 3 * maxLoginSources {
+		g.add(t.Context(), guesserAt(t, g, "192.0.2.1", fmt.Sprint("name ", i)), now)
+		now = now.Add(time.Millisecond)
+		g.add(t.Context(), often, now)
+	}
+	if len(g.bySource) > maxLoginSources {
+		t.Errorf("%d are remembered", len(g.bySource))
+	}
+	if g.bySource[often] == nil || g.bySource[often].failures < maxLoginSources {
+		t.Error("the one who goes on was forgotten")
+	}
+	if guesserAt(t, g, "2001:db8::1", "alice") != guesserAt(t, g, "2001:db8::ffff:1", "alice") ||
+		guesserAt(t, g, "2001:db8::1", "alice") == guesserAt(t, g, "2001:db8:0:1::1", "alice") {
+		t.Error("a /64 is one network")
+	}
+	if _, counts := g.source(&net.UnixAddr{Name: "@", Net: "unix"}, "realm1", "alice"); counts {
+		t.Error("a Unix socket counts")
+	}
+}

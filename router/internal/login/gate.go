@@ -1,0 +1,145 @@
+// Package login admits clients and HTTP requests to a realm. Package auth checks their credentials.
+package login
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/meta"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Config configures a Gate. Its last fields are described in router.Config.
+type Config struct {
+	Realms    *realms.Set
+	Log       *clientlog.Log
+	AnyOrigin bool // pages of all sites may connect
+
+	AuthenticatorWait time.Duration
+	PromptRefusals    bool
+}
+
+// Gate admits the clients of one replica.
+type Gate struct {
+	Config
+	ctx          context.Context
+	logins       logins
+	failedLogins *failedLogins
+	// undecided limits log lines about authentications that the router could not decide.
+	undecided lines.Limit
+}
+
+// New returns a Gate. Delays of failed authentications end with ctx.
+func New(ctx context.Context, cfg Config) *Gate {
+	return &Gate{Config: cfg, ctx: ctx, failedLogins: newFailedLogins()}
+}
+
+// Join implements session.Router.
+func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
+	if g.Realms.Refusing.Load() {
+		return nil, session.Stopping()
+	}
+	rules := g.Realms.Access(hello.Realm)
+	if rules == nil {
+		refusal := realms.NoSuchRealm(hello.Realm)
+		if err := s.CheckURI(hello.Realm, wamp.Exact); err != nil {
+			refusal = &session.Refusal{URI: wamp.ErrInvalidURI, Message: "HELLO: " + err.Error()}
+		}
+		g.loggedIn(s, &hello, false, "", 0, refusal)
+		refusal.Logged = true
+		return nil, refusal
+	}
+	attempt, err := g.newAttempt(s, &hello)
+	if err != nil {
+		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
+	}
+	ctx := s.JoinContext()
+	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
+	if err != nil {
+		return nil, g.refuse(hello.Realm, err)
+	}
+	if rules.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {
+		identity.Extra = attempt.Extra
+	}
+	identity.Instance = cmp.Or(identity.Instance, claimedInstance(attempt))
+	name := cmp.Or(identity.Realm, hello.Realm)
+	found := g.Realms.Get(name)
+	if found == nil {
+		return nil, realms.NoSuchRealm(name)
+	}
+	return g.Realms.Join(s, found, identity, wamp.ID(attempt.Session))
+}
+
+// AdmitRequest authenticates an HTTP request. It joins no realm: no list names its session.
+func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi.Realm, c *httpapi.Credentials) *session.Refusal {
+	rules := in.Access.Load()
+	if rules == nil {
+		return realms.NoSuchRealm(in.Name)
+	}
+	hello := &session.Hello{Realm: in.Name, AuthID: c.AuthID, AuthMethods: []string{c.Method}}
+	attempt, err := g.newAttempt(s, hello)
+	if err != nil {
+		return g.refuse(in.Name, err)
+	}
+	identity, err := g.authenticate(ctx, s, hello, func() (auth.Identity, error) { return c.Check(ctx, rules, attempt) })
+	if err == nil && identity.Realm != "" && identity.Realm != in.Name {
+		err = &auth.Refusal{URI: wamp.ErrNotAuthorized, Message: "the authenticator selected the realm " + identity.Realm + ": send the request there"}
+	}
+	if err != nil {
+		return g.refuse(in.Name, err)
+	}
+	s.Admitted(in.Name, identity, in.Access)
+	return nil
+}
+
+// authenticate returns the identity of a client, or why it is refused. Admit decides. After repeated
+// failures the answer to the next one is delayed.
+func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *session.Hello, admit func() (auth.Identity, error)) (auth.Identity, error) {
+	who, counts := g.failedLogins.source(s.Info().Peer, hello.Realm, hello.AuthID)
+	counts = counts && !g.PromptRefusals
+	if counts {
+		if g.failedLogins.pause(ctx, who); errors.Is(ctx.Err(), context.Canceled) {
+			return auth.Identity{}, &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the log-in was interrupted", Temporary: true}
+		}
+	}
+	identity, err := admit()
+	var delay time.Duration
+	var refused *auth.Refusal
+	if counts && errors.As(err, &refused) && refused.Denied && triedMethod(s, hello) != auth.Anonymous {
+		delay = g.failedLogins.add(ctx, who, time.Now())
+	}
+	g.loggedIn(s, hello, hello.Realm != "", identity.Method, delay, err)
+	// A client that hangs up has learned from the silence that it was wrong. So its failure and its
+	// connection count until the delay is over.
+	g.failedLogins.delay(g.ctx, who, delay)
+	return identity, err
+}
+
+// refuse returns the refusal for an authentication error, and logs errors that an administrator can
+// fix.
+func (g *Gate) refuse(realm string, err error) *session.Refusal {
+	var ended *session.Refusal
+	if errors.As(err, &ended) {
+		told := *ended
+		told.Logged = true
+		return &told
+	}
+	var refused *auth.Refusal
+	if !errors.As(err, &refused) {
+		refused = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the credentials at the moment", Cause: err}
+	}
+	if refused.Cause != nil {
+		if ok, leftOut := g.undecided.Take(time.Now()); ok {
+			g.Log.Warn("cannot decide on an authentication", "realm", realm, "error", refused.Cause, "leftOut", leftOut)
+		}
+	}
+	return &session.Refusal{URI: refused.URI, Message: refused.Message, Args: refused.Args, Kwargs: refused.Kwargs, Temporary: refused.Temporary, Logged: true}
+}

@@ -1,0 +1,156 @@
+// Package metrics computes the metrics of a replica when Prometheus reads them.
+package metrics
+
+import (
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/login"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/outgoing"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+const namespace = "wamp_router"
+
+// Collector reads the parts of a replica. The zero value can Describe.
+type Collector struct {
+	Version   string
+	State     admin.Source
+	Documents func() *v1alpha1.RouterDocumentsState
+	// Certificate returns the expiry of the certificate in use, and whether the newest is valid. It is nil without TLS.
+	Certificate func() (time.Time, bool)
+	Clients     *transport.Server
+	HTTP        *httpapi.Server
+	Logins      *login.Gate
+	Realms      *realms.Set
+	Webhooks    *outgoing.Webhooks
+	Memory      *budget.Budget
+}
+
+type sink chan<- prometheus.Metric
+
+func (s sink) gauge(d *prometheus.Desc, v float64, labels ...string) {
+	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
+}
+
+func (s sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
+	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), labels...)
+}
+
+func describe(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(namespace+"_"+name, help, labels, nil)
+}
+
+var (
+	descReady         = describe("ready", "1 when the replica is ready for clients.")
+	descSessions      = describe("sessions", "Sessions that joined a realm.", "realm")
+	descConnections   = describe("connections", "Connections of clients, those without a session included.")
+	descCalls         = describe("calls_total", "Calls of this replica's callers that ended, by result: ok for RESULT, error for ERROR.", "result")
+	descMessages      = describe("messages_total", "WAMP messages from (in) and to (out) clients.", "direction")
+	descBytes         = describe("bytes_total", "Bytes from (in) and to (out) clients, frame headers included.", "direction")
+	descDropped       = describe("connections_dropped_total", "Connections closed by the router: overflow (limits.outboundHard), stall (the client read nothing), silence (no answer to pings, or no poll), oversize (a message above the limit), memory (a large message that stopped arriving while limits.memory was used up).", "reason")
+	descRefused       = describe("connections_refused_total", "Connections refused before a session, by reason: full, address (too many from one address), origin, timeout (handshake too slow), other (no valid handshake).", "reason")
+	descPauses        = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
+	descLoopStalls    = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
+	descRegistrations = describe("procedures", "Procedures that have a callee anywhere in the cluster, by realm.", "realm")
+	descCallees       = describe("callees", "Registrations anywhere in the cluster, by realm.", "realm")
+	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this replica went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
+	descTopics        = describe("topics", "Topics with a subscriber on this replica, by realm.", "realm")
+	descMembers       = describe("cluster_members", "Replicas that this one sees, including itself.")
+	descDocuments     = describe("documents_info", "Hash of the documents that are served; always 1.", "hash")
+	descBuild         = describe("build_info", "Version of the router and of Go; always 1.", "version", "goversion")
+	descCertEnds      = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
+	descCertOK        = describe("certificate_last_reload_ok", "0 when the newest certificate of the client port is invalid and the previous one is in use.")
+	descReloadOK      = describe("documents_last_reload_ok", "0 when the newest documents were rejected and older ones are served.")
+)
+
+// Describe implements prometheus.Collector.
+func (r *Collector) Describe(out chan<- *prometheus.Desc) {
+	for _, d := range append([]*prometheus.Desc{
+		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
+		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
+		descBuild, descCertEnds, descCertOK, descLoopStalls,
+	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descOutgoing)...) {
+		out <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
+	out := sink(metrics)
+	stats, documents := &r.Clients.Stats, r.Documents()
+	out.gauge(descReady, flag(len(r.State.Missing()) == 0))
+	out.gauge(descMembers, float64(len(r.Realms.Node.Members())))
+	out.gauge(descDocuments, 1, documents.Hash)
+	out.gauge(descReloadOK, flag(documents.Error == ""))
+	out.gauge(descBuild, 1, r.Version, runtime.Version())
+	if r.Certificate != nil {
+		ends, ok := r.Certificate()
+		out.gauge(descCertEnds, float64(ends.Unix()))
+		out.gauge(descCertOK, flag(ok))
+	}
+	out.gauge(descConnections, float64(stats.Open.Load()))
+	results, failures := r.Realms.Answered()
+	httpResults, httpFailures := r.HTTP.Answered()
+	out.counter(descCalls, results+httpResults, "ok")
+	out.counter(descCalls, failures+httpFailures, "error")
+	each := func(d *prometheus.Desc, values map[string]*atomic.Uint64) {
+		for label, v := range values {
+			out.counter(d, v.Load(), label)
+		}
+	}
+	each(descMessages, map[string]*atomic.Uint64{"in": &stats.MessagesIn, "out": &stats.MessagesOut})
+	each(descBytes, map[string]*atomic.Uint64{"in": &stats.BytesIn, "out": &stats.BytesOut})
+	each(descDropped, map[string]*atomic.Uint64{"overflow": &stats.Overflows, "stall": &stats.Stalls, "silence": &stats.Silences, "oversize": &stats.Oversizes, "memory": &stats.Starved})
+	each(descRefused, map[string]*atomic.Uint64{"full": &stats.RefusedFull, "address": &stats.RefusedAddress, "origin": &stats.RefusedOrigin, "timeout": &stats.RefusedSlow})
+	named := stats.RefusedFull.Load() + stats.RefusedAddress.Load() + stats.RefusedOrigin.Load() + stats.RefusedSlow.Load()
+	out.counter(descRefused, max(stats.Refused.Load(), named)-named, "other")
+	out.counter(descUnreachable, r.Realms.Unreachable())
+	out.counter(descPauses, stats.Pauses.Load())
+	out.counter(descLoopStalls, stats.LoopStalls.Load())
+	r.collectMemory(out)
+	r.collectRPC(out)
+	r.collectPubSub(out)
+	r.collectOutgoing(out)
+	r.collectProcedures(out)
+	for name, n := range r.perRealm() {
+		out.gauge(descSessions, float64(n.sessions), name)
+		out.gauge(descRegistrations, float64(n.procedures), name)
+		out.gauge(descCallees, float64(n.callees), name)
+		out.gauge(descTopics, float64(n.topics), name)
+	}
+}
+
+type realmCounts struct{ sessions, procedures, callees, topics int }
+
+// perRealm returns the counts by realm. Realms that were never served on this replica are left out.
+func (r *Collector) perRealm() map[string]*realmCounts {
+	sessions, _ := r.Realms.Open()
+	counts := map[string]*realmCounts{}
+	for found := range r.Realms.All {
+		counts[found.Name] = &realmCounts{sessions: sessions[found.Name], topics: found.Broker.Topics()}
+	}
+	for procedure := range r.Realms.Node.Procedures {
+		if n := counts[procedure.Realm]; n != nil {
+			n.procedures++
+			n.callees += len(procedure.Callees)
+		}
+	}
+	return counts
+}
+
+func flag(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

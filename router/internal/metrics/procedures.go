@@ -1,0 +1,112 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+)
+
+var ofProcedure = []string{"realm", "procedure", "match"}
+
+var (
+	descEnded    = describe("procedure_calls_total", "Calls of this replica's callers to a declared procedure, by outcome: ok; error (by the callee); timeout; canceled (by the caller, or it left); lost (with the callee or its replica); unavailable (no callee accepted it); no_callee; refused (too large, or not possible for one of the two clients).", append(ofProcedure, "outcome")...)
+	descRunning  = describe("procedure_calls_in_flight", "Calls of a declared procedure that callees on this replica work on.", ofProcedure...)
+	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait for a callee, or until one has room, at the caller's replica.", ofProcedure...)
+	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the latencyTarget of their WampProcedure; absent without one.", ofProcedure...)
+	descTarget   = describe("procedure_latency_target_seconds", "The latencyTarget of the WampProcedure; absent without one.", ofProcedure...)
+	descAnswered = describe("procedure_call_duration_seconds", "Time from CALL to the answer, or to the end of a call without one.", ofProcedure...)
+	descWaited   = describe("procedure_call_wait_seconds", "The part of it before the callee had the call: for a callee, for its concurrency, and on the way. Without calls that ended at a callee that did not answer.", ofProcedure...)
+)
+
+var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges}
+
+// Upper bounds of the classic buckets, as exponents of 2 s. Each bucket is a series for each
+// procedure, so they are dense only where latency targets usually are: from 62 ms to 2 s.
+var (
+	answeredBounds = []float64{-10, -8, -7, -6, -5, -4, -3.5, -3, -2.5, -2, -1.5, -1, -0.5, 0, 0.5, 1, 2, 3, 4, 6}
+	waitedBounds   = []float64{-10, -6, -4, -3, -2, -1, 0, 1, 2, 4, 6}
+)
+
+// collectProcedures reports the calls of declared procedures. Those that were not called on this
+// replica have gauges only.
+func (r *Collector) collectProcedures(out chan<- prometheus.Metric) {
+	for _, p := range r.State.Load().Procedures {
+		labels := []string{p.Realm, p.URI, string(p.Match)}
+		out <- prometheus.MustNewConstMetric(descRunning, prometheus.GaugeValue, float64(p.Running), labels...)
+		out <- prometheus.MustNewConstMetric(descWaiting, prometheus.GaugeValue, float64(p.Waiting), labels...)
+	}
+	for found := range r.Realms.All {
+		for f := range found.Dealer.Figures {
+			labels := []string{found.Name, f.URI, f.Match.String()}
+			r.collectActiveChanges(out, cluster.ProcedureKey{Realm: found.Name, Match: f.Match, URI: f.URI})
+			if target := f.Target(); target > 0 {
+				out <- prometheus.MustNewConstMetric(descTarget, prometheus.GaugeValue, target.Seconds(), labels...)
+			}
+			c := f.Counts()
+			if c.Answered.Count == 0 {
+				continue
+			}
+			for how, n := range c.Outcomes {
+				// The first error has to be an increase.
+				if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
+					out <- prometheus.MustNewConstMetric(descEnded, prometheus.CounterValue, float64(n), append(labels, how.String())...)
+				}
+			}
+			if f.Target() > 0 {
+				out <- prometheus.MustNewConstMetric(descLate, prometheus.CounterValue, float64(c.Late), labels...)
+			}
+			out <- newHistogram(descAnswered, f, &c.Answered, answeredBounds, labels)
+			out <- newHistogram(descWaited, f, &c.Waited, waitedBounds, labels)
+		}
+	}
+}
+
+// histogram is a native histogram that has classic buckets as well. Prometheus reads the native one
+// if it is configured to, and the classic buckets otherwise.
+type histogram struct {
+	prometheus.Metric
+	classic []*dto.Bucket
+}
+
+func newHistogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64, labels []string) prometheus.Metric {
+	h := histogram{Metric: prometheus.MustNewConstNativeHistogram(
+		d, c.Count, c.Sum.Seconds(), c.Buckets, nil, c.Zero, latency.Schema, latency.ZeroThreshold, f.Since, labels...)}
+	for _, exponent := range bounds {
+		count, bound := c.UpTo(exponent), latency.Bound(exponent)
+		h.classic = append(h.classic, &dto.Bucket{CumulativeCount: &count, UpperBound: &bound})
+	}
+	return &h
+}
+
+// Write implements prometheus.Metric.
+func (h *histogram) Write(m *dto.Metric) error {
+	if err := h.Metric.Write(m); err != nil {
+		return err
+	}
+	m.Histogram.Bucket = h.classic
+	return nil
+}
+
+var descActiveChanges = describe("procedure_active_changes_total", "Changes of the active callee of a declared procedure, by cause. Every replica counts each change.", append(ofProcedure, "cause")...)
+
+var activeCauses = []v1alpha1.ActiveCause{
+	v1alpha1.CauseRegistered, v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected,
+	v1alpha1.CauseRecovered, v1alpha1.CauseDrain, v1alpha1.CauseNotReturned, v1alpha1.CauseSwitchover, v1alpha1.CauseFailback,
+}
+
+// collectActiveChanges reports the changes of a procedure's active callee. With failover every cause has a
+// series from the start, so that its first change is an increase.
+func (r *Collector) collectActiveChanges(out chan<- prometheus.Metric, key registry.ProcedureKey) {
+	_, counts := r.Realms.Node.ActiveChanges(key)
+	all := r.Realms.Node.HasFailover(key)
+	for _, cause := range activeCauses {
+		if n := counts[string(cause)]; n > 0 || all {
+			out <- prometheus.MustNewConstMetric(descActiveChanges, prometheus.CounterValue, float64(n), key.Realm, key.URI, key.Match.String(), string(cause))
+		}
+	}
+}

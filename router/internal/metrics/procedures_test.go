@@ -1,0 +1,25 @@
+package metrics
+
+import (
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+)
+
+// When all calls take the same time, histogram_quantile puts their median in the middle of the bucket.
+func TestClassicBucketsShowTheMedian(t *testing.T) {
+	t.Parallel()
+	for d := 70 * time.Millisecond; d <= 2*time.Second; d += 10 * time.Millisecond {
+		var h latency.Histogram
+		var c latency.Counts
+		h.Observe(d)
+		h.AddTo(&c)
+		i := slices.IndexFunc(answeredBounds, func(exponent float64) bool { return c.UpTo(exponent) == 1 })
+		if median := (latency.Bound(answeredBounds[i-1]) + latency.Bound(answeredBounds[i])) / 2; math.Abs(median/d.Seconds()-1) > 0.21 {
+			t.Errorf("calls of %v show as %.3f s", d, median)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package metrics
+
+import "github.com/prometheus/client_golang/prometheus"
+
+var (
+	descEvents        = describe("events_total", "Events written to subscribers on this replica, by realm.", "realm")
+	descEventsDropped = describe("events_dropped_total", "Events not delivered to a subscriber on this replica (too_large, unrepresentable, passthru, lost), delivered to no subscriber (too_deep), or removed from retained events and history (forgotten), by realm.", "realm", "reason")
+	descRetained      = describe("retained_events", "Retained events, by realm.", "realm")
+	descRetainedBytes = describe("retained_bytes", "Bytes of the retained events, by realm.", "realm")
+	descHistory       = describe("history_events", "Events in the event history, by realm.", "realm")
+	descHistoryBytes  = describe("history_bytes", "Bytes of the event history, by realm.", "realm")
+)
+
+var descPubSub = []*prometheus.Desc{descEvents, descEventsDropped, descRetained, descRetainedBytes, descHistory, descHistoryBytes}
+
+// collectPubSub reports the totals of the brokers.
+func (r *Collector) collectPubSub(out sink) {
+	for found := range r.Realms.All {
+		s := found.Broker.Stats()
+		out.counter(descEvents, s.Delivered, found.Name)
+		for reason, n := range s.Dropped {
+			out.counter(descEventsDropped, n, found.Name, reason)
+		}
+		out.gauge(descRetained, float64(s.Retained), found.Name)
+		out.gauge(descRetainedBytes, float64(s.RetainedBytes), found.Name)
+		out.gauge(descHistory, float64(s.History), found.Name)
+		out.gauge(descHistoryBytes, float64(s.HistoryBytes), found.Name)
+	}
+}

@@ -1,0 +1,87 @@
+package metrics
+
+import (
+	"math"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+var (
+	descInFlight = describe("calls_in_flight", "Calls of this replica's callers that have no answer yet, by realm.", "realm")
+	descQueued   = describe("calls_queued", "Calls of this replica's callers that wait until a callee has room, by realm.", "realm")
+	descHeld     = describe("calls_held", "Calls of this replica's callers that wait until there is a callee, by realm.", "realm")
+	descCanceled = describe("calls_canceled_total", "Calls that their callers on this replica canceled, by realm.", "realm")
+	descTimedOut = describe("calls_timed_out_total", "Calls of this replica's callers that timed out, by realm.", "realm")
+	descRerouted = describe("calls_rerouted_total", "Calls that a callee on this replica returned as unavailable, by realm.", "realm")
+	descAgain    = describe("calls_sent_again_total", "Times that a call of this replica's callers to an idempotent procedure was sent to another callee because the first was lost, by realm.", "realm")
+	descCrowded  = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal.")
+	descLogins   = describe("authentications_total", "Log-ins by realm, method and result: ok, denied, or failed (the router could not decide, or the client did not finish). Unknown realms and methods count as other.", "realm", "method", "result")
+	descGuesses  = describe("authentications_delayed_total", "Wrong log-ins whose answer was delayed after earlier ones with the same name and address.")
+	descBeyond   = describe("refused_total", "Requests refused by a limit, by its name in the configuration.", "limit")
+	descLimit    = describe("limit", "Limits by their names in the configuration: bytes, seconds or a number; 0 for no limit.", "limit")
+)
+
+var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descAgain, descCrowded, descLogins, descGuesses, descBeyond, descLimit}
+
+// collectRPC reports the totals of the dealers, and the limits.
+func (r *Collector) collectRPC(out sink) {
+	var registrations, calls, bytes, subscriptions, full uint64
+	_, open := r.Realms.Open()
+	for found := range r.Realms.All {
+		c := found.Dealer.Counts()
+		out.gauge(descInFlight, float64(open[found.Name]+found.HTTP.Open()), found.Name)
+		out.gauge(descQueued, float64(c.Queued), found.Name)
+		out.gauge(descHeld, float64(found.Cluster.HeldCalls()), found.Name)
+		out.counter(descCanceled, c.Canceled, found.Name)
+		out.counter(descTimedOut, c.TimedOut, found.Name)
+		out.counter(descRerouted, c.Rerouted, found.Name)
+		out.counter(descAgain, c.Resent, found.Name)
+		registrations += c.RefusedRegistrations
+		calls += c.RefusedCalls
+		bytes += c.RefusedMemory
+		stats := found.Broker.Stats()
+		subscriptions += stats.Refused
+		full += stats.RefusedFull + c.RefusedURIs
+	}
+	out.counter(descBeyond, registrations, "registrations")
+	out.counter(descBeyond, calls, "callsInFlight")
+	out.counter(descBeyond, bytes, "callMemory")
+	out.counter(descBeyond, subscriptions, "subscriptions")
+	out.counter(descBeyond, full+r.Clients.Stats.MemoryRefused.Load(), "memory")
+	r.Logins.Counts(func(realm, method, result string, n uint64) { out.counter(descLogins, n, realm, method, result) })
+	out.counter(descGuesses, r.Logins.Delayed())
+	out.counter(descCrowded, r.Realms.Refused())
+	for name, value := range r.limitValues() {
+		out.gauge(descLimit, value, name)
+	}
+}
+
+// limitValues returns the limits by their names in the configuration, for metrics.
+func (r *Collector) limitValues() map[string]float64 {
+	t, s := &r.Clients.Config, &r.Realms.Limits
+	subscriptions := s.Broker.Subscriptions
+	if subscriptions == math.MaxInt {
+		subscriptions = 0
+	}
+	return map[string]float64{
+		"messageSize":           float64(t.MaxMessage),
+		"handshakeSize":         float64(t.HandshakeSize),
+		"connections":           float64(t.MaxConnections),
+		"connectionsPerAddress": float64(t.MaxPerAddress),
+		"handshakeTimeout":      t.HandshakeTimeout.Seconds(),
+		"outboundSoft":          float64(t.SoftLimit),
+		"outboundHard":          float64(t.HardLimit),
+		"writeTimeout":          t.WriteTimeout.Seconds(),
+		"keepAlive":             max(0, t.KeepAlive.Seconds()),
+		"messagesPerSecond":     float64(t.MessageRate),
+		"messageBurst":          float64(t.MessageBurst),
+		"callsInFlight":         float64(s.Dealer.CallsInFlight),
+		"registrations":         float64(s.Dealer.Registrations),
+		"subscriptions":         float64(subscriptions),
+		"sessionsPerPrincipal":  float64(s.SessionsPerPrincipal),
+		"uriLength":             float64(s.URIs.Length),
+		"uriComponents":         float64(s.URIs.Components),
+		"callMemory":            float64(s.Dealer.CallMemory),
+		"memory":                float64(r.Memory.Limit()),
+	}
+}

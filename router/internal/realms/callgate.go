@@ -1,0 +1,32 @@
+package realms
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The session calls the methods in this file for requests that wait: see router/session/inbox.go.
+
+// CallReady reports whether a new CALL can be handled now.
+func (h *handler) CallReady(*wamp.Message) bool {
+	return h.newCalls.Load() != callsHeld && h.dealer.Ready()
+}
+
+// CallTimeout returns the timeout of a CALL, or 0.
+func (h *handler) CallTimeout(m *wamp.Message) time.Duration { return h.dealer.TimeoutOf(m) }
+
+// RefuseCall answers a CALL that ended while it waited.
+func (h *handler) RefuseCall(m *wamp.Message, uri, text string) { h.dealer.RefuseCall(m, uri, text) }
+
+// Awaited reports whether the client has invocations to answer.
+func (h *handler) Awaited() bool {
+	_, invocations := h.dealer.OpenCalls()
+	return invocations > 0
+}
+
+// EndCalls ends the part of the session in the dealer.
+func (h *handler) EndCalls() {
+	h.set.Node.UnregisterAll(h.session.ID)
+	h.dealer.Leave()
+}

@@ -1,0 +1,63 @@
+package realms
+
+// counts are the totals of what sessions count. Calls only update the counters of their session;
+// the totals are computed when metrics are read.
+type counts struct{ results, failures uint64 }
+
+func (c *counts) add(h *handler) {
+	results, failures := h.dealer.Answered()
+	c.results += results
+	c.failures += failures
+}
+
+// Answered returns how many calls have ended, including those of sessions that have ended.
+func (r *Set) Answered() (results, failures uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	sum := r.past
+	for _, h := range r.handlers {
+		sum.add(h)
+	}
+	return sum.results, sum.failures
+}
+
+// Refused returns how many sessions were refused because their principal had too many.
+func (r *Set) Refused() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.refusedSessions
+}
+
+// Count returns the number of sessions.
+func (r *Set) Count() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.handlers)
+}
+
+// Open returns the number of sessions and of their open calls, by realm.
+func (r *Set) Open() (sessions, calls map[string]int) {
+	sessions, calls = map[string]int{}, map[string]int{}
+	for _, h := range r.all() {
+		sessions[h.realm.Name]++
+		calls[h.realm.Name] += h.OpenCalls()
+	}
+	return sessions, calls
+}
+
+// UnknownTokenKeys returns, by issuer, when a token last came whose key is not in the documents.
+func (r *Set) UnknownTokenKeys() (last map[string]int64) {
+	for found := range r.All {
+		rules := found.Access.Load()
+		if rules == nil {
+			continue
+		}
+		for issuer, at := range rules.UnknownTokenKeys {
+			if last == nil {
+				last = map[string]int64{}
+			}
+			last[issuer] = max(last[issuer], at)
+		}
+	}
+	return last
+}

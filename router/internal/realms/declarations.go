@@ -1,0 +1,130 @@
+package realms
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Declarations returns procedures in the form that the cluster uses.
+func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKey]cluster.Declaration, error) {
+	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
+	for _, p := range procedures {
+		invoke, err := cluster.ParsePolicy(string(p.Spec.Invoke))
+		if err != nil {
+			return nil, err
+		}
+		match, err := cluster.ParseMatch(string(p.Spec.Match))
+		if err != nil {
+			return nil, err
+		}
+		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
+		d := cluster.Declaration{
+			Invoke: invoke, Override: p.Spec.Enforcement == v1alpha1.EnforceOverride,
+			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
+		}
+		d.Selection, d.Key = selection(p.Spec.Selection)
+		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
+		d.Failover = failover(p.Spec.Failover)
+		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
+			d.Selection = cluster.LocalFirst // every replica reaches the same service
+		}
+		if o := p.Spec.OutlierDetection; o != nil {
+			d.Outliers = &cluster.OutlierDetection{
+				Failures: int(*o.ConsecutiveFailures), Base: o.BaseEjectionTime.Duration, Most: o.MaxEjectionTime.Duration,
+			}
+		}
+		if p.Spec.Hold != nil {
+			d.Hold = p.Spec.Hold.Duration
+		}
+		if p.Spec.Timeout != nil {
+			d.Timeout = p.Spec.Timeout.Duration
+		}
+		if p.Spec.Concurrency != nil {
+			d.Concurrency = int(*p.Spec.Concurrency)
+		}
+		declared[key] = d
+	}
+	return declared, nil
+}
+
+// selection returns how callees are chosen where the policy leaves that open.
+func selection(s *v1alpha1.CalleeSelection) (cluster.Selection, cluster.KeySource) {
+	switch {
+	case s == nil:
+		return cluster.ByPolicy, cluster.KeySource{}
+	case s.By == v1alpha1.SelectLocalFirst:
+		return cluster.LocalFirst, cluster.KeySource{}
+	case s.By == v1alpha1.SelectLeastBusy:
+		return cluster.LeastBusy, cluster.KeySource{}
+	case s.Key == nil:
+		return cluster.ByKey, cluster.KeySource{}
+	case s.Key.Argument != nil:
+		return cluster.ByKey, cluster.KeySource{Argument: int(*s.Key.Argument) + 1}
+	}
+	return cluster.ByKey, cluster.KeySource{Keyword: s.Key.Keyword}
+}
+
+func remembered(history []v1alpha1.EventHistory) []broker.HistoryRule {
+	var rules []broker.HistoryRule
+	for _, h := range history {
+		rule := broker.HistoryRule{URI: h.URI, Limit: int(*h.Limit)}
+		rule.Match, _ = wamp.ParseMatch(string(h.Match))
+		rules = append(rules, rule)
+	}
+	return rules
+}
+
+// concurrencies returns the declared concurrency limits of each realm, by registration id.
+func concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
+	all := map[string]map[wamp.ID]int{}
+	for _, p := range procedures {
+		if p.Spec.Concurrency == nil {
+			continue
+		}
+		in := all[p.Spec.Realm]
+		if in == nil {
+			in = map[wamp.ID]int{}
+			all[p.Spec.Realm] = in
+		}
+		match, _ := cluster.ParseMatch(string(p.Spec.Match))
+		in[cluster.RegistrationID(p.Spec.Realm, match, p.Spec.URI)] = int(*p.Spec.Concurrency)
+	}
+	return all
+}
+
+// failover returns the declaration of spec.failover, which may be nil.
+func failover(f *v1alpha1.Failover) *registry.Failover {
+	if f == nil {
+		return nil
+	}
+	duration := func(d *metav1.Duration) time.Duration { return ptr.Deref(d, metav1.Duration{}).Duration }
+	return &registry.Failover{
+		UnreachableAfter: duration(f.UnreachableAfter), UnresponsiveAfter: duration(f.UnresponsiveAfter),
+		MaxAttempts: int(ptr.Deref(f.MaxAttempts, 0)), ReturnWithin: duration(f.ReturnWithin),
+		Prefer: f.Prefer, FailbackAfter: duration(f.FailbackAfter), FinishWithin: duration(f.FinishWithin),
+		Exclusive: f.Exclusive,
+	}
+}
+
+// measured returns the procedures of each realm whose calls are counted.
+func measured(procedures []*v1alpha1.WampProcedure) map[string][]dealer.Declared {
+	all := map[string][]dealer.Declared{}
+	for _, p := range procedures {
+		match, _ := cluster.ParseMatch(string(p.Spec.Match))
+		d := dealer.Declared{Match: match, URI: p.Spec.URI}
+		if p.Spec.LatencyTarget != nil {
+			d.Target = p.Spec.LatencyTarget.Duration
+		}
+		all[p.Spec.Realm] = append(all[p.Spec.Realm], d)
+	}
+	return all
+}

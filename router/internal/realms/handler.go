@@ -1,0 +1,98 @@
+package realms
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// handler implements session.Handler: it passes the messages of a session that joined a realm to
+// dealer and broker.
+type handler struct {
+	set      *Set
+	session  *session.Session
+	realm    *Realm
+	dealer   *dealer.Client
+	broker   *broker.Client
+	expiry   *time.Timer   // of the client's token; nil without one
+	newCalls atomic.Uint32 // callsPass until the session retires
+}
+
+var _ interface {
+	session.Handler
+	session.SubscribePreparer
+	session.PublishObserver
+	session.GoodbyeObserver
+} = (*handler)(nil)
+
+// Handle implements session.Handler.
+func (h *handler) Handle(m *wamp.Message) {
+	switch m.Type {
+	case wamp.Call:
+		if h.newCalls.Load() != callsDropped {
+			h.dealer.Call(m)
+		}
+	case wamp.Cancel:
+		h.dealer.Cancel(m)
+	case wamp.Yield:
+		h.dealer.Yield(m)
+	case wamp.Error:
+		h.dealer.Error(m)
+	case wamp.Publish:
+		h.broker.Publish(m)
+	case wamp.Register:
+		h.watchSilence()
+		h.dealer.Register(m)
+	case wamp.Unregister:
+		h.dealer.Unregister(m)
+	case wamp.Subscribe:
+		h.broker.Subscribe(m)
+	case wamp.Unsubscribe:
+		h.broker.Unsubscribe(m)
+	}
+}
+
+// PrepareSubscribe implements session.SubscribePreparer.
+func (h *handler) PrepareSubscribe(m *wamp.Message) { h.broker.PrepareSubscribe(m) }
+
+// PublishRefused implements session.PublishObserver.
+func (h *handler) PublishRefused(topic, why string) { h.broker.PublishRefused(topic, why) }
+
+// GoodbyeSent implements session.GoodbyeObserver.
+func (h *handler) GoodbyeSent() {
+	h.unlist(h.dealer.GoodbyeSent)
+}
+
+// OpenCalls implements session.OpenCalls.
+func (h *handler) OpenCalls() int {
+	calls, _ := h.dealer.OpenCalls()
+	return calls
+}
+
+// ConnectionEnded implements session.GoodbyeObserver.
+func (h *handler) ConnectionEnded() { h.set.closing.Add(-1) }
+
+// Forget implements session.Handler.
+func (h *handler) Forget() {
+	h.dealer.Forget()
+	h.broker.Forget()
+}
+
+// Leave implements session.Handler. The session is removed from the lists first, so that no call is
+// routed to it while its open calls are answered.
+func (h *handler) Leave() {
+	h.unwatchSilence()
+	if h.expiry != nil {
+		h.expiry.Stop()
+	}
+	h.set.closing.Add(1)
+	h.unlist(h.dealer.Leave)
+	h.broker.Leave()
+	h.set.leave(h)
+	h.set.Changed(admin.ProcedureKey{})
+}

@@ -1,0 +1,68 @@
+package realms
+
+import (
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Host returns the receiver of what comes from other replicas.
+func (r *Set) Host() cluster.Host { return host{r} }
+
+type host struct{ *Set }
+
+// in calls f for a realm that was served on this replica at some time.
+func (h host) in(name string, f func(*Realm)) {
+	if realm := h.Get(name); realm != nil {
+		f(realm)
+	}
+}
+
+// Event implements cluster.Host.
+func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
+	if realm := h.Get(name); realm != nil {
+		return realm.Broker.Event(e)
+	}
+	return nil
+}
+
+// Meta implements cluster.Host.
+func (h host) Meta(e *cluster.MetaEvent) { h.in(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
+
+// Message implements cluster.Host.
+func (h host) Message(name string, session wamp.ID, message []byte) {
+	h.in(name, func(r *Realm) { r.meta.Message(session, message) })
+}
+
+// Revoke implements cluster.Host.
+func (h host) Revoke(name string, session, registration wamp.ID) {
+	if service := h.Services.Callee(session); service != nil {
+		service.Revoke(registration, wamp.ErrProcedureAlreadyExists)
+		return
+	}
+	h.in(name, func(r *Realm) { r.meta.Revoke(session, registration, wamp.ErrProcedureAlreadyExists) })
+}
+
+// Kept implements cluster.Host.
+func (h host) Kept(name string, yield func(*cluster.Event) bool) {
+	h.in(name, func(r *Realm) { r.Broker.Kept(yield) })
+}
+
+// Keep implements cluster.Host.
+func (h host) Keep(name string, e *cluster.Event) { h.in(name, func(r *Realm) { r.Broker.Keep(e) }) }
+
+// Changed implements cluster.Host.
+func (h host) Changed(key cluster.ProcedureKey) {
+	h.Set.Changed(admin.ProcedureKey{Realm: key.Realm, Match: v1alpha1.MatchPolicy(key.Match.String()), URI: key.URI})
+}
+
+// Pending implements cluster.Host.
+func (h host) Pending(f func(cluster.Callee, cluster.Caller)) {
+	for _, session := range h.all() {
+		session.dealer.Pending(func(c cluster.Caller) { f(session.dealer, c) })
+	}
+	for _, service := range h.Services.Callees() {
+		service.Pending(func(c cluster.Caller) { f(service, c) })
+	}
+}

@@ -1,0 +1,34 @@
+package realms
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// unreachable are the errors of a router when a procedure could not be called.
+var unreachable = map[string]bool{
+	wamp.ErrNoSuchProcedure: true, wamp.ErrNoAvailableCallee: true, wamp.ErrCanceled: true,
+	wamp.ErrNetworkFailure: true, wamp.ErrTimeout: true, wamp.ErrUnavailable: true,
+}
+
+// CallInternal implements auth.Caller: it calls an authenticator or authorizer, on any replica.
+func (r *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
+	found := r.Get(realm)
+	if found == nil {
+		return nil, nil, fmt.Errorf("%w: the realm is not served", auth.ErrUnreachable)
+	}
+	answer, more, err := found.Dealer.CallInternal(ctx, procedure, args, kwargs)
+	var failed *dealer.CallError
+	switch {
+	case errors.As(err, &failed) && unreachable[failed.Err.URI]:
+		err = fmt.Errorf("%w: %w", auth.ErrUnreachable, err)
+	case failed != nil:
+		err = &auth.ProcedureError{URI: failed.Err.URI, Args: failed.Args, Kwargs: failed.Kwargs}
+	}
+	return answer, more, err
+}

@@ -1,0 +1,104 @@
+package realms
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Join adds a session to a realm, with the given id if it is free.
+func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID) (session.Handler, *session.Refusal) {
+	counted := identity.Method != auth.Anonymous
+	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
+	if most > 0 && counted {
+		elsewhere = in.elsewhere(r.Replica, identity.AuthID, most)
+	}
+	h, refused := r.enter(s, in, identity, id, elsewhere)
+	if refused != nil {
+		return nil, refused
+	}
+	h.list()
+	h.allowPings()
+	h.endAt(identity.Expires)
+	r.Changed(admin.ProcedureKey{})
+	return h, nil
+}
+
+// enter admits or refuses a session; elsewhere is how many sessions its principal has on other
+// replicas.
+func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int) (*handler, *session.Refusal) {
+	most, counted := r.Limits.SessionsPerPrincipal, identity.Method != auth.Anonymous
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch rules := in.Access.Load(); {
+	case r.Refusing.Load(): // the drain has already listed the sessions, and would end the calls of later ones
+		return nil, session.Stopping()
+	case rules == nil:
+		return nil, NoSuchRealm(in.Name)
+	case !rules.StillAdmits(identity): // the credentials were replaced in the meantime
+		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
+	}
+	who := principalKey{in.Name, identity.AuthID}
+	if most > 0 && counted && r.perPrincipal[who]+elsewhere >= most {
+		r.refusedSessions++
+		return nil, &session.Refusal{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf(
+			"%s has %d sessions in this realm, the maximum (limits.sessionsPerPrincipal): close one first", who.authID, most)}
+	}
+	s.ID = newSessionID(id, func(id wamp.ID) bool { return r.handlers[id] != nil })
+	s.Realm, s.Identity, s.Access = in.Name, identity, &in.Access
+	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s)}
+	r.handlers[s.ID] = h
+	if counted {
+		r.perPrincipal[who]++
+	}
+	return h, nil
+}
+
+// elsewhere returns how many sessions a principal has on other replicas, up to the maximum.
+// Anonymous sessions do not count, whatever name an authenticator gave them.
+func (r *Realm) elsewhere(here, authID string, most int) (n int) {
+	r.Cluster.SessionsOf(authID, func(info *cluster.SessionInfo) bool {
+		if info.Replica != here && methodOf(info) != auth.Anonymous {
+			n++
+		}
+		return n < most
+	})
+	return n
+}
+
+func methodOf(info *cluster.SessionInfo) string {
+	details, _ := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
+	method, _ := details["authmethod"].(string)
+	return method
+}
+
+// NoSuchRealm returns the refusal for a realm that is not served.
+func NoSuchRealm(name string) *session.Refusal {
+	return &session.Refusal{URI: wamp.ErrNoSuchRealm, Message: fmt.Sprintf("the realm %q is not served here", name)}
+}
+
+func (r *Set) leave(h *handler) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.handlers, h.session.ID)
+	if who := h.session.Identity; who.Method != auth.Anonymous {
+		key := principalKey{h.realm.Name, who.AuthID}
+		if r.perPrincipal[key]--; r.perPrincipal[key] == 0 {
+			delete(r.perPrincipal, key)
+		}
+	}
+	r.past.add(h)
+}
+
+// newSessionID returns id, or a random id when a session on this replica has it. Ids are random
+// over 53 bits, so two sessions in the cluster share one about once in 2^53 / sessions.
+func newSessionID(id wamp.ID, taken func(wamp.ID) bool) wamp.ID {
+	for taken(id) {
+		id = wamp.RandomID()
+	}
+	return id
+}

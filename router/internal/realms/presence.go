@@ -1,0 +1,39 @@
+package realms
+
+import "github.com/wamp-operator/wamp-operator/router/meta"
+
+// The calls and events of a session arrive between its on_join and its on_leave. That costs round trips
+// between replicas, so it is ensured only while these topics have subscribers.
+const (
+	onJoin  = "wamp.session.on_join"
+	onLeave = "wamp.session.on_leave"
+)
+
+func (r *Realm) subscribed(topic string) bool {
+	return r.Broker.HasSubscribers(topic) || r.Cluster.SubscribedElsewhere(topic)
+}
+
+// list adds the session to the lists of the cluster.
+func (h *handler) list() {
+	h.realm.Cluster.Joined(meta.Info(h.session))
+	if h.realm.subscribed(onJoin) {
+		h.session.BeginChange()
+		h.realm.Cluster.AfterMetaEvents(onJoin, h.session.EndChange)
+	}
+}
+
+// unlist removes the session from all lists, and calls endCalls when no further call is routed to it.
+// Its subscriptions end first: otherwise the client could get the event that it left before its GOODBYE.
+func (h *handler) unlist(endCalls func()) {
+	h.broker.EndSubscriptions()
+	if !h.realm.subscribed(onLeave) {
+		h.set.Node.CloseSession(h.session.ID)
+		endCalls()
+		return
+	}
+	h.set.Node.UnregisterAll(h.session.ID)
+	endCalls()
+	_, failed := h.dealer.Answered() // a call that ended without its callee may still be on its way
+	h.realm.Cluster.AwaitDelivery(onLeave, failed > 0 || h.OpenCalls() > 0)
+	h.set.Node.CloseSession(h.session.ID)
+}

@@ -1,0 +1,80 @@
+package realms
+
+import (
+	"context"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+)
+
+// What happens to the new calls of a session.
+const (
+	callsPass uint32 = iota
+	callsHeld
+	// callsDropped leaves them without an answer, like those that cross GOODBYE on the connection. So a
+	// client may repeat every call that is open at GOODBYE.
+	callsDropped
+)
+
+// lastRequestsWait is the time for requests that wait behind the calls that are dropped.
+const lastRequestsWait = 500 * time.Millisecond
+
+// retire prepares the end of a session whose client is to connect again. It returns when the session
+// has no registration and no open call, or when ctx ends.
+func (h *handler) retire(ctx context.Context) {
+	now := time.Now()
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		deadline = now.Add(24 * time.Hour)
+	}
+	s := retiring{h.dealer, h}
+	if d := departure.New(s, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
+		poll(ctx, func() bool { return d.Step(time.Now()) })
+	}
+	h.newCalls.Store(callsDropped)
+	h.session.Wake()
+	h.withdraw()
+	ctx, cancel := context.WithTimeout(ctx, lastRequestsWait)
+	defer cancel()
+	poll(ctx, func() bool {
+		calls, invocations := s.Open()
+		return calls+invocations == 0
+	})
+}
+
+// withdraw ends the registrations of a session right before its GOODBYE.
+func (h *handler) withdraw() {
+	h.dealer.Quiesce()
+	h.set.Node.SendAway(h.session.ID)
+}
+
+// poll waits until done reports true, or ctx ends.
+func poll(ctx context.Context, done func() bool) {
+	for ctx.Err() == nil && !done() {
+		time.Sleep(pollEvery)
+	}
+}
+
+// retiring implements departure.Session.
+type retiring struct {
+	*dealer.Client
+	handler *handler
+}
+
+func (r retiring) Open() (calls, invocations int) {
+	waiting := r.handler.session.Waiting() // first, since a request moves on from there
+	calls, invocations = r.OpenCalls()
+	if r.handler.newCalls.Load() != callsHeld {
+		calls += waiting
+	}
+	return calls, invocations
+}
+
+func (r retiring) Hold(held bool) {
+	if h := r.handler; held {
+		h.newCalls.CompareAndSwap(callsPass, callsHeld)
+	} else if h.newCalls.CompareAndSwap(callsHeld, callsPass) {
+		h.session.Wake()
+	}
+}

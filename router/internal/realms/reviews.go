@@ -1,0 +1,132 @@
+package realms
+
+import (
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/session"
+)
+
+const (
+	// reviewEvery is the shortest time between two reviews of a realm.
+	reviewEvery = 250 * time.Millisecond
+	// reviewFor is how long reviews go on after a change. Requests that were waiting for an authorizer
+	// then take effect later, with an outdated answer.
+	reviewFor = 2 * access.Timeout
+	// reviewers is how many questions of a review are open at once.
+	reviewers = 32
+)
+
+// watchAuthorizers makes the brokers report the events that clear answers, and starts reviews for the
+// new rules.
+func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
+	topics, users := map[string]map[string]bool{}, map[string]map[*Realm]bool{}
+	for name, compiled := range rules {
+		user := r.Get(name)
+		for by := range compiled.Authorizers {
+			if topics[by.Realm] == nil {
+				topics[by.Realm], users[by.Realm] = map[string]bool{}, map[*Realm]bool{}
+			}
+			topics[by.Realm][by.ClearTopic()], users[by.Realm][user] = true, true
+			r.startReviews(user)
+		}
+	}
+	for found := range r.All {
+		if !maps.Equal(found.clearTopics, topics[found.Name]) { // events on new ones were not noticed so far
+			found.clearTopics = topics[found.Name]
+			r.Authorizers.Clear(found.Name)
+		}
+		found.Broker.Watch(topics[found.Name], func() {
+			r.Authorizers.Clear(found.Name)
+			for user := range users[found.Name] {
+				r.startReviews(user)
+			}
+		})
+	}
+}
+
+// reviews is the state of the goroutine that asks authorizers again about the subscriptions and
+// registrations of a realm. Each realm has its own, so that a slow authorizer delays no other.
+type reviews struct {
+	mu      sync.Mutex
+	running bool
+	until   time.Time
+}
+
+// extend reports whether the goroutine has to be started.
+func (v *reviews) extend() (start bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	start, v.running, v.until = !v.running, true, time.Now().Add(reviewFor)
+	return start
+}
+
+// finish reports whether a review that began at this time was the last one.
+func (v *reviews) finish(began time.Time) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.running = began.Before(v.until)
+	return !v.running
+}
+
+// startReviews reviews a realm until all answers are current. It does not block.
+func (r *Set) startReviews(in *Realm) {
+	if !in.reviews.extend() {
+		return
+	}
+	go func() {
+		for r.ctx.Err() == nil {
+			began := time.Now()
+			if r.review(in) && in.reviews.finish(began) {
+				return
+			}
+			select {
+			case <-r.ctx.Done():
+			case <-time.After(max(reviewEvery, time.Since(began))):
+			}
+		}
+	}()
+}
+
+// review replaces outdated answers, and revokes what is no longer allowed. It reports whether all
+// questions were answered.
+func (r *Set) review(in *Realm) bool {
+	var questions sync.WaitGroup
+	open := make(chan struct{}, reviewers)
+	var failed atomic.Bool
+	reconsider := func(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+		for _, g := range grants {
+			last := g.Answer.Load()
+			// Few callees register again, so cleared answers end no registration: only new rules do.
+			kept := g.Action == auth.Register && access.Decide(s.Role(), g.Request, last).Ask == nil
+			if kept || !s.Outdated(g.Request, last) {
+				continue
+			}
+			open <- struct{}{}
+			questions.Go(func() {
+				defer func() { <-open }()
+				answer, settled := s.Reconsider(g.Request, last)
+				if !settled {
+					failed.Store(true)
+				} else if g.Answer.CompareAndSwap(last, answer) {
+					recheck(g.Request)
+				}
+			})
+		}
+	}
+	for s, subscriber := range in.HTTP.Streams() {
+		reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
+	}
+	for _, h := range r.all() {
+		if h.realm == in && h.session.Role().HasAuthorizer() {
+			reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+			reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+		}
+	}
+	questions.Wait()
+	return !failed.Load()
+}

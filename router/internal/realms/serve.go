@@ -1,0 +1,165 @@
+package realms
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/meta"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Declare applies declarations to the cluster and to the callees of this replica.
+func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
+	r.Node.SetDeclared(declared)
+	r.declareSilences(declared)
+}
+
+// Serve applies documents. Rules has their compiled realms; others are no longer served.
+func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
+	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
+	for _, realm := range docs.Realms {
+		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
+	}
+	r.serve(rules, history, concurrencies(docs.Procedures), measured(docs.Procedures))
+	r.watchAuthorizers(rules)
+	r.describeProcedures(docs.Procedures)
+}
+
+// serve sets the rules, the history, the declared procedures and their concurrency limits of the
+// realms. Limits are by registration id. Realms that are not in access are no longer served.
+func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
+	for name, rules := range access {
+		found := r.Get(name)
+		if found == nil {
+			handle := r.Node.Realm(name)
+			found = &Realm{Name: name, Cluster: handle}
+			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.Limits.Broker, Logger: r.Log.Logger})
+			crossbar := func() bool { return found.Access.Load().Crossbar() }
+			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members})
+			found.Dealer = dealer.New(name, handle, found.meta, r.Limits.Dealer)
+			found.Dealer.SetTracer(r.Tracer)
+			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
+			found.Broker.OnEviction(found.HTTP.Evict)
+			found.Broker.SetExport(r.Exporter(name))
+			found.Access.Store(rules)
+			found.remember(history[name])
+			found.Dealer.SetConcurrency(concurrency[name])
+			found.Dealer.SetDeclared(declared[name])
+			found.Dealer.SetHasTimeouts(handle.HasTimeouts())
+			r.byName.Store(name, found)
+			handle.RequestKeptEvents()
+		}
+		found.remember(history[name])
+		found.Broker.SetExport(r.Exporter(name))
+		last := found.Access.Swap(rules)
+		if last == nil { // the realm was removed and is declared again
+			found.Cluster.RequestKeptEvents()
+		}
+		changed := last != rules
+		r.killUnadmitted(found, rules)
+		found.Dealer.SetHasTimeouts(found.Cluster.HasTimeouts())
+		limited := found.Dealer.SetConcurrency(concurrency[name])
+		if found.Dealer.SetDeclared(declared[name]) || limited {
+			r.applyDeclared(found)
+		}
+		if changed {
+			r.recheck(found, rules)
+			found.HTTP.Recheck()
+		}
+	}
+	for found := range r.All {
+		if access[found.Name] == nil && found.Access.Load() != nil {
+			r.remove(found)
+		}
+	}
+}
+
+// remember sets the history rules when they have changed.
+func (r *Realm) remember(rules []broker.HistoryRule) {
+	if !slices.Equal(r.history, rules) {
+		r.history = rules
+		r.Broker.SetHistory(rules)
+	}
+}
+
+// applyDeclared applies what is declared to the callees of a realm.
+func (r *Set) applyDeclared(in *Realm) {
+	for _, h := range r.all() {
+		if h.realm == in {
+			h.dealer.ApplyDeclared()
+		}
+	}
+}
+
+// killUnadmitted ends the sessions that the new rules would not admit.
+func (r *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
+	for _, h := range r.all() {
+		if h.realm == from && !rules.StillAdmits(h.session.Identity) {
+			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role")
+		}
+	}
+}
+
+// remove stops serving a realm and ends its sessions.
+func (r *Set) remove(gone *Realm) {
+	r.mu.Lock()
+	gone.Access.Store(nil) // with mu held: no session joins from here on
+	r.mu.Unlock()
+	gone.HTTP.Recheck()
+	gone.history = nil
+	gone.Broker.Forget()
+	for _, h := range r.all() {
+		if h.realm == gone {
+			h.session.Goodbye(wamp.CloseRealm)
+		}
+	}
+}
+
+// recheck revokes the subscriptions and registrations that the new rules of a realm no longer
+// allow, and hides callers from callees that may no longer know them. Clients that announced
+// revocation are notified. Sessions that are about to end keep theirs until then.
+func (r *Set) recheck(in *Realm, rules *auth.Realm) {
+	stay := map[wamp.ID]*handler{}
+	for _, h := range r.all() {
+		if h.realm == in && rules.StillAdmits(h.session.Identity) {
+			stay[h.session.ID] = h
+			h.broker.Recheck()
+		}
+	}
+	if len(stay) == 0 {
+		return
+	}
+	for procedure := range in.Cluster.Procedures {
+		for _, callee := range procedure.Callees {
+			h := stay[callee.Session]
+			if h == nil {
+				continue
+			}
+			h.dealer.Recheck(procedure.Registration, procedure.Match, procedure.URI)
+		}
+	}
+}
+
+// describeProcedures passes the declared procedures to the realms that HTTP clients can use. Patterns are left
+// out: they have no URI to call.
+func (r *Set) describeProcedures(declared []*v1alpha1.WampProcedure) {
+	all := map[string][]httpapi.Procedure{}
+	for _, p := range declared {
+		if p.Spec.Match == v1alpha1.MatchExact {
+			described := httpapi.Procedure{URI: p.Spec.URI}
+			if p.Spec.Timeout != nil {
+				described.Timeout = p.Spec.Timeout.Duration
+			}
+			all[p.Spec.Realm] = append(all[p.Spec.Realm], described)
+		}
+	}
+	for found := range r.All {
+		found.HTTP.Describe(all[found.Name])
+	}
+}

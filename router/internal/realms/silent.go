@@ -1,0 +1,97 @@
+package realms
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// silentCallees detects the callees of a replica that have gone silent.
+type silentCallees struct {
+	monitor *liveness.Monitor
+	// limits are those of spec.failover, by registration id.
+	limits atomic.Pointer[map[wamp.ID]liveness.Limits]
+	// unreachable counts how often a callee became unreachable.
+	unreachable atomic.Uint64
+	logged      lines.Limit
+}
+
+// declareSilences applies the limits of declared procedures, also to callees that are registered already.
+func (r *Set) declareSilences(declared map[cluster.ProcedureKey]cluster.Declaration) {
+	limits := map[wamp.ID]liveness.Limits{}
+	for key, d := range declared {
+		if f := d.Failover; f != nil {
+			limits[cluster.RegistrationID(key.Realm, key.Match, key.URI)] = liveness.Limits{Unreachable: f.UnreachableAfter, Unresponsive: f.UnresponsiveAfter}
+		}
+	}
+	r.silent.limits.Store(&limits)
+	if len(limits) == 0 {
+		return
+	}
+	for _, h := range r.all() {
+		if conn := h.session.Liveness(); conn != nil {
+			conn.Watch().Wake()
+		}
+	}
+}
+
+// allowPings enables pings on RawSocket for a client that is known to answer them.
+func (h *handler) allowPings() {
+	if conn := h.session.Liveness(); conn != nil && h.session.AnswersRawSocketPings() {
+		conn.SetRawSocketPings(true)
+	}
+}
+
+// watchSilence watches the session from its first REGISTER until unwatchSilence.
+func (h *handler) watchSilence() {
+	if conn := h.session.Liveness(); conn != nil {
+		h.set.silent.monitor.Watch(conn, watchedCallee{h})
+	}
+}
+
+func (h *handler) unwatchSilence() {
+	if conn := h.session.Liveness(); conn != nil {
+		conn.Attach(nil)
+	}
+}
+
+// watchedCallee implements liveness.Callee.
+type watchedCallee struct{ *handler }
+
+func (c watchedCallee) Limits() liveness.Limits {
+	if declared := c.set.silent.limits.Load(); declared != nil {
+		return c.dealer.SilenceLimits(*declared)
+	}
+	return liveness.Limits{}
+}
+
+func (c watchedCallee) SetUnreachable(unreachable bool) {
+	r, s := c.set, c.session
+	r.Node.SetUnreachable(s.ID, unreachable)
+	message := "callee is reachable again"
+	if unreachable {
+		message = "callee is unreachable"
+		r.silent.unreachable.Add(1)
+	}
+	if ok, leftOut := r.silent.logged.Take(time.Now()); ok {
+		r.Log.Event(message, leftOut, "realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID))
+	}
+}
+
+func (c watchedCallee) Replaceable() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
+func (c watchedCallee) PassOver()         { c.dealer.GiveUpCalls(c.canResend) }
+
+func (c watchedCallee) canResend(registration wamp.ID) bool {
+	return c.realm.Cluster.CanResend(registration, c.session.ID)
+}
+
+// Unreachable returns how often a callee became unreachable.
+func (r *Set) Unreachable() uint64 { return r.silent.unreachable.Load() }
+
+// WatchCallees detects silent callees until the replica closes.
+func (r *Set) WatchCallees() { r.silent.monitor.Run(r.ctx) }

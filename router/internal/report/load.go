@@ -1,0 +1,42 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Load implements admin.Source. It reads what calls count anyway.
+func (r *Reporter) Load() v1alpha1.RouterLoad {
+	blocked, finishing := map[cluster.Called]int{}, map[wamp.ID]int{}
+	for found := range r.realms.All {
+		maps.Copy(finishing, found.Dealer.Finishing())
+		for uri, n := range found.Dealer.Blocked() {
+			blocked[cluster.Called{Realm: found.Name, URI: uri}] = n
+		}
+	}
+	out := v1alpha1.RouterLoad{Complete: true, Replica: r.realms.Replica}
+	for key, p := range r.realms.Node.Load(blocked) {
+		load := v1alpha1.RouterProcedureLoad{
+			Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String()), Callees: len(p.Callees), Waiting: p.Waiting,
+			Running: finishing[p.ID],
+		}
+		for _, callee := range p.Callees {
+			if callee, ok := callee.(*dealer.Client); ok {
+				running, queued := callee.Calls(p.ID)
+				load.Running += running
+				load.Waiting += queued
+			}
+		}
+		out.Procedures = append(out.Procedures, load)
+	}
+	slices.SortFunc(out.Procedures, func(a, b v1alpha1.RouterProcedureLoad) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	})
+	return out
+}

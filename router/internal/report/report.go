@@ -1,0 +1,93 @@
+// Package report describes a replica for the operator, kubectl wamp and the page.
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Reporter implements the part of admin.Source that describes realms and procedures.
+type Reporter struct {
+	realms *realms.Set
+	http   *httpapi.Server
+}
+
+// New returns the Reporter of a replica.
+func New(in *realms.Set, requests *httpapi.Server) *Reporter { return &Reporter{in, requests} }
+
+// Activity implements admin.Source.
+func (r *Reporter) Activity(registrations []uint64) v1alpha1.RouterActivity {
+	results, failures := r.realms.Answered()
+	httpResults, httpFailures := r.http.Answered()
+	failures += httpFailures
+	out := v1alpha1.RouterActivity{Replica: r.realms.Replica, Calls: results + httpResults + failures, Errors: failures}
+	_, open := r.realms.Open()
+	for _, calls := range open {
+		out.Open += calls
+	}
+	for _, id := range registrations {
+		if turn, deals := r.realms.Node.Turn(wamp.ID(id)); deals {
+			out.Rotations = append(out.Rotations, v1alpha1.RouterRotation{
+				Registration: id, Epoch: turn.Epoch, Turns: turn.Seq, LastTurn: turn.Stamp,
+			})
+		}
+	}
+	return out
+}
+
+// Realm implements admin.Source.
+func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
+	out := v1alpha1.RouterRealm{Realm: name}
+	found := r.realms.Get(name)
+	if found == nil || found.Access.Load() == nil {
+		return out, false
+	}
+	for s := range found.Cluster.Sessions {
+		if strings.Contains(s.AuthID, text) || strings.Contains(s.AuthRole, text) {
+			out.Sessions = append(out.Sessions, v1alpha1.RouterRealmSession{
+				RouterSessionState: v1alpha1.RouterSessionState{AuthID: s.AuthID, AuthRole: s.AuthRole},
+				Session:            uint64(s.Session), Replica: s.Replica,
+			})
+		}
+	}
+	found.Cluster.Subscriptions(func(t cluster.SubscriptionInfo) bool {
+		if strings.Contains(t.Topic, text) {
+			out.Topics = append(out.Topics, v1alpha1.RouterTopic{
+				Topic: t.Topic, Match: v1alpha1.MatchPolicy(t.Match.String()), Subscribers: len(t.Sessions),
+			})
+		}
+		return true
+	})
+	out.SessionCount, out.TopicCount = len(out.Sessions), len(out.Topics)
+	slices.SortFunc(out.Sessions, func(a, b v1alpha1.RouterRealmSession) int {
+		return cmp.Or(strings.Compare(a.AuthID, b.AuthID), cmp.Compare(a.Session, b.Session))
+	})
+	slices.SortFunc(out.Topics, func(a, b v1alpha1.RouterTopic) int {
+		return cmp.Or(strings.Compare(a.Topic, b.Topic), strings.Compare(string(a.Match), string(b.Match)))
+	})
+	out.Sessions = out.Sessions[:min(len(out.Sessions), v1alpha1.MaxRouterRealmItems)]
+	out.Topics = out.Topics[:min(len(out.Topics), v1alpha1.MaxRouterRealmItems)]
+	return out, true
+}
+
+// Links implements admin.Source.
+func (r *Reporter) Links() v1alpha1.RouterLinks {
+	links := v1alpha1.RouterLinks{Replica: r.realms.Replica}
+	for _, l := range r.realms.Node.Links() {
+		links.Links = append(links.Links, v1alpha1.RouterLinkState{
+			Replica: l.Replica, Member: string(l.Member), Up: l.Up, Via: l.Via, Since: metav1.NewTime(l.Since),
+			SinceAgo: time.Since(l.Since).Microseconds(),
+		})
+	}
+	return links
+}

@@ -46,8 +46,10 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
 	@bin/wamp-router dev
 
+CONFORMANCE := ./router/internal/conformance
+
 # The slowest packages start first. Most tests wait, so more packages run at once than a small machine has cores.
-SLOWEST := ./controllers/envtest ./router ./router/cluster ./charts/...
+SLOWEST := ./controllers/envtest ./router/cluster $(CONFORMANCE)/... ./charts/...
 
 .PHONY: test
 test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
@@ -58,7 +60,7 @@ test-all: test test-manifests test-no-loop test-chaos test-ui interop test-race 
 
 .PHONY: test-unit
 test-unit: ## Run the part of make test that needs no API server
-	$(GO_TEST) -p 4 ./router ./router/cluster ./...
+	$(GO_TEST) -p 4 ./router/cluster ./...
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector
@@ -82,7 +84,7 @@ ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garb
 .PHONY: test-no-loop
 test-no-loop: ## Test the router with a goroutine for each connection (ROUTER_RUN=. for all tests)
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
-	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router -run '$(ROUTER_RUN)'
+	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... -run '$(ROUTER_RUN)'
 
 # How many seeds the simulation runs, and from which one: make sim SEEDS=5000 FIRST=1
 SEEDS ?= 2000
@@ -117,7 +119,7 @@ FLOODSEED ?= $(shell date +%s)
 
 .PHONY: flood
 flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7)
-	go test ./router -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED)
+	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED)
 
 .PHONY: lint
 lint: $(GOLANGCI_LINT) ## Run the linters

@@ -60,6 +60,16 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	return n.m.ActiveChanges(key)
 }
 
+// describe returns a procedure for reports. Only one with standbys needs the lock.
+func (n *Node) describe(p *registry.Procedure) registry.ProcedureInfo {
+	if v := p.Callees(); v.Open() || len(v.Entries) < 2 {
+		return p.Info()
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.m.Describe(p)
+}
+
 // HasFailover reports whether a procedure is declared with failover.
 func (n *Node) HasFailover(key registry.ProcedureKey) bool {
 	d := n.table.Declaration(key)

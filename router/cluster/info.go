@@ -41,7 +41,7 @@ func (n *Node) Procedure(key registry.ProcedureKey) (registry.ProcedureInfo, boo
 	if !ok {
 		return registry.ProcedureInfo{}, false
 	}
-	info := p.Info()
+	info := n.describe(p)
 	return info, len(info.Callees) > 0
 }
 
@@ -58,7 +58,7 @@ func (n *Node) ListChanges() int64 { return n.table.ListChanges.Load() }
 func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	more := true
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-		if info := p.Info(); more && len(info.Callees) > 0 {
+		if info := n.describe(p); more && len(info.Callees) > 0 {
 			more = yield(info)
 		}
 	})

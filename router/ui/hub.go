@@ -261,13 +261,20 @@ func (h *hub) blind() bool {
 }
 
 // choose sets the speaker: the present one while it is heard, else another that reports all procedures. Without
-// one the pages keep what they have.
+// one the pages keep what they have. A router that the others have lost is the last choice.
 func (h *hub) choose() {
-	if h.speaker != nil && h.speaker.speaks() {
+	fit := func(p *peer) bool { return p.speaks() && !h.isolated(p) }
+	if h.speaker != nil && fit(h.speaker) {
 		return
 	}
-	for _, p := range h.sorted() {
-		if !p.speaks() {
+	peers := h.sorted()
+	if !slices.ContainsFunc(peers, fit) {
+		if fit = (*peer).speaks; h.speaker != nil && fit(h.speaker) {
+			return
+		}
+	}
+	for _, p := range peers {
+		if !fit(p) {
 			continue
 		}
 		h.speaker = p
@@ -287,10 +294,34 @@ func (h *hub) choose() {
 	}
 }
 
+// isolated reports whether most routers that serve do not have p among their members.
+func (h *hub) isolated(p *peer) bool {
+	lead := 0
+	for _, other := range h.peers {
+		switch {
+		case !other.connected || !other.state.Ready:
+		case other.sees(p.Name):
+			lead++
+		default:
+			lead--
+		}
+	}
+	return lead < 0
+}
+
+// outdated reports whether next brings back a callee whose own router has reported its end. A new speaker
+// can be behind the previous one.
+func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
+	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
+		_, ended := h.journal.departures[departure{key, c.Stamp}][c.Replica]
+		return ended && !listed(last.Callees, c)
+	})
+}
+
 // apply shows a procedure as the speaker has it.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 	last := h.registered[key]
-	if last.Invoke == next.Invoke && last.Active == next.Active && slices.Equal(last.Callees, next.Callees) {
+	if last.Invoke == next.Invoke && last.Active == next.Active && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
 		return
 	}
 	for _, c := range last.Callees {

@@ -168,7 +168,7 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 			p.procedures[key] = next
 		}
 	}
-	if h.speaker == p && !line.Complete && p.speaks() {
+	if h.speaker == p && !line.Complete && p.speaks() && (line.Router == nil || !h.isolated(p)) {
 		for _, key := range changed {
 			h.apply(key, p.procedures[key])
 		}

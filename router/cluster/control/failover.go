@@ -28,6 +28,7 @@ type failoverState struct {
 	// dirty are reconciled at the end of the step, timed at the next tick.
 	dirty, timed map[wamp.ID]struct{}
 	members      memberSummary
+	resumedAt    time.Time // the end of the last pause of the process
 	// maxTerm is the largest term seen so far, endedTerm the largest one that has ended.
 	maxTerm, endedTerm uint64
 	switchovers        []*switchover        // of callees here
@@ -187,7 +188,10 @@ func (m *Machine) reconcile(w *watch, working map[wamp.ID]bool) {
 	if _, changed := m.failover.dirty[w.id]; changed {
 		return
 	}
-	m.observe(w, v)
+	if !m.observe(w, v) {
+		m.failover.timed[w.id] = struct{}{}
+		return
+	}
 	// Most procedures have only ever had one callee. Their state follows from the list.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
 	if plain && !v.Guarded && !m.declaresActive(w.key) {

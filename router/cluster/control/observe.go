@@ -33,13 +33,19 @@ type observed struct {
 	last      Activation
 	lastPlace uint64
 	lastLeft  standing.Cause
-	newest    uint64 // the latest place so far
-	changes   []ActiveChange
-	counts    map[string]uint64 // by cause
+	// lastCutOff reports that last was lost while this replica was cut off. It may still be active elsewhere.
+	lastCutOff bool
+	newest     uint64 // the latest place so far
+	changes    []ActiveChange
+	counts     map[string]uint64 // by cause
 }
 
 func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
-	if e := v.Active(); e != nil {
+	e := v.Active()
+	if len(v.Entries) == 1 && !v.Open() && !v.Held { // also while its replica is out of reach
+		e = &v.Entries[0]
+	}
+	if e != nil {
 		o.current = Activation{CalleeName: t.NameOf(e), Stamp: e.Stamp, Cause: string(standing.Registered)}
 		o.last, o.lastPlace, o.newest = o.current, e.Place(), e.Place()
 	}
@@ -88,19 +94,24 @@ func (o *observed) causeOf(v *registry.CalleeList, next *registry.Entry) standin
 	return standing.Recovered
 }
 
-// observe reports a change of the active callee.
-func (m *Machine) observe(w *watch, v *registry.CalleeList) {
+// observe reports a change of the active callee. It returns false if that has to wait for confirmation.
+func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
 	if e != nil {
 		now = Activation{Stamp: e.Stamp, Term: e.Standing().Term, Cause: string(e.Standing().Cause)}
 	}
-	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 {
+	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastCutOff {
+		if len(v.Entries) > 0 && m.unconfirmed(w, v, e) {
+			return false
+		}
 		now.Cause = cmp.Or(now.Cause, string(w.causeOf(v, e)))
 		switch {
 		case e != nil:
 			now.CalleeName = m.Table.NameOf(e)
 			m.recordChange(w, now, e.Place())
+		case w.lastLeft == standing.RouterLost && (m.failover.members.cutOff || w.lastCutOff):
+			w.lastCutOff = true
 		case len(v.Entries) == 0:
 			m.recordChange(w, now, 0)
 		}
@@ -113,6 +124,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) {
 	for i := range v.Entries {
 		w.newest = max(w.newest, v.Entries[i].Place())
 	}
+	return true
 }
 
 // recordChange counts a change, unless the same instance is active again.
@@ -130,7 +142,7 @@ func (m *Machine) recordChange(w *watch, now Activation, place uint64) {
 		w.changes = append(w.changes[max(0, len(w.changes)+1-maxActiveChanges):], change)
 		w.counts[change.To.Cause]++
 	}
-	w.last, w.lastPlace, w.lastLeft = now, place, ""
+	w.last, w.lastPlace, w.lastLeft, w.lastCutOff = now, place, "", false
 }
 
 // Activation returns the active callee of a procedure.
@@ -141,6 +153,15 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 	var o observed
 	o.start(m.Table, p.Callees())
 	return o.current
+}
+
+// Describe is p.Info with the callee that was last reported as active, for as long as that is listed.
+func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
+	info, w := p.Info(), m.failover.watches[p.ID]
+	if w != nil && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
+		info.Active, info.Term = w.last.Stamp, w.current.Term
+	}
+	return info
 }
 
 // ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all

@@ -29,6 +29,7 @@ func (m *Machine) SetTime(now time.Time) {
 	if !before.IsZero() && now.Sub(before) > registry.StepTimeout && !m.Table.HeartbeatConfirmedSince(now.Add(-registry.LeaseDuration)) {
 		m.logger.Warn("process was paused or starved of CPU; checking with the other replicas whether it still owns its slots", "duration", now.Sub(before))
 		m.checkOwnership(before)
+		m.failover.resumedAt = now
 	}
 	m.Table.LastStep.Store(registry.MonotonicNanos(now))
 }

@@ -95,7 +95,7 @@ func (m *Machine) countVotes(c *callee) {
 		return
 	}
 	missing, contested := m.requestVotes(c), m.contested(c.list, c.entry)
-	if (missing || contested) && m.Now.Sub(c.phaseSince) < voteWait {
+	if (missing || contested || m.relinking(c.list)) && m.Now.Sub(c.phaseSince) < voteWait {
 		return
 	}
 	if !m.needsMajority(c.list) || !contested && m.Table.Backed(c.binding, m.Now) {

@@ -1,0 +1,50 @@
+package control
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Calls avoid a member as soon as its link fails. That alone is no take-over: the fault may be in that link, or
+// in this replica, which may be stopping or cut off. So reports wait for evidence.
+
+// unconfirmed reports whether the change from the reported active callee to next, which may be nil, may exist
+// only in the view of this replica.
+func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.Entry) bool {
+	switch {
+	case v.Open():
+		return false
+	case !v.Held:
+		return m.Merging() || v.Find(func(e *registry.Entry) bool {
+			ahead := next == nil || e.Stamp == w.current.Stamp || (e.Stamp < next.Stamp) != (v.Invoke == registry.Last)
+			return ahead && m.lossUnconfirmed(e.Member)
+		}) != nil
+	case next != nil: // its replica has activated it
+		return false
+	}
+	e := v.Find(func(e *registry.Entry) bool { return e.Stamp == w.current.Stamp })
+	switch {
+	case e == nil:
+		return false
+	case !e.Member.Up.Load():
+		return m.lossUnconfirmed(e.Member)
+	}
+	// The procedure is getting its first holder, and the records of its callees arrive in any order.
+	return w.current.Term == 0 && e.Standing().Phase != standing.Released && m.Table.HasLease(m.Now)
+}
+
+// lossUnconfirmed reports whether a member is out of reach, but neither gone nor lost to other members too.
+func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
+	if who.Up.Load() {
+		return false
+	}
+	p := m.Peer(who.ID)
+	return p != nil && !p.Gone && (p.Linked || m.failover.members.cutOff || m.ReachedByOthers(p))
+}
+
+// relinking reports whether the holder may be out of reach only because this process was paused.
+func (m *Machine) relinking(v *registry.CalleeList) bool {
+	return m.Now.Sub(m.failover.resumedAt) < goneAlone && v.Find(func(e *registry.Entry) bool {
+		return e.Standing().Phase.Holds() && m.lossUnconfirmed(e.Member)
+	}) != nil
+}

@@ -1,0 +1,54 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
+	// Routers a, b and c have one callee each. The first one of a report is active.
+	type report struct{ router, members, callees string }
+	for name, tc := range map[string]struct {
+		reports []report
+		want    []string
+	}{
+		"the speaker is cut off": {
+			[]report{{"a", "abc", "bc"}, {"b", "bc", "bc"}, {"c", "bc", "bc"}, {"a", "ac", "c"}, {"a", "abc", "bc"}}, []string{"a to b"},
+		},
+		"the speaker is frozen": {[]report{{"b", "bc", "bc"}, {"c", "bc", "bc"}}, []string{"a to b"}},
+		"the next speaker is behind": {
+			[]report{{"a", "abc", "bc"}, {"a", "", "bc"}, {"b", "bc", "bc"}, {"b", "bc", "c"}}, []string{"a to b", "b to c"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHub(nowhere{})
+			for _, r := range append([]report{{"a", "abc", "abc"}, {"b", "abc", "abc"}, {"c", "abc", "abc"}}, tc.reports...) {
+				first := h.peers[r.router] == nil
+				if first {
+					h.peers[r.router] = &peer{Router: Router{Name: r.router}, hub: h, full: true}
+				}
+				p := v1alpha1.RouterProcedureState{Invoke: v1alpha1.InvokeFirst, Active: uint64(r.callees[0])}
+				for _, c := range r.callees {
+					p.Callees = append(p.Callees, v1alpha1.RouterCalleeState{Stamp: uint64(c), Replica: string(c)})
+				}
+				h.peers[r.router].take(t.Context(), &v1alpha1.RouterState{
+					Complete: first, Procedures: []v1alpha1.RouterProcedureState{p},
+					Router: &v1alpha1.RouterReplicaState{Ready: r.members != "", Members: strings.Split(r.members, "")},
+				})
+			}
+			var got []string
+			for _, e := range h.journal.events {
+				if e.Kind == "takeover" {
+					got = append(got, fmt.Sprintf("%s to %s", e.From.Replica, e.Replica))
+				}
+			}
+			if !slices.Equal(got, tc.want) {
+				t.Errorf("take-overs %q, want %q", got, tc.want)
+			}
+		})
+	}
+}

@@ -54,12 +54,13 @@ SLOWEST := ./controllers/envtest ./router/cluster $(CONFORMANCE)/... ./charts/..
 .PHONY: test
 test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
 	@$(WITH_KUBERNETES) $(GO_TEST) -p 4 $(SLOWEST) ./...
+	@$(MAKE) --no-print-directory test-released
 
 .PHONY: test-all
 test-all: test test-manifests test-no-loop test-chaos test-ui interop test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-unit
-test-unit: ## Run the part of make test that needs no API server
+test-unit: test-released ## Run the part of make test that needs no API server
 	$(GO_TEST) -p 4 ./router/cluster ./...
 
 .PHONY: test-race

@@ -41,21 +41,6 @@ check-generated: ## Fail when generated files are not what the sources give
 chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on an API server (envtest)
 	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/... ./hack/valuesdoc/...
 
-.PHONY: test-manifests
-test-manifests: test-oldest test-monitoring test-gateway ## Check manifests with the code of other projects
-
-.PHONY: test-oldest
-test-oldest: kube-tool ## Check with the code of Kubernetes 1.31 that it knows all that is installed
-	@$(WITH_KUBERNETES) cd hack/oldest && $(GO_TEST) ./...
-
-.PHONY: test-monitoring
-test-monitoring: ## Check that alerts and dashboard ask for metrics that there are
-	@cd hack/monitoring && $(GO_TEST) ./...
-
-.PHONY: test-gateway
-test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API
-	@$(WITH_KUBERNETES) cd hack/gateway && $(GO_TEST) ./...
-
 .PHONY: test-operator
 test-operator: kube-tool ## Run the part of make test that is about the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...

@@ -88,6 +88,26 @@ e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pod
 interop: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
 	@cd $(TEST_SRC) && $(GO_TEST) -count=1 ./app ./demo ./e2e ./interop ./previous
 
+# The tests below need -count=1: Go's test cache ignores files outside a test's module.
+.PHONY: test-released
+test-released: ## Check that the interfaces of all releases still work (part of make test)
+	@cd test/released && $(GO_TEST) -count=1 ./...
+
+.PHONY: test-manifests
+test-manifests: test-oldest test-monitoring test-gateway ## Check manifests with the code of other projects
+
+.PHONY: test-oldest
+test-oldest: kube-tool ## Check with the code of Kubernetes 1.31 that it knows all that is installed
+	@$(WITH_KUBERNETES) cd test/oldest && $(GO_TEST) -count=1 ./...
+
+.PHONY: test-monitoring
+test-monitoring: ## Check that alerts and dashboard ask for metrics that there are
+	@cd test/monitoring && $(GO_TEST) -count=1 ./...
+
+.PHONY: test-gateway
+test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API
+	@$(WITH_KUBERNETES) cd test/gateway && $(GO_TEST) -count=1 ./...
+
 .PHONY: test-ui
 test-ui: chromium ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui

@@ -1,3 +1,5 @@
+// nats-server needs newer golang.org/x modules than the router is released with. In ../go.mod, they
+// would change the router that the other tests compile.
 module github.com/wamp-operator/wamp-operator/test/bench
 
 go 1.26.0

@@ -115,8 +115,8 @@ func TestChart(t *testing.T) {
 
 // Kubernetes 1.31 knows every field of what the operator makes for a WampCluster.
 func TestObjects(t *testing.T) {
-	command := exec.Command("go", "run", "./hack/objects")
-	command.Dir = "../.."
+	command := exec.Command("go", "run", "./cmd/objects")
+	command.Dir = ".."
 	command.Env = append(os.Environ(), "GOFLAGS=") // of the other module
 	command.Stderr = os.Stderr
 	out, err := command.Output()

@@ -35,14 +35,14 @@ func TestDocsListMetricsAndAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(have) != want {
-		t.Error("docs/metrics.md is not what the routers and the alerts say: cd hack/monitoring && go test ./... -run TestDocs -update")
+		t.Error("docs/metrics.md is not what the routers and the alerts say: cd test/monitoring && go test ./... -run TestDocs -update")
 	}
 }
 
 func page(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString(`<!-- Written by hack/monitoring from the routers' metrics and the chart's alerts: change those. -->
+	b.WriteString(`<!-- Written by test/monitoring from the routers' metrics and the chart's alerts: change those. -->
 # Router metrics and alerts
 
 [monitoring.md](monitoring.md) describes how to collect them, and lists the metrics of the operator.

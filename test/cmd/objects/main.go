@@ -1,5 +1,5 @@
 // Command objects prints, as YAML, what the operator makes of Kubernetes' own kinds for the WampClusters
-// that the API accepts at its edges (api/v1alpha1/testdata/accepted.yaml), so that hack/oldest can look
+// that the API accepts at its edges (api/v1alpha1/testdata/accepted.yaml), so that test/oldest can look
 // at it with other versions of these kinds.
 package main
 
@@ -19,7 +19,7 @@ import (
 )
 
 func main() {
-	if err := run("api/v1alpha1/testdata/accepted.yaml"); err != nil {
+	if err := run("../api/v1alpha1/testdata/accepted.yaml"); err != nil {
 		fmt.Fprintln(os.Stderr, "objects:", err)
 		os.Exit(1)
 	}

@@ -1,5 +1,5 @@
-// The libraries of the oldest Kubernetes that is supported, kept apart from those that the project uses.
-module github.com/wamp-operator/wamp-operator/hack/oldest
+// The libraries of the oldest supported Kubernetes, 1.31. The other modules require newer ones.
+module github.com/wamp-operator/wamp-operator/test/oldest
 
 go 1.26.0
 

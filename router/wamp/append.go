@@ -7,6 +7,15 @@ package wamp
 // [Payload.In] first and pass its result. Ids and URIs are not checked. A type without a layout
 // appends nothing.
 func Append(dst []byte, f Format, m *Message) []byte {
+	if f == JSON {
+		if out := appendCompact(dst, m); out != nil {
+			return out
+		}
+	}
+	return appendByLayout(dst, f, m)
+}
+
+func appendByLayout(dst []byte, f Format, m *Message) []byte {
 	l, s := layoutOf(uint64(m.Type)), f.syntax()
 	if l == nil || s == nil {
 		return dst

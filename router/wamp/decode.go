@@ -19,6 +19,9 @@ import "strconv"
 // in the head is escaped (JSON) or in chunks (CBOR), or something is mended.
 func Decode(f Format, frame []byte, m *Message) error {
 	*m = Message{}
+	if f == JSON && decodeCompact(frame, m) {
+		return nil
+	}
 	s := f.syntax()
 	if s == nil {
 		return &DecodeError{Format: f, Reason: "no such serialization"}

@@ -1,0 +1,98 @@
+package wamp
+
+import (
+	"strconv"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/scan"
+)
+
+// decodeCompact reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
+// is most of what a router receives. It reports false for all else, and then leaves m unchanged.
+func decodeCompact(b []byte, m *Message) bool {
+	end := len(b) - 1
+	if end < len("[70,1,{}") || b[end] != ']' {
+		return false
+	}
+	var t MessageType
+	switch string(b[:4]) {
+	case "[16,":
+		t = Publish
+	case "[48,":
+		t = Call
+	case "[70,":
+		t = Yield
+	default:
+		return false
+	}
+	b = b[:end]
+	request, i, why := jsonSyntax{}.uint(b, 4)
+	if why != "" || request == 0 || request > uint64(MaxID) {
+		return false
+	}
+	options, i := compactElement(b, i, '{')
+	if options == nil {
+		return false
+	}
+	var uri string
+	if t != Yield {
+		if i+1 >= end || b[i] != ',' {
+			return false
+		}
+		if uri, i, why = (jsonSyntax{}).str(b, i+1); why != "" {
+			return false
+		}
+	}
+	var p Payload
+	if p.Args, i = compactElement(b, i, '['); p.Args != nil {
+		p.Format = JSON
+		p.Kwargs, i = compactElement(b, i, '{')
+	}
+	if i != end {
+		return false
+	}
+	m.Type, m.Request, m.Dict, m.URI, m.Payload = t, ID(request), Dict{Format: JSON, Raw: options}, uri, p
+	return true
+}
+
+// compactElement returns the checked list or dictionary behind the comma at b[i], and its end. Without one it
+// returns nil and i.
+func compactElement(b []byte, i int, opening byte) (raw []byte, next int) {
+	if i+2 >= len(b) || b[i] != ',' || b[i+1] != opening {
+		return nil, i
+	}
+	if closing := opening + 2; b[i+2] == closing {
+		next = i + 3
+	} else if next = scan.JSON(b, i+1); next == scan.Unsure {
+		return nil, i
+	}
+	return b[i+1 : next : next], next
+}
+
+// appendCompact writes EVENT, INVOCATION and RESULT whose parts are in JSON already. It returns nil for all else.
+func appendCompact(dst []byte, m *Message) []byte {
+	p := &m.Payload
+	if p.Format != JSON || len(p.Args) == 0 || p.Args[0] != '[' || m.Dict.Raw != nil && m.Dict.Format != JSON {
+		return nil
+	}
+	switch m.Type {
+	case Event:
+		dst = appendID(appendID(append(dst, "[36,"...), m.ID), m.Publication)
+	case Invocation:
+		dst = appendID(appendID(append(dst, "[68,"...), m.Request), m.ID)
+	case Result:
+		dst = appendID(append(dst, "[50,"...), m.Request)
+	default:
+		return nil
+	}
+	if m.Dict.Raw == nil {
+		dst = append(dst, "{},"...)
+	} else {
+		dst = append(append(dst, m.Dict.Raw...), ',')
+	}
+	if dst = append(dst, p.Args...); p.Kwargs != nil {
+		dst = append(append(dst, ','), p.Kwargs...)
+	}
+	return append(dst, ']')
+}
+
+func appendID(dst []byte, id ID) []byte { return append(strconv.AppendUint(dst, uint64(id), 10), ',') }

@@ -121,7 +121,7 @@ func parseForwarded(d wamp.Dict) (o options, err error) {
 // parseOptions reads PUBLISH.Options. Acknowledge is valid even with an error, so that the client
 // gets an answer when it requested one.
 func parseOptions(d wamp.Dict) (o options, err error) {
-	if len(d.Raw) < 2 {
+	if len(d.Raw) <= len("{}") {
 		return o, nil
 	}
 	found := error(nil)

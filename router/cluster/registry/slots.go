@@ -31,13 +31,9 @@ func SubscriptionID(realm string, match Match, topic string) wamp.ID {
 // hashID maps a key to 1..2^53, the range of WAMP ids. Among 100,000 keys the probability that any
 // two have the same id is below 10^-6. The owner refuses a REGISTER that would cause that.
 func hashID(kind byte, realm string, match Match, uri string) wamp.ID {
-	var d xxhash.Digest
-	d.Reset()
-	_, _ = d.Write([]byte{kind, byte(match)})
-	_, _ = d.WriteString(realm)
-	_, _ = d.Write([]byte{0})
-	_, _ = d.WriteString(uri)
-	return wamp.ID(d.Sum64()&(1<<53-1) | 1)
+	key := append(make([]byte, 0, 128), kind, byte(match))
+	key = append(append(append(key, realm...), 0), uri...)
+	return wamp.ID(xxhash.Sum64(key)&(1<<53-1) | 1)
 }
 
 // SlotOf returns the slot of the procedure with this registration id.

@@ -14,7 +14,7 @@ generate: $(CONTROLLER_GEN) ## Generate deep copies and apply configurations fro
 	@$(CONTROLLER_GEN) applyconfiguration paths=./api/...
 
 .PHONY: manifests
-manifests: $(CONTROLLER_GEN) ## Generate CRDs and roles, for kustomize and for the chart
+manifests: $(CONTROLLER_GEN) $(HELM_DOCS) ## Generate CRDs and roles, for kustomize and for the chart
 	@$(CONTROLLER_GEN) crd paths=./api/... output:crd:dir=$(CRD_DIR)
 	@$(CONTROLLER_GEN) rbac:roleName=wamp-operator paths=./controllers/... output:rbac:dir=config/rbac
 	@mkdir -p $(CHART_DIR)/files/crds
@@ -24,7 +24,8 @@ manifests: $(CONTROLLER_GEN) ## Generate CRDs and roles, for kustomize and for t
 	@{ printf 'apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: wamp-operator\nspec:\n'; \
 		sed -n '/^groups:/,$$p' $(CHART_DIR)/files/alerts.yaml | sed 's/^\(.\)/  \1/'; } > config/prometheus/prometheusrule.yaml
 	@cp $(CHART_DIR)/files/dashboard.json config/grafana/wamp-operator.json
-	@go run ./hack/valuesdoc $(CHART_DIR)/values.yaml > $(CHART_DIR)/README.md.tmp && mv $(CHART_DIR)/README.md.tmp $(CHART_DIR)/README.md
+	@# helm-docs logs its errors and exits with 0.
+	@! $(HELM_DOCS) --chart-search-root $(CHART_DIR) --sort-values-order file --log-level warning 2>&1 | grep .
 
 GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART_DIR)/files $(CHART_DIR)/README.md docs/api.md
 
@@ -39,7 +40,7 @@ check-generated: ## Fail when generated files are not what the sources give
 
 .PHONY: chart-lint
 chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on an API server (envtest)
-	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/... ./hack/valuesdoc/...
+	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/...
 
 .PHONY: test-operator
 test-operator: kube-tool ## Run the part of make test that is about the operator

@@ -1,13 +1,6 @@
 # docs/api.md, from the doc comments of the types.
 
 APIDOCS_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
-APIDOCS_KEY := $(shell (cat $(APIDOCS_SRC)/go.mod $(APIDOCS_SRC)/go.sum; go env GOVERSION) | $(SHA256) | cut -c1-12)
-CRD_REF_DOCS := $(WAMP_CACHE)/tools/apidocs-$(APIDOCS_KEY)/crd-ref-docs
-
-$(CRD_REF_DOCS):
-	@echo "building crd-ref-docs"
-	@mkdir -p $(dir $@)
-	@cd $(APIDOCS_SRC) && go build -ldflags "-s -w" -o $@ github.com/elastic/crd-ref-docs
 
 .PHONY: api-reference
 api-reference: $(CRD_REF_DOCS) ## Write docs/api.md from the api types

@@ -8,16 +8,13 @@ TOOLS_BIN := $(WAMP_CACHE)/tools/$(TOOLS_KEY)
 
 CONTROLLER_GEN := $(TOOLS_BIN)/controller-gen
 GOLANGCI_LINT := $(TOOLS_BIN)/golangci-lint
+CRD_REF_DOCS := $(TOOLS_BIN)/crd-ref-docs
+HELM_DOCS := $(TOOLS_BIN)/helm-docs
+TOOLS := $(CONTROLLER_GEN) $(GOLANGCI_LINT) $(CRD_REF_DOCS) $(HELM_DOCS)
 
 .PHONY: tools
-tools: $(CONTROLLER_GEN) $(GOLANGCI_LINT) ## Build the pinned controller-gen and golangci-lint
+tools: $(TOOLS) ## Build the pinned generators and golangci-lint
 
-$(CONTROLLER_GEN):
-	@echo "building controller-gen"
-	@mkdir -p $(TOOLS_BIN)
-	@cd $(TOOLS_SRC) && go build -ldflags "-s -w" -o $@ sigs.k8s.io/controller-tools/cmd/controller-gen
-
-$(GOLANGCI_LINT):
-	@echo "building golangci-lint (about three minutes the first time)"
-	@mkdir -p $(TOOLS_BIN)
-	@cd $(TOOLS_SRC) && go build -ldflags "-s -w" -o $@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(TOOLS):
+	@echo "building $(@F)"
+	@cd $(TOOLS_SRC) && go build -ldflags "-s -w" -o $@ $$(go list tool | grep '/$(@F)$$')

@@ -7,16 +7,24 @@ package archive
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
+	"compress/gzip"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"runtime"
-	"sort"
+	"slices"
 	"time"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
 // NonRoot is the user that images run as when they name none: the id that distroless images
@@ -44,68 +52,62 @@ var etc = map[string]string{
 	"etc/nsswitch.conf": "hosts: files dns\n",
 }
 
-// Write writes the image to w.
+// Write writes the image to w. It does not use tarball.MultiRefWrite, which lists tags in random order.
 func Write(w io.Writer, img Image) error {
 	layer, err := img.layer()
 	if err != nil {
 		return fmt.Errorf("image %s: %w", img.Ref, err)
 	}
-	config, err := img.config(layer)
+	id, _, err := v1.SHA256(bytes.NewReader(layer))
 	if err != nil {
 		return err
 	}
-	manifest, err := json.Marshal([]map[string]any{{
-		"Config":   digest(config) + ".json",
-		"RepoTags": append([]string{img.Ref}, img.Aliases...),
-		"Layers":   []string{digest(layer) + "/layer.tar"},
-	}})
+	config, err := json.Marshal(img.config(id))
+	if err != nil {
+		return err
+	}
+	d := tarball.Descriptor{
+		Config:   fmt.Sprintf("%x.json", sha256.Sum256(config)),
+		RepoTags: append([]string{img.Ref}, img.Aliases...), Layers: []string{id.Hex + "/layer.tar"},
+	}
+	manifest, err := json.Marshal(tarball.Manifest{d})
 	if err != nil {
 		return err
 	}
 	tw := tar.NewWriter(w)
-	for _, f := range []struct {
-		name string
-		data []byte
-	}{
-		{digest(layer) + "/layer.tar", layer},
-		{digest(config) + ".json", config},
-		{"manifest.json", manifest},
-	} {
-		if err := addFile(tw, f.name, 0o644, f.data); err != nil {
-			return err
-		}
+	return cmp.Or(addFile(tw, d.Layers[0], 0o644, layer), addFile(tw, d.Config, 0o644, config), addFile(tw, "manifest.json", 0o644, manifest), tw.Close())
+}
+
+// build returns the image in the OCI format.
+func (img Image) build() (v1.Image, error) {
+	data, err := img.layer()
+	if err != nil {
+		return nil, err
 	}
-	return tw.Close()
+	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
+		tarball.WithMediaType(types.OCILayer), tarball.WithCompressionLevel(gzip.DefaultCompression), tarball.WithCompressedCaching)
+	if err != nil {
+		return nil, err
+	}
+	base, err := mutate.ConfigFile(empty.Image, img.config())
+	if err != nil {
+		return nil, err
+	}
+	base = mutate.ConfigMediaType(mutate.MediaType(base, types.OCIManifestSchema1), types.OCIConfigJSON)
+	return mutate.AppendLayers(mutate.Annotations(base, img.Labels).(v1.Image), layer)
 }
 
 // config is the image's description; both formats have the same.
-func (img Image) config(layer []byte) ([]byte, error) {
-	user, arch, created := img.User, img.Arch, img.Created
-	if user == "" {
-		user = NonRoot
+func (img Image) config(layers ...v1.Hash) *v1.ConfigFile {
+	return &v1.ConfigFile{
+		Architecture: cmp.Or(img.Arch, runtime.GOARCH), OS: "linux",
+		Created: v1.Time{Time: time.Unix(max(img.Created.Unix(), 0), 0).UTC()},
+		RootFS:  v1.RootFS{Type: "layers", DiffIDs: layers},
+		Config: v1.Config{
+			User: cmp.Or(img.User, NonRoot), Entrypoint: img.Entrypoint, Labels: img.Labels,
+			WorkingDir: "/", Env: []string{"PATH=/usr/local/bin:/usr/bin:/bin"},
+		},
 	}
-	if arch == "" {
-		arch = runtime.GOARCH
-	}
-	if created.IsZero() {
-		created = time.Unix(0, 0)
-	}
-	inner := map[string]any{
-		"User":       user,
-		"Entrypoint": img.Entrypoint,
-		"WorkingDir": "/",
-		"Env":        []string{"PATH=/usr/local/bin:/usr/bin:/bin"},
-	}
-	if len(img.Labels) > 0 {
-		inner["Labels"] = img.Labels
-	}
-	return json.Marshal(map[string]any{
-		"architecture": arch,
-		"os":           "linux",
-		"created":      created.UTC().Format(time.RFC3339),
-		"config":       inner,
-		"rootfs":       map[string]any{"type": "layers", "diff_ids": []string{"sha256:" + digest(layer)}},
-	})
 }
 
 func (img Image) layer() ([]byte, error) {
@@ -128,18 +130,12 @@ func (img Image) layer() ([]byte, error) {
 		}
 	}
 
-	names := make([]string, 0, len(contents))
-	for name := range contents {
-		names = append(names, name)
-	}
-	sort.Strings(names)
-
 	var buf bytes.Buffer
 	tw := tar.NewWriter(&buf)
 	made := map[string]bool{}
 	addDir(tw, made, "tmp", 0o1777)
 	addDir(tw, made, "home/nonroot", 0o755)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
 		addDir(tw, made, path.Dir(name), 0o755)
 		if err := addFile(tw, name, modes[name], contents[name]); err != nil {
 			return nil, err
@@ -169,9 +165,4 @@ func addFile(tw *tar.Writer, name string, mode int64, data []byte) error {
 	}
 	_, err := tw.Write(data)
 	return err
-}
-
-func digest(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
 }

@@ -3,13 +3,17 @@ package archive
 import (
 	"archive/tar"
 	"bytes"
-	"encoding/json"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
 // The container runtime verifies that the layer matches the digest in the config and finds both
@@ -33,31 +37,15 @@ func TestArchiveIsConsistent(t *testing.T) {
 	}
 
 	outer := untar(t, one.Bytes())
-	var manifest []struct {
-		Config   string
-		RepoTags []string
-		Layers   []string
-	}
-	if err := json.Unmarshal(outer["manifest.json"].data, &manifest); err != nil {
-		t.Fatal(err)
-	}
+	var manifest tarball.Manifest
+	decode(t, outer["manifest.json"].data, &manifest)
 	if got, want := manifest[0].RepoTags, []string{"example.test/hello:dev", "example.test/hello:1"}; !slices.Equal(got, want) {
 		t.Errorf("RepoTags = %q, want %q", got, want)
 	}
-	var config struct {
-		Config struct {
-			User       string
-			Entrypoint []string
-		}
-		RootFS struct {
-			DiffIDs []string `json:"diff_ids"`
-		} `json:"rootfs"`
-	}
-	if err := json.Unmarshal(outer[manifest[0].Config].data, &config); err != nil {
-		t.Fatal(err)
-	}
+	var config v1.ConfigFile
+	decode(t, outer[manifest[0].Config].data, &config)
 	layer := outer[manifest[0].Layers[0]].data
-	if want := "sha256:" + digest(layer); config.RootFS.DiffIDs[0] != want {
+	if want := digest(layer); config.RootFS.DiffIDs[0] != want {
 		t.Errorf("diff id = %s, want %s", config.RootFS.DiffIDs[0], want)
 	}
 	if config.Config.User != NonRoot {
@@ -81,6 +69,10 @@ func TestRelativePathIsRefused(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), `"bin/x"`) {
 		t.Errorf("error = %v, want one that names the path", err)
 	}
+}
+
+func digest(b []byte) v1.Hash {
+	return v1.Hash{Algorithm: "sha256", Hex: fmt.Sprintf("%x", sha256.Sum256(b))}
 }
 
 type entry struct {

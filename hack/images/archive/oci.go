@@ -2,113 +2,61 @@ package archive
 
 import (
 	"archive/tar"
-	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 )
-
-// Media types of the OCI image specification.
-const (
-	typeIndex    = "application/vnd.oci.image.index.v1+json"
-	typeManifest = "application/vnd.oci.image.manifest.v1+json"
-	typeConfig   = "application/vnd.oci.image.config.v1+json"
-	typeLayer    = "application/vnd.oci.image.layer.v1.tar+gzip"
-)
-
-type descriptor struct {
-	MediaType   string            `json:"mediaType"`
-	Digest      string            `json:"digest"`
-	Size        int               `json:"size"`
-	Platform    *platform         `json:"platform,omitempty"`
-	Annotations map[string]string `json:"annotations,omitempty"`
-}
-
-type platform struct {
-	Architecture string `json:"architecture"`
-	OS           string `json:"os"`
-}
 
 // WriteOCI writes the images, one for each architecture, as an OCI image layout in a tar, and gives the
 // digest of the index that has them all: what REPO@sha256:… names once they are in a registry.
 func WriteOCI(w io.Writer, images []Image) (string, error) {
-	tw := tar.NewWriter(w)
-	if err := addFile(tw, "oci-layout", 0o644, []byte(`{"imageLayoutVersion":"1.0.0"}`)); err != nil {
-		return "", err
-	}
-	written := map[string]bool{}
-	blob := func(mediaType string, data []byte) (descriptor, error) {
-		d := descriptor{MediaType: mediaType, Digest: "sha256:" + digest(data), Size: len(data)}
-		if written[d.Digest] {
-			return d, nil
-		}
-		written[d.Digest] = true
-		return d, addFile(tw, "blobs/sha256/"+digest(data), 0o644, data)
-	}
-	document := func(mediaType string, content any) (descriptor, error) {
-		data, err := json.Marshal(content)
-		if err != nil {
-			return descriptor{}, err
-		}
-		return blob(mediaType, data)
-	}
-
-	var manifests []descriptor
+	index := mutate.Annotations(empty.Index, images[0].Labels).(v1.ImageIndex)
 	for _, img := range images {
-		d, err := img.manifest(blob, document)
+		built, err := img.build()
 		if err != nil {
 			return "", fmt.Errorf("image %s for %s: %w", img.Ref, img.Arch, err)
 		}
-		manifests = append(manifests, d)
+		platform := &v1.Platform{Architecture: img.Arch, OS: "linux"}
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: built, Descriptor: v1.Descriptor{Platform: platform}})
 	}
-	index, err := document(typeIndex, map[string]any{
-		"schemaVersion": 2, "mediaType": typeIndex, "manifests": manifests, "annotations": images[0].Labels,
-	})
+	digest, err := index.Digest()
 	if err != nil {
 		return "", err
 	}
+	dir, err := os.MkdirTemp("", "oci")
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
 	// The first is what skopeo and crane look for, the second is containerd's.
-	index.Annotations = map[string]string{"org.opencontainers.image.ref.name": images[0].Ref, "io.containerd.image.name": images[0].Ref}
-	entry, err := json.Marshal(map[string]any{"schemaVersion": 2, "mediaType": typeIndex, "manifests": []descriptor{index}})
-	if err != nil {
+	names := map[string]string{"org.opencontainers.image.ref.name": images[0].Ref, "io.containerd.image.name": images[0].Ref}
+	entry := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Descriptor: v1.Descriptor{Annotations: names}})
+	if _, err := layout.Write(dir, entry); err != nil {
 		return "", err
 	}
-	if err := addFile(tw, "index.json", 0o644, entry); err != nil {
-		return "", err
-	}
-	return index.Digest, tw.Close()
+	return digest.String(), pack(w, os.DirFS(dir))
 }
 
-// manifest writes the blobs of one architecture.
-func (img Image) manifest(blob func(string, []byte) (descriptor, error), document func(string, any) (descriptor, error)) (descriptor, error) {
-	layer, err := img.layer()
-	if err != nil {
-		return descriptor{}, err
+// pack writes files as a tar. Unlike tar.Writer.AddFS it leaves out times and owners.
+func pack(w io.Writer, files fs.FS) error {
+	tw := tar.NewWriter(w)
+	if err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		data, err := fs.ReadFile(files, name)
+		if err != nil {
+			return err
+		}
+		return addFile(tw, name, 0o644, data)
+	}); err != nil {
+		return err
 	}
-	config, err := img.config(layer)
-	if err != nil {
-		return descriptor{}, err
-	}
-	configured, err := blob(typeConfig, config)
-	if err != nil {
-		return descriptor{}, err
-	}
-	var packed bytes.Buffer
-	zip := gzip.NewWriter(&packed)
-	if _, err := zip.Write(layer); err != nil {
-		return descriptor{}, err
-	}
-	if err := zip.Close(); err != nil {
-		return descriptor{}, err
-	}
-	layered, err := blob(typeLayer, packed.Bytes())
-	if err != nil {
-		return descriptor{}, err
-	}
-	d, err := document(typeManifest, map[string]any{
-		"schemaVersion": 2, "mediaType": typeManifest, "config": configured, "layers": []descriptor{layered}, "annotations": img.Labels,
-	})
-	d.Platform = &platform{Architecture: img.Arch, OS: "linux"}
-	return d, err
+	return tw.Close()
 }

@@ -7,8 +7,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
 // A registry verifies every digest on the way from the index to the layer.
@@ -39,17 +40,17 @@ func TestOCI(t *testing.T) {
 	}
 
 	files := untar(t, one.Bytes())
-	blob := func(d descriptor) []byte {
+	blob := func(d v1.Descriptor) []byte {
 		t.Helper()
-		data := files["blobs/sha256/"+strings.TrimPrefix(d.Digest, "sha256:")].data
-		if "sha256:"+digest(data) != d.Digest || len(data) != d.Size {
+		data := files["blobs/sha256/"+d.Digest.Hex].data
+		if digest(data) != d.Digest || int64(len(data)) != d.Size {
 			t.Fatalf("blob %+v has %d bytes of digest %s", d, len(data), digest(data))
 		}
 		return data
 	}
-	var entry, index struct{ Manifests []descriptor }
+	var entry, index v1.IndexManifest
 	decode(t, files["index.json"].data, &entry)
-	if entry.Manifests[0].Digest != digestOne || entry.Manifests[0].Annotations["org.opencontainers.image.ref.name"] != "example.test/hello:1" {
+	if entry.Manifests[0].Digest.String() != digestOne || entry.Manifests[0].Annotations["org.opencontainers.image.ref.name"] != "example.test/hello:1" {
 		t.Errorf("entry %+v, want %s", entry, digestOne)
 	}
 	decode(t, blob(entry.Manifests[0]), &index)
@@ -57,17 +58,9 @@ func TestOCI(t *testing.T) {
 		t.Fatalf("index %+v", index)
 	}
 	for _, d := range index.Manifests {
-		var manifest struct {
-			Config descriptor
-			Layers []descriptor
-		}
+		var manifest v1.Manifest
 		decode(t, blob(d), &manifest)
-		var config struct {
-			Architecture string
-			RootFS       struct {
-				DiffIDs []string `json:"diff_ids"`
-			}
-		}
+		var config v1.ConfigFile
 		decode(t, blob(manifest.Config), &config)
 		zip, err := gzip.NewReader(bytes.NewReader(blob(manifest.Layers[0])))
 		if err != nil {
@@ -78,7 +71,7 @@ func TestOCI(t *testing.T) {
 			t.Fatal(err)
 		}
 		in := untar(t, layer)
-		if config.Architecture != d.Platform.Architecture || config.RootFS.DiffIDs[0] != "sha256:"+digest(layer) ||
+		if config.Architecture != d.Platform.Architecture || config.RootFS.DiffIDs[0] != digest(layer) ||
 			string(in["bin/hello"].data) != "program for "+config.Architecture || in["usr/share/doc/hello/LICENSE"].mode != 0o644 {
 			t.Errorf("for %s: %+v", d.Platform.Architecture, config)
 		}

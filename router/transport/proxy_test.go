@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,10 +24,11 @@ func TestProxyHeader(t *testing.T) {
 	for header, want := range map[string]string{
 		"PROXY TCP4 192.0.2.7 10.0.0.1 4660 8080\r\n":      "192.0.2.7:4660",
 		"PROXY TCP6 2001:db8::7 2001:db8::1 4660 8080\r\n": "[2001:db8::7]:4660",
-		"PROXY UNKNOWN\r\n":                                "none",
-		"PROXY UNKNOWN what ever is here\r\n":              "none",
-		proxyV2Client4:                                     "192.0.2.7:4660",
-		proxyV2Client6:                                     "[2001:db8::7]:4660",
+		"PROXY TCP4 192.0.2.7 2001:db8::1 4660 8080\r\n":   "192.0.2.7:4660",
+		"PROXY UNKNOWN\r\n":                   "none",
+		"PROXY UNKNOWN what ever is here\r\n": "none",
+		proxyV2Client4:                        "192.0.2.7:4660",
+		proxyV2Client6:                        "[2001:db8::7]:4660",
 		strings.Replace(proxyV2Client4, "\x00\x0c", "\x00\x10", 1) + "\x04\x00\x01x": "192.0.2.7:4660", // with an extension
 		proxySignature + "\x20\x00\x00\x00":                                          "none",
 		proxySignature + "\x21\x00\x00\x02ab":                                        "none",
@@ -47,7 +49,7 @@ func TestProxyHeader(t *testing.T) {
 		if want == "broken" {
 			r = strings.NewReader(header)
 		}
-		addr, early, err := readProxyHeader(r)
+		addr, early, err := readProxyHeader(iotest.OneByteReader(r))
 		if len(early) > 0 {
 			t.Errorf("%q is taken for a connection without a header: %q", header, early)
 		}

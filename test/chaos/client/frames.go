@@ -28,12 +28,11 @@ func appendFrame(dst []byte, m *wamp.Message) []byte {
 	return dst
 }
 
-// appendPong answers a ping.
-func appendPong(dst, content []byte) []byte {
-	start := len(dst)
-	dst = append(append(dst, pongFrame, 0, 0, 0), content...)
-	putSize(dst[start:])
-	return dst
+// pongTo returns the answer to a ping.
+func pongTo(content []byte) []byte {
+	frame := append([]byte{pongFrame, 0, 0, 0}, content...)
+	putSize(frame)
+	return frame
 }
 
 func putSize(frame []byte) {
@@ -46,11 +45,7 @@ type input struct {
 	r          io.Reader
 	b          []byte
 	start, end int
-	// fresh is set by each read of the connection.
-	fresh bool
 }
-
-func newInput(r io.Reader) *input { return &input{r: r, b: make([]byte, 1<<16)} }
 
 // need reads until n bytes are there.
 func (in *input) need(n int) error {
@@ -68,7 +63,6 @@ func (in *input) need(n int) error {
 	for in.end-in.start < n {
 		got, err := in.r.Read(in.b[in.end:])
 		in.end += got
-		in.fresh = true
 		if err != nil && in.end-in.start < n {
 			return err
 		}

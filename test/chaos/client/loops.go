@@ -35,8 +35,8 @@ func (s *Session) write() {
 }
 
 // read handles what comes, until the connection ends.
-func (s *Session) read(in *input) {
-	err := s.handle(in)
+func (s *Session) read(p *Plain) {
+	err := s.handle(p)
 	_ = s.nc.Close()
 	s.mu.Lock()
 	s.over, s.why = true, err
@@ -59,31 +59,29 @@ func (s *Session) Why() error {
 	return s.why
 }
 
-func (s *Session) handle(in *input) error {
+// heardReader reads the connection of a session and keeps Heard up to date.
+type heardReader struct{ s *Session }
+
+func (r heardReader) Read(b []byte) (int, error) {
+	n, err := r.s.nc.Read(b)
+	if n > 0 {
+		r.s.heard.Store(time.Now().UnixNano())
+	}
+	return n, err
+}
+
+// pong queues a pong behind the messages that wait.
+func (s *Session) pong(frame []byte) {
+	s.mu.Lock()
+	s.out = append(s.out, frame...)
+	s.mu.Unlock()
+	s.flush()
+}
+
+func (s *Session) handle(p *Plain) error {
 	var m wamp.Message
 	for {
-		kind, content, err := in.next()
-		if err != nil {
-			return err
-		}
-		if in.fresh {
-			in.fresh = false
-			s.heard.Store(time.Now().UnixNano())
-		}
-		switch kind {
-		case messageFrame:
-		case pingFrame:
-			s.mu.Lock()
-			s.out = appendPong(s.out, content)
-			s.mu.Unlock()
-			s.flush()
-			continue
-		case pongFrame:
-			continue
-		default:
-			return errFrame
-		}
-		if err := wamp.Decode(wamp.MessagePack, content, &m); err != nil {
+		if err := p.Next(&m); err != nil {
 			return err
 		}
 		if err := s.message(&m); err != nil {

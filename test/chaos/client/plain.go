@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 
@@ -15,14 +16,24 @@ import (
 // memory. What the router does not take holds up the writer. One goroutine may read while others write.
 type Plain struct {
 	net.Conn
-	in  input
-	mu  sync.Mutex
-	out []byte
+	in   input
+	pong func(frame []byte)
+	mu   sync.Mutex
+	out  []byte
 }
 
 // Open makes the handshake of RawSocket on a new connection.
-func Open(nc net.Conn) (*Plain, error) {
-	p := &Plain{Conn: nc, in: input{r: nc, b: make([]byte, 512)}}
+func Open(nc net.Conn) (*Plain, error) { return open(nc, nc, 512) }
+
+func open(nc net.Conn, r io.Reader, buffer int) (*Plain, error) {
+	p := &Plain{Conn: nc, in: input{r: r, b: make([]byte, buffer)}}
+	p.pong = func(frame []byte) {
+		go func() { // a writer that is held up must not hold up the reader
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			_, _ = p.Write(frame)
+		}()
+	}
 	if _, err := nc.Write([]byte{magic, maxSize | messagePack, 0, 0}); err != nil {
 		return nil, err
 	}
@@ -51,12 +62,9 @@ func (p *Plain) Next(m *wamp.Message) error {
 		case kind == messageFrame:
 			return wamp.Decode(wamp.MessagePack, content, m)
 		case kind == pingFrame:
-			pong := appendPong(nil, content)
-			go func() { // a writer that is held up must not hold up the reader
-				p.mu.Lock()
-				defer p.mu.Unlock()
-				_, _ = p.Write(pong)
-			}()
+			p.pong(pongTo(content))
+		case kind != pongFrame:
+			return errFrame
 		}
 	}
 }
@@ -64,6 +72,11 @@ func (p *Plain) Next(m *wamp.Message) error {
 // Join joins a realm: with WAMP-CRA when there is a secret, else as anybody.
 func (p *Plain) Join(realm, authID, secret string) error {
 	features := map[string]any{"shared_registration": true, "pattern_based_registration": true, "pattern_based_subscription": true}
+	_, err := p.join(realm, authID, secret, features)
+	return err
+}
+
+func (p *Plain) join(realm, authID, secret string, features map[string]any) (wamp.ID, error) {
 	details := map[string]any{"roles": map[string]any{
 		"caller": map[string]any{}, "publisher": map[string]any{},
 		"callee": map[string]any{"features": features}, "subscriber": map[string]any{"features": features},
@@ -72,25 +85,25 @@ func (p *Plain) Join(realm, authID, secret string) error {
 		details["authid"], details["authmethods"] = authID, []any{"wampcra"}
 	}
 	if err := p.Send(&wamp.Message{Type: wamp.Hello, URI: realm, Dict: wamp.MustDict(wamp.MessagePack, details)}); err != nil {
-		return err
+		return 0, err
 	}
 	var m wamp.Message
 	if err := p.Next(&m); err != nil {
-		return err
+		return 0, err
 	}
 	if m.Type == wamp.Challenge {
 		challenge, _ := m.Dict.Str("challenge")
 		h := hmac.New(sha256.New, []byte(secret))
 		h.Write([]byte(challenge))
 		if err := p.Send(&wamp.Message{Type: wamp.Authenticate, Text: base64.StdEncoding.EncodeToString(h.Sum(nil))}); err != nil {
-			return err
+			return 0, err
 		}
 		if err := p.Next(&m); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	if m.Type != wamp.Welcome {
-		return fmt.Errorf("the router answered %s %s", m.Type, m.URI)
+		return 0, fmt.Errorf("the router answered %s %s", m.Type, m.URI)
 	}
-	return nil
+	return m.ID, nil
 }

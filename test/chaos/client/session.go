@@ -64,50 +64,19 @@ func Join(ctx context.Context, nc net.Conn, replica, realm string, h Handler) (*
 		deadline = d
 	}
 	_ = nc.SetDeadline(deadline)
-	in := newInput(nc)
-	if err := s.greet(in, realm); err != nil {
+	p, err := open(nc, heardReader{s}, 1<<16)
+	if err == nil {
+		s.ID, err = p.join(realm, "", "", map[string]any{"shared_registration": true, "registration_revocation": true})
+	}
+	if err != nil {
 		_ = nc.Close()
 		return nil, fmt.Errorf("joining at %s: %w", replica, err)
 	}
 	_ = nc.SetDeadline(time.Time{})
-	s.heard.Store(time.Now().UnixNano())
+	p.pong = s.pong
 	go s.write()
-	go s.read(in)
+	go s.read(p)
 	return s, nil
-}
-
-func (s *Session) greet(in *input, realm string) error {
-	if _, err := s.nc.Write([]byte{magic, maxSize | messagePack, 0, 0}); err != nil {
-		return err
-	}
-	if err := in.handshake(); err != nil {
-		return err
-	}
-	hello := &wamp.Message{Type: wamp.Hello, URI: realm, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{
-		"roles": map[string]any{
-			"caller": map[string]any{}, "subscriber": map[string]any{}, "publisher": map[string]any{},
-			"callee": map[string]any{"features": map[string]any{"shared_registration": true, "registration_revocation": true}},
-		},
-	})}
-	if _, err := s.nc.Write(appendFrame(nil, hello)); err != nil {
-		return err
-	}
-	kind, frame, err := in.next()
-	if err != nil {
-		return err
-	}
-	var m wamp.Message
-	if kind != messageFrame {
-		return fmt.Errorf("a frame of kind %d came in place of WELCOME", kind)
-	}
-	if err := wamp.Decode(wamp.MessagePack, frame, &m); err != nil {
-		return err
-	}
-	if m.Type != wamp.Welcome {
-		return fmt.Errorf("the router answered HELLO with %s %s", m.Type, m.URI)
-	}
-	s.ID = m.ID
-	return nil
 }
 
 // Dismissed is closed when the router has said GOODBYE.

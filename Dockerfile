@@ -15,6 +15,7 @@ COPY LICENSE ./
 COPY api api
 COPY cmd cmd
 COPY controllers controllers
+COPY internal internal
 COPY router router
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
     CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH \

@@ -126,9 +126,8 @@ chromium:
 	@command -v "$(or $(CHROMIUM),chromium)" >/dev/null || hack/apt-install chromium
 
 .PHONY: test-chaos
-test-chaos: ## Test the tools of the chaos tests and the benchmark: network, clients, load and judges
+test-chaos: ## Test the tools of the chaos tests: network, clients, load and judges
 	@cd $(TEST_SRC) && $(GO_TEST_RACE) ./chaos/...
-	@cd $(TEST_SRC)/bench && $(GO_TEST_RACE) ./internal/load
 
 # Autobahn|JS asks for Node.js 22; older ones lack nothing but WebSocket, which its driver gives
 # them. What the libraries would compile is optional. The versions are those of the lock file; npm ci

@@ -5,21 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/loadgen"
 	"github.com/wamp-operator/wamp-operator/router/client"
-)
-
-const (
-	// afterFailure is how long a caller waits after a call that failed, so that a router is not asked
-	// in a tight loop.
-	afterFailure = 10 * time.Millisecond
-	// ending is how long the last calls may take.
-	ending = 10 * time.Second
 )
 
 // bench measures calls.
@@ -30,15 +21,11 @@ type bench struct {
 	uri       string // of the procedure that it registers
 	procedure string
 	args      []any
-	latency   histogram
-	failed    atomic.Uint64
-	open      sync.WaitGroup
-	mu        sync.Mutex
-	reasons   map[string]uint64
+	load      loadgen.Generator
 }
 
 func benchCommand(t *tool, name string) *cobra.Command {
-	b := &bench{reasons: map[string]uint64{}}
+	b := &bench{}
 	cmd := &cobra.Command{
 		Use:   "bench [PROCEDURE [ARGUMENT…]]",
 		Short: "Measure how many calls a cluster answers, how fast, and how many fail",
@@ -121,61 +108,20 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	began := time.Now()
 	for _, c := range callers {
 		for range b.inFlight {
-			b.open.Add(1)
-			go (&lane{b: b, c: c, until: ctx}).call()
+			b.load.Call(c, nil, b.procedure, b.args...)
 		}
 	}
+	// Not after report, which blocks while its output does.
+	stopped := make(chan struct{})
+	context.AfterFunc(ctx, func() {
+		b.load.Stop()
+		close(stopped)
+	})
 	b.report(t, cmd, ctx)
-	ended := make(chan struct{})
-	go func() {
-		b.open.Wait()
-		close(ended)
-	}()
-	select {
-	case <-ended:
-	case <-time.After(ending):
-		b.fail(errors.New("no answer came"))
-	}
-	return b.summary(t, cmd, time.Since(began))
-}
-
-// lane makes one call after the other.
-type lane struct {
-	b     *bench
-	c     *client.Client
-	until context.Context
-	sent  time.Time
-}
-
-func (l *lane) call() {
-	if l.until.Err() != nil {
-		l.b.open.Done()
-		return
-	}
-	l.sent = time.Now()
-	l.c.Go(context.Background(), l.answered, l.b.procedure, l.b.args...)
-}
-
-func (l *lane) answered(_ *client.Result, err error) {
-	if err == nil {
-		l.b.latency.add(time.Since(l.sent))
-		l.call()
-		return
-	}
-	l.b.fail(err)
-	time.AfterFunc(afterFailure, l.call)
-}
-
-func (b *bench) fail(err error) {
-	b.failed.Add(1)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	reason := err.Error()
-	var e *client.Error
-	if errors.As(err, &e) {
-		reason = e.URI
-	}
-	b.reasons[reason]++
+	<-stopped
+	f := b.figures(b.load.Latencies(), time.Since(began))
+	f.Total, f.Errors = true, b.load.Failures()
+	return (&printer{cmd: cmd, output: t.output}).total(&f)
 }
 
 // report prints a line every now and then, until ctx ends.
@@ -185,26 +131,29 @@ func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
 	tick := time.NewTicker(b.every)
 	defer tick.Stop()
 	began := time.Now()
-	last, before := began, new(counted)
+	last, before := began, new(loadgen.Histogram)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		now, counts := time.Now(), b.latency.read()
-		f := counts.figures(before, now.Sub(last))
-		f.Failed = b.failed.Load()
+		now, counts := time.Now(), b.load.Latencies()
+		f := b.figures(counts.Since(before), now.Sub(last))
 		last, before = now, counts
 		p.line(&f, now.Sub(began))
 	}
 }
 
-func (b *bench) summary(t *tool, cmd *cobra.Command, took time.Duration) error {
-	f := b.latency.read().figures(new(counted), took)
-	f.Failed, f.Total = b.failed.Load(), true
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	f.Errors = b.reasons
-	return (&printer{cmd: cmd, output: t.output}).total(&f)
+// figures returns the figures of the calls in h, with the failures since the start.
+func (b *bench) figures(h *loadgen.Histogram, d time.Duration) figures {
+	ms := func(q float64) float64 { return float64(h.Quantile(q).Microseconds()) / 1000 }
+	f := figures{
+		Seconds: d.Seconds(), Calls: h.Count, Rate: float64(h.Count) / d.Seconds(),
+		P50: ms(0.5), P90: ms(0.9), P99: ms(0.99), P999: ms(0.999), Max: ms(1),
+	}
+	for _, n := range b.load.Failures() {
+		f.Failed += n
+	}
+	return f
 }

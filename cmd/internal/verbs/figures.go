@@ -8,6 +8,22 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// figures are what is printed of a time.
+type figures struct {
+	Seconds float64 `json:"seconds"`
+	Calls   uint64  `json:"calls"`
+	Rate    float64 `json:"callsPerSecond"`
+	P50     float64 `json:"p50ms"`
+	P90     float64 `json:"p90ms"`
+	P99     float64 `json:"p99ms"`
+	P999    float64 `json:"p999ms"`
+	Max     float64 `json:"maxms"`
+	Failed  uint64  `json:"failed"`
+	// Total is there in the last ones, which are of all calls, and Errors why calls failed.
+	Total  bool              `json:"total,omitempty"`
+	Errors map[string]uint64 `json:"errors,omitempty"`
+}
+
 // printer prints figures, as text or as JSON.
 type printer struct {
 	cmd    *cobra.Command

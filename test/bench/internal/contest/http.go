@@ -11,12 +11,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/loadgen"
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
@@ -26,12 +26,6 @@ const (
 	httpProcedure   = "com.example.answer"
 	httpBody        = `["0123456789abc"]`
 )
-
-// httpReport is what requests by HTTP cost in one round.
-type httpReport struct {
-	rate float64
-	cost time.Duration // CPU of the server for a request
-}
 
 // nginxPath returns where nginx is, in the folder of the programs or in PATH. It is empty without one.
 func (cfg Config) nginxPath() string {
@@ -97,7 +91,7 @@ func (cfg Config) http(ctx context.Context) (err error) {
 		{"wamp-router", "http://" + address + "/" + wire.Realm + "/call/" + httpProcedure, ours.pids},
 		{"nginx", "http://" + proxy.address[wire.Raw][0] + "/", proxy.pids},
 	}
-	reports := map[string][]httpReport{}
+	reports := map[string][]*load.Report{}
 	for range cfg.Rounds {
 		for _, t := range targets {
 			r, err := cfg.requests(ctx, t.url, t.pids)
@@ -110,21 +104,12 @@ func (cfg Config) http(ctx context.Context) (err error) {
 	fmt.Fprintf(cfg.Out, "\nhttp: %d connections with one request after the other, to a callee behind wamp-router and to a Go service behind nginx\n\n", httpConnections)
 	table := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "\trequests/s\tCPU/request\tof nginx's\t")
-	micros := func(r httpReport) float64 { return float64(r.cost) / float64(time.Microsecond) }
-	base := median(each(reports["nginx"], micros))
+	base := median(of(reports["nginx"], cost))
 	for _, t := range targets {
-		cost := median(each(reports[t.name], micros))
-		rate := median(each(reports[t.name], func(r httpReport) float64 { return r.rate }))
-		fmt.Fprintf(table, "%s\t%.0f\t%.2f µs\t%.2f\t\n", t.name, rate, cost, cost/base)
+		cpu := median(of(reports[t.name], cost))
+		fmt.Fprintf(table, "%s\t%.0f\t%.2f µs\t%.2f\t\n", t.name, median(of(reports[t.name], rate)), cpu, cpu/base)
 	}
 	return table.Flush()
-}
-
-func each(reports []httpReport, f func(httpReport) float64) (values []float64) {
-	for _, r := range reports {
-		values = append(values, f(r))
-	}
-	return values
 }
 
 // startNginx starts nginx as one process that passes every request to the service.
@@ -152,40 +137,21 @@ http {
 }
 
 // requests sends requests for one round, and measures the CPU of the server.
-func (cfg Config) requests(ctx context.Context, url string, pids []int) (httpReport, error) {
+func (cfg Config) requests(ctx context.Context, url string, pids []int) (*load.Report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	transport := &http.Transport{MaxIdleConnsPerHost: httpConnections}
 	defer transport.CloseIdleConnections()
 	c := http.Client{Transport: transport}
-	var done atomic.Int64
-	var failed atomic.Pointer[error]
-	var connections sync.WaitGroup
+	var g loadgen.Generator
 	for range httpConnections {
-		connections.Go(func() {
-			for ctx.Err() == nil {
-				if err := post(ctx, &c, url); err != nil && ctx.Err() == nil {
-					failed.Store(&err)
-					return
-				}
-				done.Add(1)
-			}
-		})
+		g.Repeat(func() error { return post(ctx, &c, url) })
 	}
-	time.Sleep(cfg.Warmup)
-	calls, cpu, begin := done.Load(), process.CPU(pids...), time.Now()
-	time.Sleep(cfg.Duration)
-	calls, cpu = done.Load()-calls, process.CPU(pids...)-cpu
-	seconds := time.Since(begin).Seconds()
-	cancel()
-	connections.Wait()
-	if err := failed.Load(); err != nil {
-		return httpReport{}, *err
+	r := load.Measure(&g, cfg.Warmup, cfg.Duration, pids)
+	if len(r.Errors) > 0 || r.Calls == 0 {
+		return nil, fmt.Errorf("%d requests were answered; failures: %v", r.Calls, r.Errors)
 	}
-	if calls == 0 {
-		return httpReport{}, errors.New("no request was answered")
-	}
-	return httpReport{rate: float64(calls) / seconds, cost: cpu / time.Duration(calls)}, nil
+	return r, nil
 }
 
 func post(ctx context.Context, c *http.Client, url string) (err error) {

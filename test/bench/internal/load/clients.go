@@ -85,7 +85,7 @@ func (c *caller) handle(conn *loop.Conn, b []byte) (int, error) {
 		if c.g.measuring {
 			if m.Kind == wire.Result {
 				c.g.calls++
-				c.g.latency.add(now - sent)
+				c.g.latency.Add(time.Duration(now - sent))
 			} else {
 				c.g.errors[m.Reason]++
 			}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/loop"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
@@ -61,7 +62,7 @@ func (p *publisher) receiver(codec wire.Codec) loop.Handler {
 			case wire.Event:
 				if p.g.measuring {
 					p.g.calls++
-					p.g.latency.add(now - p.sent)
+					p.g.latency.Add(time.Duration(now - p.sent))
 				}
 				if p.missing--; p.missing == 0 && p.g.sending {
 					p.burst()

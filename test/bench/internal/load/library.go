@@ -7,14 +7,13 @@ import (
 	"io"
 	"log"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	nexus "github.com/gammazero/nexus/v3/client"
 	nexuswamp "github.com/gammazero/nexus/v3/wamp"
 	"github.com/nats-io/nats.go"
 
+	"github.com/wamp-operator/wamp-operator/internal/loadgen"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
@@ -38,8 +37,8 @@ type LibrarySpec struct {
 // libraryConn is a connection of a library.
 type libraryConn interface {
 	serve(policy string) error
-	// call makes a call and has answered called with its result, before it returns or later.
-	call(text string, answered func(result string, err error))
+	// lane adds a lane to g that calls with text and expects it back.
+	lane(g *loadgen.Generator, text string)
 	close()
 }
 
@@ -76,19 +75,25 @@ func (o ownConn) serve(policy string) error {
 	return err
 }
 
-func (o ownConn) call(text string, answered func(string, error)) {
-	done := func(result *client.Result, err error) {
+func (o ownConn) lane(g *loadgen.Generator, text string) {
+	check := func(result *client.Result) error {
 		got := ""
-		if err == nil {
-			err = result.Decode(&got)
+		if err := result.Decode(&got); err != nil {
+			return err
 		}
-		answered(got, err)
+		return echoed(got, text)
 	}
 	if o.async {
-		o.c.Go(context.Background(), done, wire.Procedure, text)
+		g.Call(o.c, check, wire.Procedure, text)
 		return
 	}
-	done(o.c.Call(context.Background(), wire.Procedure, text))
+	g.Repeat(func() error {
+		result, err := o.c.Call(context.Background(), wire.Procedure, text)
+		if err != nil {
+			return err
+		}
+		return check(result)
+	})
 }
 
 func (o ownConn) close() { o.c.Close() }
@@ -101,14 +106,15 @@ func (n nexusConn) serve(policy string) error {
 	}, nexuswamp.Dict{"invoke": policy})
 }
 
-func (n nexusConn) call(text string, answered func(string, error)) {
-	result, err := n.c.Call(context.Background(), wire.Procedure, nil, nexuswamp.List{text}, nil, nil)
-	if err != nil || len(result.Arguments) != 1 {
-		answered("", errors.Join(err, errors.New("no result")))
-		return
-	}
-	got, _ := nexuswamp.AsString(result.Arguments[0])
-	answered(got, nil)
+func (n nexusConn) lane(g *loadgen.Generator, text string) {
+	g.Repeat(func() error {
+		result, err := n.c.Call(context.Background(), wire.Procedure, nil, nexuswamp.List{text}, nil, nil)
+		if err != nil || len(result.Arguments) != 1 {
+			return errors.Join(err, errors.New("no result"))
+		}
+		got, _ := nexuswamp.AsString(result.Arguments[0])
+		return echoed(got, text)
+	})
 }
 
 func (n nexusConn) close() { _ = n.c.Close() }
@@ -120,43 +126,23 @@ func (n natsConn) serve(string) error {
 	return errors.Join(err, n.c.Flush())
 }
 
-func (n natsConn) call(text string, answered func(string, error)) {
-	m, err := n.c.RequestWithContext(context.Background(), wire.Procedure, []byte(text))
-	if err != nil {
-		answered("", err)
-		return
-	}
-	answered(string(m.Data), nil)
+func (n natsConn) lane(g *loadgen.Generator, text string) {
+	g.Repeat(func() error {
+		m, err := n.c.RequestWithContext(context.Background(), wire.Procedure, []byte(text))
+		if err != nil {
+			return err
+		}
+		return echoed(string(m.Data), text)
+	})
 }
 
 func (n natsConn) close() { n.c.Close() }
 
-// libraryRun is what the lanes share.
-type libraryRun struct {
-	text               string
-	measuring, sending atomic.Bool
-	lanes              []*lane
-	books              []*book
-	ended              sync.WaitGroup
-	async              bool
-}
-
-// book is what the lanes of a connection have measured. They share it, as the generator's callers share one: the caches
-// of a processor do not hold a histogram for each lane.
-type book struct {
-	mu      sync.Mutex
-	calls   uint64
-	errors  map[string]uint64
-	latency histogram
-}
-
-// lane makes one call after the other.
-type lane struct {
-	run      *libraryRun
-	conn     libraryConn
-	book     *book
-	sent     time.Time
-	answered func(result string, err error)
+func echoed(got, want string) error {
+	if got != want {
+		return errors.New("the result differs from the argument")
+	}
+	return nil
 }
 
 // RunLibrary generates the load of spec with a client library.
@@ -165,7 +151,8 @@ func RunLibrary(spec LibrarySpec) (*Report, error) {
 	if dial == nil {
 		return nil, fmt.Errorf("unknown library %q", spec.Library)
 	}
-	run := &libraryRun{text: strings.Repeat("sixteen letters.", (spec.Size+15)/16)[:spec.Size], async: spec.Library == Go}
+	text := strings.Repeat("sixteen letters.", (spec.Size+15)/16)[:spec.Size]
+	var g loadgen.Generator
 	for range spec.Callees {
 		c, err := dial(spec.CalleeAddress)
 		if err != nil {
@@ -182,91 +169,26 @@ func RunLibrary(spec LibrarySpec) (*Report, error) {
 			return nil, err
 		}
 		defer c.close()
-		b := &book{errors: map[string]uint64{}}
-		run.books = append(run.books, b)
 		for range spec.InFlight {
-			l := &lane{run: run, conn: c, book: b}
-			l.answered = l.answer
-			run.lanes = append(run.lanes, l)
+			c.lane(&g, text)
 		}
 	}
-	run.sending.Store(true)
-	for _, l := range run.lanes {
-		run.ended.Add(1)
-		go l.start()
-	}
-	time.Sleep(spec.Warmup)
-	before, own, since := process.CPU(spec.Servers...), process.Own(), time.Now()
-	run.measuring.Store(true)
-	time.Sleep(spec.Duration)
-	run.measuring.Store(false)
+	return Measure(&g, spec.Warmup, spec.Duration, spec.Servers), nil
+}
+
+// Measure measures a running generator after a warm-up, and stops it. All its failures count.
+func Measure(g *loadgen.Generator, warmup, duration time.Duration, servers []int) *Report {
+	time.Sleep(warmup)
+	before, own, since, warm := process.CPU(servers...), process.Own(), time.Now(), g.Latencies()
+	time.Sleep(duration)
+	h := g.Latencies().Since(warm)
 	r := &Report{
-		Seconds: time.Since(since).Seconds(), ServerCPU: process.CPU(spec.Servers...) - before, GeneratorCPU: process.Own() - own,
-		Errors: map[string]uint64{},
+		Seconds: time.Since(since).Seconds(), ServerCPU: process.CPU(servers...) - before, GeneratorCPU: process.Own() - own,
+		Calls: h.Count, P50: h.Quantile(0.5), P99: h.Quantile(0.99), P999: h.Quantile(0.999),
 	}
-	r.GeneratorBusy = r.GeneratorCPU.Seconds() / r.Seconds
-	run.sending.Store(false)
-	run.ended.Wait()
-	var all histogram
-	for _, b := range run.books {
-		r.Calls += b.calls
-		for reason, n := range b.errors {
-			r.Errors[reason] += n
-		}
-		all.merge(&b.latency)
-	}
-	r.P50, r.P99, r.P999 = all.quantile(0.5), all.quantile(0.99), all.quantile(0.999)
-	return r, nil
-}
-
-func (h *histogram) merge(other *histogram) {
-	for i, n := range other.buckets {
-		h.buckets[i] += n
-	}
-	h.total += other.total
-}
-
-// start makes calls until the end, or the first one where the library answers later.
-func (l *lane) start() {
-	for {
-		l.sent = time.Now()
-		l.conn.call(l.run.text, l.answered)
-		if l.run.async {
-			return
-		}
-		if !l.run.sending.Load() {
-			l.run.ended.Done()
-			return
-		}
-	}
-}
-
-func (l *lane) answer(result string, err error) {
-	if err == nil && result != l.run.text {
-		err = errors.New("another result than was asked for")
-	}
-	if l.run.measuring.Load() {
-		l.book.add(time.Since(l.sent), err)
-	}
-	if !l.run.async {
-		return
-	}
-	if !l.run.sending.Load() {
-		l.run.ended.Done()
-		return
-	}
-	l.start()
-}
-
-func (b *book) add(latency time.Duration, err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if err != nil {
-		b.errors[err.Error()]++
-		return
-	}
-	b.calls++
-	b.latency.add(int64(latency))
+	g.Stop()
+	r.GeneratorBusy, r.Errors = r.GeneratorCPU.Seconds()/r.Seconds, g.Failures()
+	return r
 }
 
 // Libraries are all, in the order of the table.

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/loadgen"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/loop"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
@@ -64,7 +65,7 @@ type generator struct {
 	measuring, sending bool
 	calls              uint64
 	errors             map[string]uint64
-	latency            histogram
+	latency            loadgen.Histogram
 }
 
 // Run generates the load of spec.
@@ -101,7 +102,7 @@ func Run(spec Spec) (*Report, error) {
 	r := &Report{
 		Calls: g.calls, Errors: g.errors, Seconds: time.Since(since).Seconds(),
 		ServerCPU: process.CPU(spec.Servers...) - before, GeneratorCPU: process.Own() - own,
-		P50: g.latency.quantile(0.5), P99: g.latency.quantile(0.99), P999: g.latency.quantile(0.999),
+		P50: g.latency.Quantile(0.5), P99: g.latency.Quantile(0.99), P999: g.latency.Quantile(0.999),
 	}
 	r.ServerWrites = process.Writes(spec.Servers...) - writes
 	r.GeneratorBusy = r.GeneratorCPU.Seconds() / r.Seconds

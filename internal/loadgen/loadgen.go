@@ -1,0 +1,120 @@
+// Package loadgen keeps calls in flight and counts their latencies and failures, for wamp bench
+// and the benchmarks.
+package loadgen
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const (
+	// afterFailure is how long a lane waits after a failed call, to avoid a tight loop.
+	afterFailure = 10 * time.Millisecond
+	// ending is how long the last calls may take.
+	ending = 10 * time.Second
+)
+
+// Generator runs lanes, each of which makes one call after the other. The zero value is ready to use.
+type Generator struct {
+	stopped atomic.Bool
+	lanes   sync.WaitGroup
+	buckets [64 << subBits]atomic.Uint64
+
+	mu       sync.Mutex
+	failures map[string]uint64
+}
+
+// Repeat starts a lane with a goroutine of its own.
+func (g *Generator) Repeat(call func() error) {
+	g.lanes.Go(func() {
+		for !g.stopped.Load() {
+			if sent := time.Now(); !g.record(sent, call()) {
+				time.Sleep(afterFailure)
+			}
+		}
+	})
+}
+
+// Call starts a lane that calls from the callbacks of c, which costs less than Repeat. check may
+// reject a result, or be nil.
+func (g *Generator) Call(c *client.Client, check func(*client.Result) error, procedure string, args ...any) {
+	var sent time.Time
+	var answered func(*client.Result, error)
+	next := func() {
+		if g.stopped.Load() {
+			g.lanes.Done()
+			return
+		}
+		sent = time.Now()
+		c.Go(context.Background(), answered, procedure, args...)
+	}
+	answered = func(result *client.Result, err error) {
+		if err == nil && check != nil {
+			err = check(result)
+		}
+		if g.record(sent, err) {
+			next()
+		} else {
+			time.AfterFunc(afterFailure, next)
+		}
+	}
+	g.lanes.Add(1)
+	go next()
+}
+
+// record counts a call and reports whether it succeeded.
+func (g *Generator) record(sent time.Time, err error) bool {
+	if err == nil {
+		g.buckets[bucket(time.Since(sent))].Add(1)
+		return true
+	}
+	reason := err.Error()
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		reason = e.URI
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.failures == nil {
+		g.failures = map[string]uint64{}
+	}
+	g.failures[reason]++
+	return false
+}
+
+// Latencies returns the latencies of all successful calls so far.
+func (g *Generator) Latencies() *Histogram {
+	h := new(Histogram)
+	for i := range g.buckets {
+		h.buckets[i] = g.buckets[i].Load()
+		h.Count += h.buckets[i]
+	}
+	return h
+}
+
+// Failures returns the number of failed calls so far, by error URI or text.
+func (g *Generator) Failures() map[string]uint64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return maps.Clone(g.failures)
+}
+
+// Stop ends the lanes and waits for their last calls. If any stays unanswered, it counts one failure.
+func (g *Generator) Stop() {
+	g.stopped.Store(true)
+	ended := make(chan struct{})
+	go func() {
+		g.lanes.Wait()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+	case <-time.After(ending):
+		g.record(time.Time{}, errors.New("no answer came"))
+	}
+}

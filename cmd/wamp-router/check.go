@@ -68,7 +68,7 @@ and the documents, so run it where the router will run.`,
 				fmt.Fprintln(cmd.OutOrStdout(), ignored)
 			}
 			if docs.Refused > 0 {
-				return fmt.Errorf("%s would not be served", count(docs.Refused, "document"))
+				return fmt.Errorf("%s to another namespace would be refused", count(docs.Refused, "reference"))
 			}
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)

@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
 )
 
 // MaxBytes is how large a part of a snapshot can be, and its credentials: a ConfigMap and a Secret hold
@@ -91,12 +92,13 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 	}
 	s.clusterDocument, s.egressErr = clusterDocument(info)
 	kept := make(map[types.UID]document, len(realms)+len(procedures))
-	add := func(object client.Object, kind, realm string, decision conditions.State) bool {
+	add := func(object client.Object, kind, realm string, decision conditions.State, ungranted []string) bool {
 		o := &item{key: ObjectKey{kind, client.ObjectKeyFromObject(object)}, realm: realm, created: object.GetCreationTimestamp().Time}
 		if decision.IsTrue() {
 			d, known := c.documents[object.GetUID()]
-			if !known || d.generation != object.GetGeneration() {
+			if !known || d.generation != object.GetGeneration() || !slices.Equal(d.ungranted, ungranted) {
 				d = newDocument(object, kind)
+				d.ungranted = ungranted
 			}
 			kept[object.GetUID()], o.document, decision = d, d, d.decision
 		}
@@ -108,17 +110,22 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 	}
 
 	// Conflicts are decided first, so that a mistake in a realm does not pass its name to another namespace.
-	declared := decideRealms(info, realms)
+	declared, owners := decideRealms(info, realms)
 	served := make(map[string]*v1alpha1.WampRealm, len(realms))
 	for _, realm := range byName(realms) {
-		if add(realm, v1alpha1.KindWampRealm, realm.Spec.Realm, declared[realm]) {
+		granted, missing := grants.Apply(realm, owners)
+		var ungranted []string
+		for _, err := range missing {
+			ungranted = append(ungranted, fmt.Sprintf("The realm is served only in part: %v.", err))
+		}
+		if add(granted, v1alpha1.KindWampRealm, realm.Spec.Realm, declared[realm], ungranted) {
 			served[realm.Spec.Realm] = realm
 		}
 	}
 	sorted := byName(procedures)
 	decisions := decideProcedures(info, sorted, served)
 	for _, procedure := range sorted {
-		add(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure])
+		add(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure], nil)
 	}
 	c.documents = kept
 	s.fitContent()
@@ -183,7 +190,8 @@ func hashOf(parts [][]byte, credentials []byte) string {
 	return v1alpha1.HashDocuments(files)
 }
 
-func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) map[*v1alpha1.WampRealm]conditions.State {
+// decideRealms also returns the owner of each realm name.
+func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) (map[*v1alpha1.WampRealm]conditions.State, map[string]*v1alpha1.WampRealm) {
 	decisions := make(map[*v1alpha1.WampRealm]conditions.State, len(realms))
 	oldest := make(map[string]*v1alpha1.WampRealm, len(realms))
 	for i := range realms {
@@ -203,11 +211,9 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) map[*v1alpha1.W
 		}
 		if first := oldest[realm.Spec.Realm]; first != realm {
 			decisions[realm] = conflict(v1alpha1.KindWampRealm, first, fmt.Sprintf("the realm %q", realm.Spec.Realm))
-		} else if err := realm.CheckAuthGrants(oldest); err != nil {
-			decisions[realm] = refusal(ReasonRefNotPermitted, err)
 		}
 	}
-	return decisions
+	return decisions, oldest
 }
 
 func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, realms map[string]*v1alpha1.WampRealm) map[*v1alpha1.WampProcedure]conditions.State {

@@ -44,6 +44,7 @@ const (
 	ReasonIssuerNotRead    = "IssuerNotRead"
 	ReasonIssuerKeysStale  = "IssuerKeysStale"
 	ReasonHostNotAllowed   = "HostNotAllowed"
+	ReasonRefNotPermitted  = "RefNotPermitted"
 )
 
 // saltPrefix begins the line of the salt. The hash that routers report, and that stands in a status,
@@ -79,7 +80,7 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 		entry := s.Entries[o.key]
 		entry.DocumentHash = s.document(s.values, o.key)
 		entry.Document = entry.DocumentHash
-		entry.ResolvedRefs = resolved(o.references, secrets, s.deniedTargets(o, secrets))
+		entry.ResolvedRefs = resolved(o, secrets, s.deniedTargets(o, secrets))
 		s.Entries[o.key] = entry
 	}
 }
@@ -164,19 +165,22 @@ func digests(secrets Secrets) map[place][sha256.Size]byte {
 const listed = 3
 
 // resolved returns the condition ResolvedRefs of an object. denied has its hosts that are not allowed.
-func resolved(refs []reference, secrets Secrets, denied []string) conditions.State {
+func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	var reason string
 	if len(denied) > 0 {
 		reason = ReasonHostNotAllowed
 	}
-	sentences, logins := slices.Clone(denied), false
-	for _, r := range refs {
+	if len(o.ungranted) > 0 {
+		reason = ReasonRefNotPermitted
+	}
+	sentences, logins := slices.Concat(o.ungranted, denied), false
+	for _, r := range o.references {
 		if why, says := r.trouble(secrets[r.secret]); why != "" {
 			reason, logins = cmp.Or(reason, why), logins || r.consequence == ""
 			sentences = append(sentences, r.affected()+": "+says)
 		}
 	}
-	stale := staleIssuers(refs, secrets)
+	stale := staleIssuers(o.references, secrets)
 	if len(sentences) == 0 && len(stale) > 0 {
 		// Log-ins still work, so the realm stays ready.
 		return conditions.True(ReasonIssuerKeysStale, strings.Join(stale, " "))

@@ -22,7 +22,6 @@ const (
 	ReasonConflict            = "Conflict"
 	ReasonInvalid             = "Invalid"
 	ReasonTooLarge            = "TooLarge"
-	ReasonRefNotPermitted     = "RefNotPermitted"
 )
 
 func accepted() conditions.State {

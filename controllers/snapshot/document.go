@@ -26,6 +26,8 @@ type document struct {
 	decision   conditions.State
 	references []reference
 	targets    []target
+	// ungranted has a sentence for each authenticator and authorizer that is left out.
+	ungranted []string
 }
 
 // maxDocumentBytes leaves room for the first line of a part.

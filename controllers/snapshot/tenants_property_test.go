@@ -139,6 +139,16 @@ func checkServed(t *testing.T, docs *config.Documents, declared []v1alpha1.WampR
 		want := declared[slices.IndexFunc(declared, func(r v1alpha1.WampRealm) bool { return r.Name == got.Name })].DeepCopy()
 		want.Default()
 		want.Spec.AuthGrants, want.Spec.ProcedureNamespaces = nil, nil
+		// shop grants nothing.
+		want.Spec.Authenticators = slices.DeleteFunc(want.Spec.Authenticators, func(a v1alpha1.Authenticator) bool { return a.Realm == "shop" })
+		if len(want.Spec.Authenticators) == 0 {
+			want.Spec.Authenticators = nil
+		}
+		for i := range want.Spec.Roles {
+			if role := &want.Spec.Roles[i]; role.Authorizer != nil && role.Authorizer.Realm == "shop" {
+				role.Authorizer = nil
+			}
+		}
 		if !reflect.DeepEqual(got.Spec, want.Spec) {
 			t.Errorf("routers read %+v, want %+v", got.Spec, want.Spec)
 		}

@@ -79,9 +79,6 @@ func TestOnlyTheOffenderIsRefused(t *testing.T) {
 		"U+0085":                  {"", strings.Replace(withTicket, "u,", `"a\u0085b",`, 1), ReasonInvalid, "spec.principals[0].authid"},
 		"long key in credentials": {"", `tokens: [{audience: a, role: r, issuer: "https://a.test/` + strings.Repeat("&", 200) + `"}]`, ReasonInvalid, "special characters"},
 		"large Secret":            {withTicket, withTicket, ReasonTooLarge, "values of Secrets"},
-		"foreign authenticator":   {"", foreign, ReasonRefNotPermitted, "add {procedure: login, namespaces: [lab]} to spec.authGrants of WampRealm shop/shop"},
-		"foreign authorizer":      {"", `roles: [{name: r, authorizer: {procedure: may, realm: shop}}]`, ReasonRefNotPermitted, "authorizer may"},
-		"other grants":            {`authGrants: [{procedure: login, namespaces: [dev]}, {procedure: other, namespaces: [lab]}]`, foreign, ReasonRefNotPermitted, "login"},
 		"grant":                   {`authGrants: [{procedure: login, namespaces: [lab]}]`, foreign, ReasonAccepted, ""},
 		"grant to all":            {`authGrants: [{procedure: login, namespaces: ["*"]}]`, foreign, ReasonAccepted, ""},
 	} {
@@ -160,5 +157,33 @@ func TestInvalidEgressStopsOnlyRequests(t *testing.T) {
 	s := compile(new(Compiler), in, []v1alpha1.WampRealm{tenant(t, "shop", `webhooks: [{name: h, uri: t, url: "http://a.test"}]`)}, nil)
 	if got := s.Entries[tenantKey("shop")].ResolvedRefs; load(t, s).Egress() != nil || !strings.Contains(got.Message, "spec.egress.certificateAuthority") {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestMissingGrantDisablesOnlyItsProcedure(t *testing.T) {
+	t.Parallel()
+	lab := tenant(t, "lab", `roles: [{name: r, authorizer: {procedure: may, realm: shop}}], anonymous: {role: r},
+		authenticators: [{methods: [ticket], procedure: login, realm: shop}, {methods: [wampcra], procedure: own}]`)
+	compiler := new(Compiler) // shared: the grants change while lab does not
+	for _, c := range []struct{ grants, served, reason, says string }{
+		{"", "own", ReasonRefNotPermitted, "add {procedure: login, namespaces: [lab]} to spec.authGrants of WampRealm shop/shop"},
+		{"{procedure: login, namespaces: [lab]}", "login own", ReasonRefNotPermitted, "authorizer may"},
+		{"{procedure: login, namespaces: [lab]}, {procedure: may, namespaces: [lab]}", "login own may", ReasonResolved, ""},
+		{"{procedure: login, namespaces: [dev]}, {procedure: may, namespaces: [lab]}", "own may", ReasonRefNotPermitted, "authenticator login"},
+	} {
+		s := compile(compiler, sharedCluster(), []v1alpha1.WampRealm{lab, tenant(t, "shop", "authGrants: ["+c.grants+"]")}, nil)
+		expect(t, s, tenantKey("lab"), ReasonAccepted)
+		spec := load(t, s).Realms[0].Spec
+		var served []string
+		for _, a := range spec.Authenticators {
+			served = append(served, a.Procedure)
+		}
+		if a := spec.Roles[0].Authorizer; a != nil {
+			served = append(served, a.Procedure)
+		}
+		refs := s.Entries[tenantKey("lab")].ResolvedRefs
+		if strings.Join(served, " ") != c.served || spec.Anonymous == nil || refs.Reason != c.reason || !strings.Contains(refs.Message, c.says) {
+			t.Errorf("%+v: routers call %q; %+v", c, served, refs)
+		}
 	}
 }

@@ -83,6 +83,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	info := snapshot.ClusterInfo{Cluster: s.cluster, Routers: routers, NamespaceLabels: func(name string) (map[string]string, bool) {
 		return r.namespaceLabels(ctx, name)
 	}}
+	info.Unsupported = s.memory.unsupported.all()
 	compiled := s.memory.compiler.Compile(info, realms.Items, procedures.Items)
 	secrets, err := r.secretsOf(ctx, s, compiled)
 	if err != nil {

@@ -29,6 +29,8 @@ type memory struct {
 	pace       pace
 	secrets    secretCache
 	listener   listenerSecrets
+	// unsupported keeps objects that routers refuse out of the snapshot.
+	unsupported unsupported
 	// salt of the credentials, and left, the credentials that an earlier operator published.
 	salt string
 	left []byte

@@ -40,5 +40,9 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	r.Watcher.Watch(s.name, targets, string(s.memory.admin.value))
 	s.view = r.Watcher.View(s.name)
 	r.refreshIssuers(s)
+	if r.updateUnsupported(s) {
+		s.memory.dirty.Store(true)
+		s.requeueAfter(paceMin)
+	}
 	return nil
 }

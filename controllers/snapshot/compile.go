@@ -101,6 +101,9 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 				d.ungranted = ungranted
 			}
 			kept[object.GetUID()], o.document, decision = d, d, d.decision
+			if err := checkSupported(info.Unsupported, object, o); err != nil && decision.IsTrue() {
+				decision = refusal(ReasonUnsupported, err)
+			}
 		}
 		s.Entries[o.key] = Entry{UID: object.GetUID(), Generation: object.GetGeneration(), Accepted: decision}
 		if decision.IsTrue() {

@@ -22,6 +22,7 @@ const (
 	ReasonConflict            = "Conflict"
 	ReasonInvalid             = "Invalid"
 	ReasonTooLarge            = "TooLarge"
+	ReasonUnsupported         = "Unsupported"
 )
 
 func accepted() conditions.State {
@@ -73,6 +74,8 @@ type ClusterInfo struct {
 	// NamespaceLabels returns the labels of a namespace, and false when there is no such
 	// namespace. It is asked only where the cluster selects namespaces by label.
 	NamespaceLabels func(namespace string) (map[string]string, bool)
+	// Unsupported is what the running routers refuse.
+	Unsupported []Unsupported
 }
 
 // Admits decides whether objects of a namespace may be attached.

@@ -1,0 +1,76 @@
+package snapshot
+
+import (
+	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+func TestObjectsThatRoutersRefuse(t *testing.T) {
+	t.Parallel()
+	const roles = `roles: [{name: r, permissions: [{uri: a, allow: [call]}, {uri: b, allow: [call, `
+	realms := []v1alpha1.WampRealm{
+		tenant(t, "plain", `http: {}, webhooks: [{name: h, uri: t, url: "https://a.test"}], `+roles+`publish]}]}]`),
+		tenant(t, "hook", `webhooks: [{name: h, uri: t, urlSecretRef: {name: s, key: k}}]`),
+		tenant(t, "token", `tokens: [{issuer: "https://a.test", audience: a, role: r, audienceClaim: client_id}]`),
+		tenant(t, "action", roles+`disclose]}]}]`),
+	}
+	procedures := []v1alpha1.WampProcedure{procedure("plain", "callee", "plain", "a", 1), procedure("plain", "service", "plain", "b", 1)}
+	procedures[1].Spec.Invoke = v1alpha1.InvokeRandom
+	procedures[1].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: realms[1].Spec.Webhooks[0].HTTPTarget}
+	// The wording is that of 0.1.0.
+	for problem, offender := range map[string]string{
+		`spec.webhooks[3].urlSecretRef: unknown field; known here: concurrency, headers`:    "hook",
+		`spec.tokens[0].audienceClaim: unknown field; known here: audience, authidClaim`:    "token",
+		`spec.http.url: "" is not valid: write an http or https URL`:                        "service",
+		`spec.roles[0].permissions[1].allow[1]: "disclose" is not valid: write one of call`: "action",
+		`spec.egress: unknown field; known here: replicas`:                                  "",
+		`spec.realm: "\nf:1: spec.roles: unknown field" is not valid: write a URI`:          "",
+	} {
+		in, store := sharedCluster(), NewStore()
+		name := client.ObjectKeyFromObject(in.Cluster)
+		state := v1alpha1.RouterDocumentsState{Error: "/etc/wamp/snapshot.yaml:3: " + problem + "\nand 3 more"}
+		in.Unsupported = store.AppendUnsupported(store.AppendUnsupported(nil, name, state), name, state)
+		if len(in.Unsupported) != 1 {
+			t.Fatalf("%s: %v", problem, in.Unsupported)
+		}
+		s := compile(new(Compiler), in, realms, procedures)
+		load(t, s)
+		for key := range s.Entries {
+			if key.Name == offender {
+				expect(t, s, key, ReasonUnsupported, "upgrade the routers")
+			} else {
+				expect(t, s, key, ReasonAccepted)
+			}
+		}
+
+		all := compile(new(Compiler), sharedCluster(), realms, procedures)
+		store.Publish(name, all)
+		state.Hash = all.Hash
+		in.Unsupported = store.AppendUnsupported(nil, name, state)
+		if compile(new(Compiler), in, realms, procedures).Hash != all.Hash {
+			t.Errorf("%s: an object that the router serves is left out", problem)
+		}
+	}
+}
+
+// The next operator depends on the wording of this router's errors.
+func TestErrorsOfTheRouterAreUnderstood(t *testing.T) {
+	t.Parallel()
+	for spec, want := range map[string]string{
+		"roles: [{name: r, quota: 1}]": "the field spec.roles.quota", "dialect: Later": "the value of spec.dialect",
+	} {
+		_, err := config.ParseDocuments("snapshot.yaml", []byte(
+			"{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, metadata: {name: a}, spec: {clusterRef: {name: c}, realm: a, "+spec+"}}"))
+		if err == nil {
+			t.Fatalf("%s is accepted", spec)
+		}
+		got := NewStore().AppendUnsupported(nil, client.ObjectKey{}, v1alpha1.RouterDocumentsState{Error: err.Error()})
+		if len(got) != 1 || got[0].String() != want {
+			t.Errorf("%v: got %v, want %s", err, got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -32,6 +33,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/cluster"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/metrics"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
@@ -123,6 +125,10 @@ func CacheOptions(namespaces []string) cache.Options {
 func ClientOptions() client.Options {
 	return client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}}
 }
+
+// WrapTransport is for the rest.Config of the manager. Without it, one WampCluster with a quantity that cannot be
+// decoded stops the reconciliation of all.
+func WrapTransport(next http.RoundTripper) http.RoundTripper { return quantities.Transport{Next: next} }
 
 // SetupWithManager adds all reconcilers to a manager made with CacheOptions and ClientOptions.
 func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) error {

@@ -99,6 +99,7 @@ func run(config *rest.Config, o options) error {
 			return fmt.Errorf("preparing the lease: %w", err)
 		}
 	}
+	config.Wrap(controllers.WrapTransport)
 	mgr, err := ctrl.NewManager(config, managed)
 	if err != nil {
 		return fmt.Errorf("starting the manager: %w", err)

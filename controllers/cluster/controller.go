@@ -163,6 +163,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		s.problem, err = &state, nil
 		s.requeueAfter(5 * time.Second)
 	}
+	if errors.Is(err, errQuantity) {
+		s.problem, err = new(conditions.False(ReasonRefused, err.Error()+".")), nil
+	}
 	if refused := ssa.Refused(err); refused != nil {
 		// Trying again at once would not help; a corrected spec wakes this reconciler.
 		state := conditions.False(ReasonRefused, fmt.Sprintf(
@@ -214,6 +217,7 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 		r.watchRouters,
 		r.rotateGossipKey,
 		r.refreshVolumes,
+		checkQuantities,
 		r.disableRollingUpdate,
 		r.applyObjects,
 		r.checkCertificates,

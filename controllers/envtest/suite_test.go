@@ -80,6 +80,7 @@ func run(m *testing.M) int {
 		}
 	}()
 	config.QPS, config.DisableCompression = -1, true
+	config.Wrap(controllers.WrapTransport)
 	if admin, err = client.New(config, client.Options{Scheme: controllers.NewScheme()}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -200,6 +201,7 @@ func (w *world) startOperator(more ...string) {
 		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // those of each ServiceAccount
 	}
 	as.WrapTransport, as.UserAgent = w.transport, w.userAgent
+	as.Wrap(controllers.WrapTransport)
 	watched := append([]string{w.namespace}, more...)
 	mgr, err := ctrl.NewManager(as, ctrl.Options{
 		Scheme:  controllers.NewScheme(),

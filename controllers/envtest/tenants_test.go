@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -33,4 +34,50 @@ func TestOffendersAreRefusedAlone(t *testing.T) {
 	people.Data["large"] = []byte("two")
 	w.Expect(admin.Update(w.ctx, people)).To(Succeed())
 	w.Eventually(w.condition(large, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+}
+
+// A realm that running routers refuse is left out until they are replaced.
+func TestRealmThatOlderRoutersRefuse(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	cluster, shop, lab := w.cluster("demo", 1), w.realm("shop", "shop", "demo"), w.realm("lab", "lab", "demo")
+	lab.Spec.Dialect = v1alpha1.DialectCrossbar
+	w.create(shop, cluster)
+	w.Eventually(w.condition(shop, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	report := func(problem string) {
+		w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Error = problem })
+	}
+	report("/etc/wamp/snapshot.yaml:9: spec.dialect: unknown field; known here: realm")
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "SnapshotRefused"))
+	report("")
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+
+	w.create(lab)
+	w.Eventually(w.condition(lab, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "Unsupported"))
+	w.Eventually(w.condition(shop, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:next"}}`)
+	w.Eventually(w.condition(lab, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+}
+
+func TestQuantitiesThatCannotBeDecoded(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	first := &unstructured.Unstructured{}
+	w.Expect(first.UnmarshalJSON([]byte(`{"apiVersion": "wamp-operator.io/v1alpha1", "kind": "WampCluster", "metadata": {"name": "lab"},
+		"spec": {"replicas": 0, "pod": {"resources": {"limits": {"cpu": "1e1.5"}}}}}`))).To(Succeed())
+	first.SetNamespace(w.namespace)
+	lab, shop := w.cluster("lab", 0), w.cluster("shop", 0)
+	w.create(first, shop)
+	w.startOperator()
+	refused := func(says string) {
+		w.Eventually(w.condition(lab, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "Refused"), HaveField("Message", ContainSubstring(says))))
+	}
+	refused(`spec.pod.resources.limits.cpu is "1e1.5"`)
+	w.Eventually(w.condition(shop, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	w.patch(lab, `{"spec":{"pod":{"resources":{"limits":{"cpu":"1e1"}},
+		"env":[{"name":"A","valueFrom":{"resourceFieldRef":{"resource":"limits.cpu","divisor":"1e-999999999"}}}]}}}`)
+	refused("divisor")
+	w.patch(lab, `{"spec":{"pod":{"env":null}}}`)
+	w.Eventually(w.condition(lab, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 }

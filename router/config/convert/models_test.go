@@ -201,5 +201,62 @@ func (b modelBondy) allows(c visitor, _, action, uri string) bool {
 		return s["authmethod"] == method && (s["usernames"] == "all" || s["usernames"] == user) && (!c.outside || s["cidr"] == "0.0.0.0/0")
 	})
 	grants := slices.Concat(b.grants["all"], b.grants[strings.Replace(user, "ann", "staff", 1)])
-	return joins && uri != "wamp.session.kill" && slices.ContainsFunc(grants, func(r modelRule) bool { return r.Allow[action] && r.matches(uri) })
+	return joins && uri != "wamp.session.kill" && !slices.Contains(disruptingURIs, uri) && slices.ContainsFunc(grants, func(r modelRule) bool { return r.Allow[action] && r.matches(uri) })
+}
+
+// modelNexus is a nexusd. Without Go code it admits only anonymous clients, and has no permissions.
+type modelNexus struct {
+	web, raw, unix string // addresses
+	realms         []object
+	template       object
+}
+
+func generateNexus(rnd *rand.Rand) model {
+	realm := func(uri string) object {
+		r := object{"uri": uri}
+		for _, option := range []string{"anonymous_auth", "allow_disclose", "enable_meta_kill"} {
+			if rnd.IntN(4) > 0 {
+				r[option] = rnd.IntN(3) > 0
+			}
+		}
+		return r
+	}
+	address := func(port string) string {
+		return pick(rnd, "", "", port, "0.0.0.0"+port, "[::]"+port, "localhost"+port, "127.0.0.1"+port, "[::1]"+port, "10.0.0.5"+port)
+	}
+	n := modelNexus{web: address(":8080"), raw: address(":8081")}
+	if n.web+n.raw == "" || rnd.IntN(3) == 0 {
+		n.unix = "/run/nexus.sock"
+	}
+	for _, uri := range []string{"shop", templateRealm, "admin"}[:rnd.IntN(4)] {
+		n.realms = append(n.realms, realm(uri))
+	}
+	if n.realms == nil || rnd.IntN(2) == 0 {
+		n.template = realm("")
+	}
+	return n
+}
+
+func (n modelNexus) configuration() any {
+	return object{
+		"websocket": object{"address": n.web}, "rawsocket": object{"tcp_address": n.raw, "unix_address": n.unix},
+		"router": object{"realms": n.realms, "realm_template": n.template},
+	}
+}
+
+var everyInterface = regexp.MustCompile(`^(0\.0\.0\.0|\[::\])?:`)
+
+func (n modelNexus) allows(c visitor, realm, _, uri string) bool {
+	r := n.template
+	if i := slices.IndexFunc(n.realms, func(r object) bool { return r["uri"] == realm }); i >= 0 {
+		r = n.realms[i]
+	}
+	switch {
+	case c.outside && !everyInterface.MatchString(n.web) && !everyInterface.MatchString(n.raw),
+		c.method != "anonymous", r["anonymous_auth"] != true:
+		return false
+	case strings.HasPrefix(uri, "wamp.session.kill"):
+		return r["enable_meta_kill"] == true
+	}
+	return !slices.Contains(disruptingURIs, uri)
 }

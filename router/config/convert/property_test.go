@@ -34,11 +34,17 @@ type visitor struct {
 
 var probedURIs = []string{"a", "a.b", "a.bc", "a.b.c", "a.b.x", "a.c.x", "a.b.c.x", "a.b.x.c", "b", "B.c.x", "wamp.session.kill", "wamp.session.count"}
 
+// disruptingURIs are the other meta procedures that affect sessions.
+var disruptingURIs = []string{
+	"wamp.session.kill_all", "wamp.session.kill_by_authid", "wamp.session.rebalance",
+	"wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
+}
+
 func pick[T any](rnd *rand.Rand, from ...T) T { return from[rnd.IntN(len(from))] }
 
 func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 	t.Parallel()
-	for name, generate := range map[string]func(*rand.Rand) model{"Crossbar": generateNode, "Bondy": generateBondy} {
+	for name, generate := range map[string]func(*rand.Rand) model{"Crossbar": generateNode, "Bondy": generateBondy, "nexus": generateNexus} {
 		t.Run(name, func(t *testing.T) {
 			allowed := 0
 			for seed := range *convertSeeds {
@@ -65,7 +71,7 @@ func compareAccess(source model, docs *config.Documents) (allowed int, err error
 	for _, realm := range docs.Realms {
 		rules := auth.Compile(realm)
 		for c, role := range admittedVisitors(docs, realm) {
-			for _, uri := range probedURIs {
+			for _, uri := range slices.Concat(probedURIs, disruptingURIs) {
 				for name, action := range routerActions {
 					if !rules.Role(role).Allows(action, uri) {
 						continue

@@ -70,6 +70,9 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 				return id, nil
 			}
 		default:
+			if method == Cryptosign && len(r.keyRealms) > 0 && a.publicKey() != "" {
+				return r.admitByKey(a)
+			}
 			if method == Ticket {
 				if id, over, err := r.admitTicket(ctx, a); over {
 					return id, err

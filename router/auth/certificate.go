@@ -71,7 +71,7 @@ func (c *certificates) matches(s *clientCertificate) bool {
 }
 
 // admitCertificate returns the principal of the client's certificate: the one that the client
-// names, or else the first match.
+// names, or else the first match. Crossbar.io ignores the name, so its clients may send any.
 func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	if a.Connection == nil {
 		return Identity{}, false
@@ -80,13 +80,14 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	if certificate == nil {
 		return Identity{}, false
 	}
-	for _, p := range r.order {
-		if (a.AuthID == "" || a.AuthID == p.authID) && p.certificate.matches(certificate) {
-			return Identity{
-				AuthID: p.authID, Method: Certificate, Provider: static, Role: p.role,
-				holds: func(p *principal) bool { return p.certificate.matches(certificate) },
-			}, true
+	holds := func(p *principal) bool { return p.certificate.matches(certificate) }
+	p := r.principals[a.AuthID]
+	if p == nil || !holds(p) {
+		first := slices.IndexFunc(r.order, holds)
+		if first < 0 || a.AuthID != "" && !r.crossbar {
+			return Identity{}, false
 		}
+		p = r.order[first]
 	}
-	return Identity{}, false
+	return Identity{AuthID: p.authID, Method: Certificate, Provider: static, Role: p.role, holds: holds}, true
 }

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -22,6 +23,11 @@ type Realm struct {
 	ofTenant bool
 	// authenticators by method.
 	authenticators map[string]*authenticator
+	// keyRealms is set by WithoutRealm; see admitByKey.
+	keyRealms []*Realm
+	// warn is Options.Warn.
+	warn   func(message string)
+	warned *sync.Map // authids
 	// offered are the methods that some client can use.
 	offered map[string]bool
 	tokens  tokens
@@ -54,8 +60,8 @@ type Options struct {
 	// restarts, and should be the same on every replica. When it is empty it is derived from the
 	// secrets of the realm, and so changes with them. Without any it is random for each process.
 	Key []byte
-	// Warn is called once for each authenticator whose answers reveal which names exist. It may be
-	// nil.
+	// Warn is called once for each authenticator whose answers reveal which names exist, and for each
+	// principal that signs a webhook with its WAMP-CRA secret. It may be nil.
 	Warn func(message string)
 }
 
@@ -68,7 +74,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm := &Realm{
 		name: r.Spec.Realm, crossbar: r.Spec.Dialect == v1alpha1.DialectCrossbar, http: r.Spec.HTTP != nil, roles: make(map[string]*Role, len(r.Spec.Roles)),
 		principals: make(map[string]*principal, len(r.Spec.Principals)), byKey: map[string]*principal{},
-		authenticators: map[string]*authenticator{}, offered: map[string]bool{},
+		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
 	}
 	for i := range r.Spec.Roles {
 		role := compileRole(&r.Spec.Roles[i])

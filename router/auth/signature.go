@@ -21,6 +21,9 @@ type SignedRequest struct {
 	Proves func(secret []byte) bool
 }
 
+// webhook reports whether the signature leaves out the target.
+func (q *SignedRequest) webhook() bool { return q.Scheme != "" && q.Scheme != v1alpha1.SchemeCrossbar }
+
 // signingKey is a secret for one kind of request.
 type signingKey struct {
 	scheme v1alpha1.SignatureScheme
@@ -42,7 +45,9 @@ func (p *principal) secretsFor(q *SignedRequest) (secrets [][]byte) {
 	if p == nil {
 		return nil
 	}
-	if p.signing == nil && p.cra != nil && !q.Ambiguous {
+	// No sender of webhooks means a meta procedure, but a captured webhook could be sent to one.
+	diverted := q.webhook() && strings.HasPrefix(q.URI, "wamp.")
+	if p.signing == nil && p.cra != nil && !q.Ambiguous && !diverted {
 		return [][]byte{p.cra.signer()}
 	}
 	for _, key := range p.signing {
@@ -62,6 +67,11 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 	}
 	if !slices.ContainsFunc(secrets, q.Proves) {
 		return Identity{}, denied()
+	}
+	if p.signing == nil && q.webhook() && r.warn != nil {
+		if _, again := r.warned.LoadOrStore(p.authID, true); !again {
+			r.warn("principal " + p.authID + " signs webhooks with its wampcra secret, so a captured one is valid for every URI of its role: move the secret to http.signatures")
+		}
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // they refer to the body
 	return Identity{AuthID: p.authID, Method: WampCRA, Provider: static, Role: p.role, again: func(r *Realm) bool {

@@ -7,6 +7,8 @@ package auth
 //
 // For a method that a realm in the namespace of the WampCluster has an authenticator for, realms of other
 // namespaces do not count. Otherwise any tenant could turn it off.
+//
+// Without any authenticator for cryptosign, a static key can select a realm with the dialect Crossbar.
 func WithoutRealm(realms []*Realm) *Realm {
 	lobby := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
 	several, reserved := map[string]bool{}, map[string]bool{}
@@ -38,7 +40,10 @@ func WithoutRealm(realms []*Realm) *Realm {
 		}
 		lobby.offered[method] = true
 	}
-	if len(lobby.authenticators) == 0 {
+	if _, dynamic := reserved[Cryptosign]; !dynamic {
+		lobby.keyRealms = realmsByKey(realms)
+	}
+	if len(lobby.authenticators) == 0 && len(lobby.keyRealms) == 0 {
 		return nil
 	}
 	return lobby

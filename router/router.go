@@ -348,6 +348,7 @@ func (r *Router) Close() {
 		}
 		r.closeOutgoing()
 		if r.node != nil {
+			r.realms.Leave()
 			if err := r.node.Close(); err != nil {
 				r.log.Debug("leaving the cluster", "error", err)
 			}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -52,17 +53,18 @@ type Broker struct {
 	byID         map[wamp.ID]*topic // patterns
 
 	// watched are the topics of Watch.
-	watched  atomic.Pointer[watched]
-	exporter atomic.Pointer[func(*cluster.Event)] // see SetExport
-	evict    func(Eviction)                       // see OnEviction
-	retained retained
-	history  atomic.Pointer[history]
-	memory   *budget.Budget // of retained events and history
-	clock    clock
-	journal  journal
-	counts   counts
-	log      *slog.Logger
-	lines    [reasons]lines.Limit // of the log
+	watched    atomic.Pointer[watched]
+	exporter   atomic.Pointer[func(*cluster.Event)] // see SetExport
+	evict      func(Eviction)                       // see OnEviction
+	retained   retained
+	history    atomic.Pointer[history]
+	memory     *budget.Budget // of retained events and history
+	clock      clock
+	journal    journal
+	departures departures
+	counts     counts
+	log        *slog.Logger
+	lines      [reasons]lines.Limit // of the log
 }
 
 // New returns the broker of a realm.
@@ -74,6 +76,7 @@ func New(c Config) *Broker {
 	b.memory = b.limits.Store.join(b)
 	b.retained.init(b.limits, &b.counts, b.memory)
 	b.journal.origin = rand.Uint32() | 1
+	b.journal.began = time.Now()
 	b.SetHistory(nil)
 	return b
 }
@@ -149,7 +152,11 @@ func (c *Client) Leave() {
 // and stores it if it is retained or part of a history. It never blocks. When a subscriber is slow,
 // it returns what the publisher should wait for before its next event.
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
-	if e.Topic == evictionTopic {
+	switch e.Topic {
+	case summaryTopic:
+		b.announced(e.Options)
+		return nil
+	case evictionTopic:
 		b.evicted(e)
 		return nil
 	}

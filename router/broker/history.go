@@ -36,10 +36,11 @@ type history struct {
 
 // topicHistory holds the events of one rule in their order.
 type topicHistory struct {
-	rule   HistoryRule
-	events []*cluster.Event
-	bytes  int
-	full   bool // older events were dropped
+	rule     HistoryRule
+	events   []*cluster.Event
+	byOrigin originIndex
+	bytes    int
+	full     bool // older events were dropped
 
 	dropped position.Position // those events, and the ones before the rule
 	since   uint64            // when the rule began, on any replica whose history this one has
@@ -47,6 +48,7 @@ type topicHistory struct {
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
 func (b *Broker) SetHistory(rules []HistoryRule) {
+	defer b.MembersChanged()
 	defer b.limits.Store.makeRoom()
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
@@ -58,7 +60,7 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 		if rule.Limit <= 0 {
 			rule.Limit = defaultHistory
 		}
-		next.topics = append(next.topics, &topicHistory{rule: rule, dropped: b.journal.admitted, since: b.clock.next()})
+		next.topics = append(next.topics, &topicHistory{rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next()})
 	}
 	last := b.history.Swap(next)
 	if last == nil {
@@ -99,7 +101,7 @@ func (h *history) close() (all []*cluster.Event) {
 	for _, t := range h.topics {
 		all = append(all, t.events...)
 		h.memory.Give(t.bytes)
-		t.events, t.bytes = nil, 0
+		t.events, t.byOrigin, t.bytes = nil, nil, 0
 	}
 	return all
 }
@@ -158,6 +160,7 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 		return
 	}
 	t.events = slices.Insert(t.events, at, e)
+	t.byOrigin.add(e)
 	t.bytes += eventSize(e)
 	n, bytes := 0, t.bytes
 	for len(t.events)-n > t.rule.Limit || bytes > limit {
@@ -173,6 +176,7 @@ func (t *topicHistory) forget(n int) {
 		return
 	}
 	for _, e := range t.events[:n] {
+		t.byOrigin.remove(e)
 		t.bytes -= eventSize(e)
 		t.dropped = t.dropped.With(e.Origin, place(e))
 	}
@@ -183,20 +187,11 @@ func (t *topicHistory) forget(n int) {
 // newest returns the largest stamp among the stored events on the event's topic, and the stamp of
 // the event itself if it is stored.
 func (h *history) newest(e *cluster.Event) (newest, own uint64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, t := range h.topics {
-		if !pattern.Matches(t.rule.Match, t.rule.URI, e.Topic) {
-			continue
-		}
-		for _, known := range t.events {
-			if known.Topic != e.Topic {
-				continue
-			}
-			newest = max(newest, known.Stamp)
-			if known.Publication == e.Publication {
-				own = known.Stamp
-			}
+	events, _ := h.of(wamp.Exact, e.Topic)
+	for _, known := range events {
+		newest = max(newest, known.Stamp)
+		if known.Publication == e.Publication {
+			own = known.Stamp
 		}
 	}
 	return newest, own
@@ -296,19 +291,20 @@ func mayRead(to *session.Session, e *cluster.Event, answer *access.Answer) bool 
 
 // of returns the stored events of a topic, or of the topics that match a pattern.
 func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, full bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	sources := 0
 	for _, t := range h.topics {
-		n := len(events)
-		for _, e := range t.events {
-			if pattern.Matches(match, uri, e.Topic) {
-				events = append(events, e)
-			}
+		if !t.rule.overlaps(match, uri) {
+			continue
 		}
-		if len(events) > n {
+		n := len(events)
+		h.mu.Lock() // only to copy: publishers need the lock
+		events = append(events, t.events...)
+		dropped := t.full
+		h.mu.Unlock()
+		matching := slices.DeleteFunc(events[n:], func(e *cluster.Event) bool { return !pattern.Matches(match, uri, e.Topic) })
+		if events = events[:n+len(matching)]; len(matching) > 0 {
 			sources++
-			full = full || t.full
+			full = full || dropped
 		}
 	}
 	if sources > 1 { // rules overlap

@@ -15,6 +15,8 @@ const (
 	// holeWait is how long events wait for an earlier one of their origin. Replicas exchange their
 	// histories when they link, which fills most holes.
 	holeWait = 5 * time.Second
+	// loadTime is how long a new replica may take to receive the histories of the others.
+	loadTime = time.Minute
 
 	// Between replicas, Event.Origin and Event.Previous travel as options.
 	originOption, previousOption = "origin", "previous"
@@ -29,6 +31,8 @@ type journal struct {
 	admitted position.Position
 	lost     position.Position // up to the last event of each origin that never arrived
 	followed bool              // there has been a follower
+	began    time.Time
+	overdue  bool // see noteAge
 
 	pending      map[uint32][]pendingEvent // by origin, in the order of stamps
 	pendingBytes int
@@ -53,6 +57,21 @@ func (b *Broker) present() position.Position {
 	p := b.journal.admitted
 	p.Issuer, p.Time = b.journal.origin, b.clock.next()
 	return p
+}
+
+// admitted returns journal.admitted.
+func (b *Broker) admitted() position.Position {
+	b.journal.mu.Lock()
+	defer b.journal.mu.Unlock()
+	return b.journal.admitted
+}
+
+// noteAge notes events that arrive so late, after a long split, that the text of a position may wrongly include
+// them. The next summary then reports a loss. Called with journal.mu held.
+func (j *journal) noteAge(arrived position.Position) {
+	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
+		j.overdue = true
+	}
 }
 
 // record adds an event to the history and passes it to followers. An event of this replica has no stamp yet,
@@ -95,7 +114,10 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 
 // recordKept is record for an event from the history of another replica.
 func (b *Broker) recordKept(e *cluster.Event) {
-	if _, placed := e.Options.Uint(originOption); placed {
+	if origin, placed := e.Options.Uint(originOption); placed {
+		b.journal.mu.Lock()
+		b.journal.noteAge(position.Position{}.With(uint32(origin), e.Stamp))
+		b.journal.mu.Unlock()
 		b.record(e, 0)
 		return
 	}

@@ -1,6 +1,9 @@
 package broker
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,6 +36,137 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 		sent := c.conn.Sent()
 		if len(sent) != 2 || wamptest.Details(sent[0])[position.NoticeKey] != position.Gap || sent[1].Publication != 2 {
 			t.Fatalf("sent %v, want a gap notice and then the event", types(sent))
+		}
+	})
+}
+
+func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
+		first, second, third := a.accept("h.t", 1), a.accept("h.t", 2), a.accept("h.t", 3)
+		for _, e := range []*cluster.Event{third, second, third} {
+			b.Event(onWire(e))
+		}
+		resumed, ahead := b.readFrom(f.at), b.readFrom(a.readFrom("").at)
+		resumed.want("")
+		b.Event(first)
+		b.Event(second)
+		pass(2 * holeWait)
+		f.want("1 2 3")
+		resumed.want("1 2 3")
+		ahead.want("")
+		if b.admitted(); b.journal.pendingBytes != 0 {
+			a.t.Errorf("%d bytes are still counted", b.journal.pendingBytes)
+		}
+	})
+}
+
+func TestEachHoleHasItsOwnTimeAndIsRemembered(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
+		before := f.at
+		skipOne := func(id wamp.ID) {
+			a.accept("h.t", id-1)
+			a.emit(id)
+			pass(holeWait - time.Second)
+		}
+		skipOne(2)
+		skipOne(4)
+		f.want("gap 2")
+		pass(holeWait)
+		f.want("gap 4")
+		skipOne(6)
+		pass(holeWait)
+		f.want("gap 6")
+		b.readFrom(before).want("gap 6")
+		startReplica(a.t, "d1", 10, b).readFrom(before).want("gap 6")
+	})
+}
+
+func TestPendingEventsAreBounded(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
+		b.limits.HistoryBytes = 2 * eventOverhead
+		a.accept("h.t", 1)
+		a.emit(2, 3)
+		f.want("gap 2 3")
+	})
+}
+
+func TestSummaryHasWhatWasDropped(t *testing.T) {
+	withReplicas(t, 2, func(a, b, _ *replica, f *reader) {
+		before := f.at
+		a.setLinks(false, b)
+		a.emit(1, 2, 3)
+		a.setLinks(true, b)
+		f.want("gap 2 3")
+		b.readFrom(before).want("gap 2 3")
+
+		a.setLinks(false, b)
+		a.emit(4)
+		a.SetHistory([]HistoryRule{{URI: "other"}})
+		a.setLinks(true, b)
+		f.want("gap")
+		b.Event(a.accept("other", 5))
+		if !b.admitted().Includes(a.admitted()) {
+			a.t.Error("an event waits for one that the summary has given up")
+		}
+	})
+}
+
+func TestPositionsAcrossNewRules(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
+		a.emit(1, 2, 3)
+		for _, step := range []struct {
+			limit int
+			want  string
+		}{{5, "1 2 3"}, {2, "gap 2 3"}, {5, "gap 2 3"}} {
+			b.SetHistory([]HistoryRule{{URI: "h.", Match: wamp.Prefix, Limit: step.limit}})
+			b.readFrom(f.at).want(step.want)
+		}
+	})
+}
+
+func TestEventsWithoutAnOrigin(t *testing.T) {
+	withReplicas(t, 2, func(a, b, c *replica, f *reader) {
+		arrive := func(id wamp.ID) {
+			pass(time.Millisecond)
+			a.mesh.Publish(&cluster.Event{Topic: "h.t", Publication: id, Stamp: uint64(id), Payload: wamp.Payload{Format: wamp.JSON}})
+		}
+		before := f.at
+		arrive(2)
+		arrive(1)
+		f.want("2 1")
+		b.readFrom(before).want("2 1")
+		c.readFrom(before).want("gap 2 1")
+		arrive(3)
+		b.readFrom(before).want("gap 2 3")
+	})
+}
+
+// Pages end inside the events of each origin, and some have no event of the topic.
+func TestResumeInALongHistory(t *testing.T) {
+	withReplicas(t, 10, func(a, b, c *replica, _ *reader) {
+		b.SetHistory([]HistoryRule{{URI: "h.", Match: wamp.Prefix, Limit: 10 * maxScan}, {URI: "h.t"}})
+		f := b.readFrom("")
+		var want, got []wamp.ID
+		for id := wamp.ID(1); id < 8*maxScan; id++ {
+			topic := "h.other"
+			if id < 120 || id > 5*maxScan && id%20 == 0 {
+				topic, want = "h.t", append(want, id)
+			}
+			b.Event([]*replica{a, a, c}[id%3].accept(topic, id))
+		}
+		b.readFrom(f.at).want(strings.Trim(fmt.Sprint(want), "[]"))
+		for at, more := f.at, true; more; {
+			events, next, gap, err := b.HistoryAfter(f.session, wamp.Exact, "h.t", at, Filter{})
+			if err != nil || gap || len(events) > b.limits.HistoryReply {
+				a.t.Fatal(len(events), gap, err)
+			}
+			got, at, more = append(got, publications(events)...), next, len(events) > 0
+		}
+		if !slices.Equal(got, want) {
+			a.t.Errorf("got %v, want %v", got, want)
+		}
+		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", position.Position{}, b.admitted()); len(events) > 2*maxScan {
+			a.t.Errorf("one page examines %d events", len(events))
 		}
 	})
 }

@@ -1,9 +1,9 @@
 package broker
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -79,21 +79,21 @@ type page struct {
 // pageAfter returns admitted events that a session may receive. Called with journal.mu held.
 func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, from position.Position, answer *access.Answer) page {
 	j, h := &b.journal, b.history.Load()
-	events, _ := h.of(match, uri)
 	missing, since := h.bounds(match, uri)
 	if missing = missing.Union(j.lost); from.Issuer != 0 { // an estimate may lie just before the history began
 		missing = missing.With(0, since)
 	}
 	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
-	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
-		if e.Origin != 0 {
-			return e.Stamp <= p.start.Of(e.Origin) || e.Stamp > j.admitted.Of(e.Origin)
-		}
-		// Another replica may have received the event on the other side of the position.
-		p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && max(place(e), from.Time)-min(place(e), from.Time) < clockMargin
-		return place(e) <= from.Time
-	})
-	slices.SortStableFunc(events, func(x, y *cluster.Event) int { return cmp.Compare(place(x), place(y)) })
+	// Another replica may have received such an event on the other side of the position.
+	p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
+	after := p.start
+	after.Time = from.Time
+	events, examined, more := h.scan(match, uri, after, j.admitted.With(0, math.MaxUint64))
+	// The store drops events without the journal's lock.
+	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
+		p.gap, p.start = true, p.start.Union(dropped)
+	}
+	p.start = p.start.With(0, since) // the next page no longer begins at an estimate
 	p.start.Issuer = j.origin
 	p.end = p.start
 	bytes := 0
@@ -107,6 +107,10 @@ func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, fr
 			p.events, bytes = append(p.events, e), bytes+eventSize(e)
 		}
 	}
+	if p.more = more; more {
+		p.end = p.end.Union(examined)
+		return p
+	}
 	p.end.Time = 0 // the clock of another replica may be ahead
 	p.end = b.present().Union(p.end)
 	return p
@@ -118,20 +122,25 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 	if _, since := b.history.Load().bounds(match, uri); since == 0 {
 		return nil, "", false, errNoHistory
 	}
-	var from position.Position
-	if after != "" {
-		if from, err = position.Parse(after); err != nil {
-			return nil, "", false, err
-		}
-		b.awaitHistory(to.Context(), match, uri, from)
-	}
-	b.journal.mu.Lock()
-	defer b.journal.mu.Unlock()
 	if after == "" {
+		b.journal.mu.Lock()
+		defer b.journal.mu.Unlock()
 		return nil, b.present().String(), false, nil
 	}
-	p := b.pageAfter(to, match, uri, from, f.Answer)
-	return p.events, p.end.String(), p.gap, nil
+	from, err := position.Parse(after)
+	if err != nil {
+		return nil, "", false, err
+	}
+	b.awaitHistory(to.Context(), match, uri, from)
+	for {
+		b.journal.mu.Lock()
+		p := b.pageAfter(to, match, uri, from, f.Answer)
+		b.journal.mu.Unlock()
+		// An answer without events means that the client has caught up.
+		if from, gap = p.end, gap || p.gap; len(p.events) > 0 || !p.more {
+			return p.events, from.String(), gap, nil
+		}
+	}
 }
 
 var errNoHistory = errors.New("the topic has no history: add it to eventHistory of the WampRealm")

@@ -22,24 +22,32 @@ func (b *Broker) historyWithSummary() []*cluster.Event {
 		return nil
 	}
 	events := h.all()
-	summary := map[string]any{"eligible": []any{}, "admitted": j.admitted.Exact(), "lost": j.lost.Exact()}
+	summary := map[string]any{"admitted": j.admitted.Exact(), "lost": j.lost.Exact()}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
 		summary["dropped "+t.rule.key()], summary["since "+t.rule.key()] = t.dropped.Exact(), t.since
 	}
-	return append(events, &cluster.Event{
-		Topic: summaryTopic, Publication: wamp.RandomID(), Options: wamp.MustDict(wamp.CBOR, summary), Payload: wamp.Payload{Format: wamp.CBOR},
-	})
+	return append(events, summaryEvent(summary))
+}
+
+func summaryEvent(fields map[string]any) *cluster.Event {
+	fields["eligible"] = []any{}
+	return &cluster.Event{
+		Topic: summaryTopic, Publication: wamp.RandomID(), Everywhere: true,
+		Options: wamp.MustDict(wamp.CBOR, fields), Payload: wamp.Payload{Format: wamp.CBOR},
+	}
+}
+
+func positionIn(summary wamp.Dict, name string) position.Position {
+	text, _ := summary.Str(name)
+	p, _ := position.Parse(text) // the zero position claims nothing
+	return p
 }
 
 // applySummary admits what another replica had admitted when it sent its history.
 func (b *Broker) applySummary(summary wamp.Dict) {
-	field := func(name string) position.Position {
-		text, _ := summary.Str(name)
-		p, _ := position.Parse(text) // the zero position claims nothing
-		return p
-	}
+	field := func(name string) position.Position { return positionIn(summary, name) }
 	j := &b.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -53,8 +61,13 @@ func (b *Broker) applySummary(summary wamp.Dict) {
 		} else {
 			t.dropped = t.dropped.Union(theirs.Beyond(j.admitted))
 		}
+		j.noteAge(t.dropped)
 	}
 	h.mu.Unlock()
+	if j.noteAge(j.lost); j.overdue {
+		j.overdue = false
+		go b.reportLoss("a long split has healed") // the reader of a link must not wait for another
+	}
 	if j.admitted.Includes(theirs) {
 		return
 	}

@@ -117,6 +117,11 @@ func (p Position) String() string {
 	return p.Exact()
 }
 
+// HasQuiet reports whether p has a mark so old that String may have replaced it with the floor.
+func (p Position) HasQuiet(now time.Time) bool {
+	return len(p.marks) > 0 && int64(p.marks[len(p.marks)-1].stamp) < now.Add(-quietFor).UnixMicro()
+}
+
 const version = 1
 
 // Exact returns the text with all origins.

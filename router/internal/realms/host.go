@@ -54,6 +54,11 @@ func (h host) Keep(name string, e *cluster.Event) { h.in(name, func(r *Realm) { 
 
 // Changed implements cluster.Host.
 func (h host) Changed(key cluster.ProcedureKey) {
+	if key == (cluster.ProcedureKey{}) {
+		for realm := range h.All {
+			realm.Broker.MembersChanged()
+		}
+	}
 	h.Set.Changed(admin.ProcedureKey{Realm: key.Realm, Match: v1alpha1.MatchPolicy(key.Match.String()), URI: key.URI})
 }
 

@@ -120,7 +120,9 @@ func TestResumeAfterARollout(t *testing.T) {
 		}
 		r.want(2, "c", "d", "e")
 		late.want(0, "gap", "c", "d", "e")
+		time.Sleep(10 * time.Second) // routers that have left are not reported as crashed
 		late.want(1)
+		r.want(0)
 	})
 }
 
@@ -135,6 +137,17 @@ func TestResumeAfterTheLossOfAllReplicas(t *testing.T) {
 		c.Settle()
 		r.publish(0, "h.t", nil, "new")
 		r.want(1, "gap", "new")
+	})
+}
+
+func TestEventThatACrashedReplicaHadNotPassedOn(t *testing.T) {
+	withResumer(t, 10, func(_ *testing.T, c *routertest.Cluster, r *resumer) {
+		c.Split(0)
+		r.publish(0, "h.t", nil, "lost")
+		c.Kill(0)
+		time.Sleep(20 * time.Second)
+		r.want(1, "gap")
+		r.want(2)
 	})
 }
 
@@ -166,9 +179,9 @@ func TestResumeKeepsAudiencesTestamentsAndRetainedEvents(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		c.Kill(2)
-		time.Sleep(2 * time.Second)
+		time.Sleep(7 * time.Second)
 		r.path = "h.t?get_retained=true"
-		r.want(1, "retained", "testament")
+		r.want(1, "retained", "testament", "gap")
 
 		r.path, r.id = "state?get_retained=true", ""
 		for i, v := range []string{"old", "new"} {

@@ -162,7 +162,7 @@ func (w *world) quiet(other string) map[string]string {
 		if time.Since(begin) > limit {
 			w.t.Fatalf("still changing after %s", limit)
 		}
-		<-time.After(200 * time.Millisecond)
+		<-time.After(time.Second) // each look takes twenty lists
 		if now := w.everything(other); !maps.Equal(now, last) {
 			last, since = now, time.Now()
 		}

@@ -177,9 +177,13 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.Expect(published() - 1).To(BeNumerically("<=", 7+int(changing/(2*time.Second))))
 	memory(t, "at the end")
 
-	// What the API server itself takes, from a client that knows what to write.
+	// What the API server itself takes, from a client that knows what to write. This checks nothing, so
+	// it is left to the runs that measure.
+	if n < 1000 {
+		return
+	}
 	w.stop()
-	bare := w.rewriteStatuses(min(n, 1000))
+	bare := w.rewriteStatuses(1000)
 	t.Logf("the operator wrote %.0f statuses a second; a client that does nothing else writes %.0f of them, as many at a time",
 		float64(wroteStatuses)/taken.Seconds(), 1/bare.Seconds())
 }

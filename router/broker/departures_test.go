@@ -14,7 +14,11 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 		a.emit(1)
 		a.accept("h.t", 2)
 		a.setLinks(false, b, c)
-		pass(time.Minute)
+		for range 20 { // other changes do not postpone the notice
+			pass(time.Second)
+			b.MembersChanged()
+			c.MembersChanged()
+		}
 		f.want("1 gap")
 		other.want("1 gap")
 		for _, r := range []*replica{c, startReplica(a.t, "d1", 10, b, c)} {
@@ -54,6 +58,9 @@ func TestLeavingCausesAGapNoticeOnlyIfEventsAreMissing(t *testing.T) {
 		c.setLinks(false, next, b)
 		pass(time.Minute)
 		f.want("gap")
+		if b.MembersChanged(); len(b.departures.peers) != 1 {
+			a.t.Errorf("members that have left are remembered: %v", b.departures.peers)
+		}
 	})
 }
 

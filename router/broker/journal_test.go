@@ -49,9 +49,10 @@ func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 		resumed, ahead := b.readFrom(f.at), b.readFrom(a.readFrom("").at)
 		resumed.want("")
 		b.Event(first)
+		f.want("1 2 3")
 		b.Event(second)
 		pass(2 * holeWait)
-		f.want("1 2 3")
+		f.want("")
 		resumed.want("1 2 3")
 		ahead.want("")
 		if b.admitted(); b.journal.pendingBytes != 0 {
@@ -168,5 +169,55 @@ func TestResumeInALongHistory(t *testing.T) {
 		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", position.Position{}, b.admitted()); len(events) > 2*maxScan {
 			a.t.Errorf("one page examines %d events", len(events))
 		}
+	})
+}
+
+func TestEveryPositionResumesBehindItsEvent(t *testing.T) {
+	withReplicas(t, 10, func(a, b, c *replica, live *reader) {
+		a.emit(1)
+		c.emit(2)
+		a.emit(3)
+		for _, f := range []*reader{b.readFrom(live.at), live} {
+			f.want("1 2 3")
+			for i, rest := range []string{"1 2 3", "2 3", "3", ""} {
+				c.readFrom(f.positions[i]).want(rest)
+			}
+		}
+		c.readFrom(b.EstimatePosition(wamp.Exact, "h.t", 2, time.Now())).want("3")
+	})
+}
+
+func TestResumeAtAReplicaThatHasNoHistoryYet(t *testing.T) {
+	withReplicas(t, 10, func(a, _, _ *replica, f *reader) {
+		a.emit(1)
+		joining, alone := startReplica(a.t, "d1", 10), startReplica(a.t, "e1", 10)
+		served, unserved := joining.readFrom(f.at), alone.readFrom(f.at)
+		time.AfterFunc(time.Second, func() { joining.setLinks(true, a) })
+		if events, _, gap, err := joining.HistoryAfter(f.session, wamp.Exact, "h.t", f.at, Filter{}); len(events) != 1 || gap || err != nil {
+			a.t.Error(len(events), gap, err)
+		}
+		pass(holeWait)
+		served.want("1")
+		unserved.want("gap")
+	})
+}
+
+func TestEventsAndGapsBeforeSubscribed(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
+		b.mesh.hold = true
+		fresh, resumed := b.readFrom(""), b.readFrom(f.at)
+		a.emit(1)
+		b.reportLoss("test")
+		fresh.want("")
+		b.mesh.confirm()
+		fresh.want("1 gap")
+		resumed.want("gap 1")
+	})
+}
+
+func TestHistoryOfARouterWithoutAJournal(t *testing.T) {
+	withReplicas(t, 10, func(_, b, _ *replica, f *reader) {
+		b.Keep(&cluster.Event{Topic: "h.t", Publication: 1, Stamp: b.clock.next(), Payload: wamp.Payload{Format: wamp.JSON}})
+		b.readFrom(f.at).want("1")
 	})
 }

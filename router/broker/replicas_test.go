@@ -113,9 +113,10 @@ func pass(d time.Duration) {
 // reader follows the topic h.t.
 type reader struct {
 	*joined
-	t   *testing.T
-	at  string
-	got []string // publications and "gap"
+	t         *testing.T
+	at        string
+	positions []string // all values of at
+	got       []string // publications and "gap"
 }
 
 func (r *replica) readFrom(at string) *reader {
@@ -133,6 +134,7 @@ func (f *reader) read() {
 		}
 		details := wamptest.Details(m)
 		f.at, _ = details[position.Key].(string)
+		f.positions = append(f.positions, f.at)
 		switch details[position.NoticeKey] {
 		case nil:
 			f.got = append(f.got, fmt.Sprint(m.Publication))

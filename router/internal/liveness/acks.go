@@ -23,7 +23,11 @@ type acks struct {
 	segments uint32          // of the previous sample
 	waiting  bool            // an earlier sample showed an unanswered attempt
 	silence  time.Duration   // since that sample
-	overdue  time.Duration   // for how long samples have shown minAttempts
+	overdue  time.Duration   // since the first sample that showed minAttempts
+	suspect  bool            // there was such a sample
+	sent     uint32          // of the previous sample
+	further  int             // samples in the silence that showed more segments sent
+	due      time.Duration   // until more silence makes the host unreachable; 0 if that is not known
 	// unreachable stays set until the host answers.
 	unreachable bool
 }
@@ -36,19 +40,24 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	if a.segments == 0 || arrived || s.Progress != a.answered.Progress {
 		*a = acks{answered: s}
 	}
-	a.segments = s.Segments
-	attempts := a.attempts(s)
 	if a.waiting {
 		a.silence += elapsed
+		if s.Sent != a.sent && s.WindowOpen {
+			a.further++
+		}
 	}
+	a.segments, a.sent, a.due = s.Segments, s.Sent, 0
+	// Each new segment postpones the kernel's retransmissions, but any that arrived would be acknowledged too.
+	attempts := max(a.attempts(s), a.further)
 	a.waiting = a.waiting || attempts > 0
 	if attempts < minAttempts {
 		return
 	}
-	if a.overdue >= s.RTO && a.silence >= max(minSilence, silentRTOs*s.RTO) {
-		a.unreachable = true
+	if a.suspect {
+		a.overdue += elapsed
 	}
-	a.overdue += elapsed
+	a.suspect, a.due = true, max(0, s.RTO-a.overdue, max(minSilence, silentRTOs*s.RTO)-a.silence)
+	a.unreachable = a.unreachable || a.due == 0
 }
 
 // attempts returns how often the kernel has tried to reach the peer since its last answer.

@@ -7,7 +7,7 @@ import (
 
 const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
-	// counts from the ping, so a handler may block for all of it.
+	// counts from the ping, so a handler may block for all of it. After new output the ping is sent sooner.
 	pingAfter = interval * 3 / 2
 	// elicitAfter is how long a replaceable callee goes without anything to acknowledge.
 	elicitAfter = 500 * time.Millisecond
@@ -20,6 +20,7 @@ const (
 // check is the state of a Watch that is not resting. It belongs to the goroutine of the Monitor.
 type check struct {
 	*Watch
+	last      time.Time // of the previous run
 	limits    Limits
 	limitsAge time.Duration
 	acks      acks
@@ -56,7 +57,7 @@ func (c *check) run(elapsed time.Duration) bool {
 	if c.acks.unreachable {
 		c.callee.PassOver()
 	}
-	c.ping(state.Received, elapsed)
+	c.ping(state.Received, wasWoken, elapsed)
 	if why := c.exceeded(); why != "" {
 		if !c.acks.unreachable {
 			c.callee.SetUnreachable(true) // other replicas report that as the cause of the take-over
@@ -95,7 +96,7 @@ func (c *check) probeEvery(interval time.Duration) {
 
 // ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received
 // count as an answer, since a busy router may not have read them yet.
-func (c *check) ping(received uint32, elapsed time.Duration) {
+func (c *check) ping(received uint32, output bool, elapsed time.Duration) {
 	if c.limits.Unresponsive == 0 || c.input.Swap(false) || received != c.received || !c.conn.CanPing() {
 		c.received, c.pinged, c.quiet = received, false, 0
 		return
@@ -103,10 +104,22 @@ func (c *check) ping(received uint32, elapsed time.Duration) {
 	if c.conn.Reading() {
 		c.quiet += elapsed
 	}
-	if !c.pinged && c.quiet >= pingAfter {
+	if !c.pinged && (c.quiet >= pingAfter || output && c.quiet > 0) {
 		c.pinged, c.quiet = true, 0
 		c.conn.Ping()
 	}
+}
+
+// due returns the time from the last run until a silence reaches its limit, or 0.
+func (c *check) due() time.Duration {
+	due := c.acks.due
+	if c.acks.unreachable {
+		due = max(0, c.limits.Unreachable-c.acks.silence)
+	}
+	if c.pinged && c.conn.Reading() {
+		due = stricter(due, c.limits.Unresponsive-c.quiet)
+	}
+	return due
 }
 
 // exceeded returns why the session must end, or "".

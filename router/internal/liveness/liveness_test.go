@@ -35,6 +35,11 @@ func losing(n int, roundTrip time.Duration) line {
 	}
 }
 
+// streaming returns a line that loses n calls, one every 100 ms, and has not retransmitted any.
+func streaming(n uint32) line {
+	return changed(idle, func(s *socket.TCPState, at time.Duration) { s.InFlight, s.Sent = true, min(n, uint32(at/(100*ms))) })
+}
+
 var dead = losing(20, 0)
 
 // changed returns l with a change to each sample.
@@ -113,15 +118,17 @@ func TestSilence(t *testing.T) {
 		marked, back, dropped time.Duration
 		why                   string
 	}{
-		"dead host":                   {peer: &peer{line: dead}, marked: 1200 * ms},
-		"dead host on a long line":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4200 * ms},
+		"dead host":                   {peer: &peer{line: dead}, marked: 1120 * ms},
+		"dead host on a long line":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4120 * ms},
 		"three losses":                {peer: &peer{line: losing(3, 0)}},
 		"three losses on a long line": {peer: &peer{line: losing(3, 600*ms), limits: unreachable}},
-		"line that comes back":        {peer: &peer{line: losing(6, 0)}, marked: 1200 * ms, back: 6600 * ms},
-		"line that is broken one way": {marked: 1200 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
+		"line that comes back":        {peer: &peer{line: losing(6, 0)}, marked: 1120 * ms, back: 6600 * ms},
+		"line that is broken one way": {marked: 1120 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
 			s.Segments += uint32(at / (300 * ms))
 		})}},
-		"no route": {marked: 1200 * ms, peer: &peer{line: changed(idle, func(s *socket.TCPState, at time.Duration) {
+		"dead host of a stream of calls": {marked: 1120 * ms, peer: &peer{line: streaming(10)}},
+		"three lost calls":               {peer: &peer{line: streaming(3)}},
+		"no route": {marked: 1120 * ms, peer: &peer{line: changed(idle, func(s *socket.TCPState, at time.Duration) {
 			s.Unsent, s.Probes = true, uint8((at+300*ms)/(500*ms))
 		})}},
 		"full window and two lost probes": {peer: &peer{limits: unreachable, line: changed(idle, func(s *socket.TCPState, _ time.Duration) {
@@ -130,11 +137,11 @@ func TestSilence(t *testing.T) {
 		"window that closed with data in flight": {peer: &peer{limits: unreachable, line: changed(dead, func(s *socket.TCPState, _ time.Duration) {
 			s.WindowOpen, s.Segments = false, 1+s.Retransmitted
 		})}},
-		"dead host with a limit": {peer: &peer{line: dead, limits: unreachable}, marked: 1200 * ms, dropped: 3100 * ms, why: "unreachableAfter"},
-		"dead idle standby": {marked: 3300 * ms, dropped: 4 * time.Second, why: "unreachableAfter", peer: &peer{
+		"dead host with a limit": {peer: &peer{line: dead, limits: unreachable}, marked: 1120 * ms, dropped: 3100 * ms, why: "unreachableAfter"},
+		"dead idle standby": {marked: 3210 * ms, dropped: 4 * time.Second, why: "unreachableAfter", peer: &peer{
 			limits: unreachable, line: changed(idle, func(s *socket.TCPState, at time.Duration) { s.Probes = uint8(at / time.Second) }),
 		}},
-		"frozen":                       {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2200 * ms, dropped: 2200 * ms, why: "unresponsiveAfter"},
+		"frozen":                       {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2100 * ms, dropped: 2100 * ms, why: "unresponsiveAfter"},
 		"frozen without a limit":       {peer: &peer{line: idle, limits: unreachable, pongAfter: time.Hour}},
 		"blocked for almost the limit": {peer: &peer{line: idle, limits: unresponsive, pongAfter: 1990 * ms}},
 		"cannot be pinged":             {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},

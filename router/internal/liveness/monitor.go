@@ -10,6 +10,8 @@ import (
 const (
 	// interval is the time between two checks of a callee.
 	interval = 100 * time.Millisecond
+	// minInterval is the least time before an extra check.
+	minInterval = interval / 10
 	// maxElapsed is the most that one check adds to a silence. Otherwise a router that was paused would
 	// drop all its callees.
 	maxElapsed = 3 * interval
@@ -55,29 +57,53 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 }
 
-// runChecks returns when no callee needs a check.
+// runChecks returns when no callee needs a check. One whose silence reaches a limit between two ticks gets an
+// extra check then.
 func (m *Monitor) runChecks(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	var checks []*check
-	for last := time.Now(); ; {
+	for extra := (<-chan time.Time)(nil); ; {
+		all := false
 		select {
 		case <-ctx.Done():
 			return
+		case <-extra:
 		case <-tick.C:
+			all, checks = true, m.appendAdded(checks)
 		}
-		m.mu.Lock()
-		added := m.added
-		m.added = nil
-		m.mu.Unlock()
-		for _, w := range added {
-			checks = append(checks, &check{Watch: w, limitsAge: limitsEvery})
-		}
-		now := time.Now()
-		elapsed := min(now.Sub(last), maxElapsed)
-		last = now
-		if checks = slices.DeleteFunc(checks, func(c *check) bool { return !c.run(elapsed) }); len(checks) == 0 {
+		next := interval
+		checks = slices.DeleteFunc(checks, func(c *check) bool {
+			if !all && c.due() == 0 {
+				return false
+			}
+			now := time.Now()
+			if elapsed := now.Sub(c.last); all || elapsed >= c.due() {
+				if c.last = now; !c.run(min(elapsed, maxElapsed)) {
+					return true
+				}
+			}
+			if due := c.due(); due > 0 {
+				next = min(next, due-now.Sub(c.last))
+			}
+			return false
+		})
+		if len(checks) == 0 {
 			return
 		}
+		if extra = nil; next < interval {
+			extra = time.After(max(next, minInterval))
+		}
 	}
+}
+
+func (m *Monitor) appendAdded(checks []*check) []*check {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	last := time.Now().Add(-interval)
+	for _, w := range m.added {
+		checks = append(checks, &check{Watch: w, last: last, limitsAge: limitsEvery})
+	}
+	m.added = nil
+	return checks
 }

@@ -12,8 +12,8 @@ type TCPState struct {
 	Segments, Received uint32
 	// Progress changes when the peer acknowledges data, in order or selectively.
 	Progress uint32
-	// Retransmitted counts the segments that were sent again.
-	Retransmitted uint32
+	// Sent counts the segments with data that were sent, Retransmitted those that were sent again.
+	Sent, Retransmitted uint32
 	// Timeouts is the number of retransmission timeouts in a row.
 	Timeouts uint8
 	// Probes is the number of unanswered keep-alive and window probes.

@@ -17,7 +17,7 @@ func tcpState(fd int) (TCPState, bool) {
 	}
 	return TCPState{
 		Segments: i.Segs_in, Received: uint32(i.Bytes_received), Progress: uint32(i.Bytes_acked) + i.Delivered,
-		Retransmitted: i.Total_retrans, Timeouts: i.Retransmits, Probes: i.Probes,
+		Sent: i.Data_segs_out, Retransmitted: i.Total_retrans, Timeouts: i.Retransmits, Probes: i.Probes,
 		InFlight: i.Unacked > 0, Unsent: i.Notsent_bytes > 0, WindowOpen: i.Snd_wnd > 0,
 		RTO: rto, SinceAck: time.Duration(min(i.Last_ack_recv, i.Last_data_recv)) * time.Millisecond,
 	}, true

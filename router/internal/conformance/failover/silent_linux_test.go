@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -135,6 +136,29 @@ func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
 		_, err := rival.Register(suite.URI, nil, func(*wamptest.Message) {})
 		return err == nil
 	})
+}
+
+// These clients are not pinged. One is idle, and the other has an event in flight, which stops TCP keep-alive.
+func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
+	t.Parallel()
+	dev := suite.Start(t, 1, func(c *router.DevConfig) {
+		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {
+			c.Limits.KeepAlive = &metav1.Duration{Duration: time.Second}
+		}
+	})
+	alive, _ := joinOverLine(t, dev.Routers[0], "tcp")
+	for _, topic := range []string{"com.example.quiet", "wamp.registration.on_create"} {
+		c, cut := joinOverLine(t, dev.Routers[0], "tcp")
+		c.Listen(topic, nil)
+		cut(true)
+	}
+	if _, err := alive.Register(suite.URI, nil, func(m *wamptest.Message) { alive.Yield(m) }); err != nil {
+		t.Fatal(err)
+	}
+	suite.Metric(t, dev.Routers[0], `wamp_router_connections_dropped_total{reason="silence"} 2`)
+	if _, err := alive.Call(suite.URI); err != nil {
+		t.Errorf("the idle client of a live host: %v", err)
+	}
 }
 
 // startDeclaring starts two replicas on real sockets that declare uri with these fields.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -269,8 +270,14 @@ const InstanceHeader = "Wamp-Instance"
 // wholeHeader returns all headers of a request, including Host, which net/http removes.
 func wholeHeader(r *http.Request) http.Header {
 	r.Header.Set("Host", r.Host)
-	if strings.Contains(r.URL.RawQuery, "instance=") {
-		r.Header.Set(InstanceHeader, r.URL.Query().Get("instance"))
+	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") { // URL.Query would drop a malformed value
+		if name, ok := strings.CutPrefix(parameter, "instance="); ok {
+			if decoded, err := url.QueryUnescape(name); err == nil {
+				name = decoded
+			}
+			r.Header.Set(InstanceHeader, name)
+			break
+		}
 	}
 	return r.Header
 }

@@ -5,12 +5,9 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/session"
-	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -64,20 +61,4 @@ func connectionDetails(s *session.Session, crossbar bool) map[string]any {
 	}
 	about["http_headers_received"], about["http_cookies"] = session.HeaderDetails(request), cookies
 	return about
-}
-
-// maxInstance is the length of the longest instance, which is that of a pod's name.
-const maxInstance = 253
-
-// claimedInstance returns the instance that a client names in authextra or in its URL. A value that is no
-// name is ignored, since an authenticator may have its own use for authextra.instance.
-func claimedInstance(a *auth.Attempt) string {
-	name, _ := a.Extra["instance"].(string)
-	if name == "" && a.Connection != nil {
-		name = a.Connection.Request.Get(transport.InstanceHeader)
-	}
-	if len(name) > maxInstance || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r == '@' || !unicode.IsPrint(r) }) {
-		return ""
-	}
-	return strings.Clone(name)
 }

@@ -35,6 +35,8 @@ type Gate struct {
 	failedLogins *failedLogins
 	// undecided limits log lines about authentications that the router could not decide.
 	undecided lines.Limit
+	// unnamed limits those about invalid instances.
+	unnamed lines.Limit
 }
 
 // New returns a Gate. Delays of failed authentications end with ctx.
@@ -61,6 +63,10 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
 	}
+	instance, refusal := g.claimedInstance(hello.Realm, attempt)
+	if refusal != nil {
+		return nil, refusal
+	}
 	ctx := s.JoinContext()
 	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
 	if err != nil {
@@ -69,7 +75,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if rules.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {
 		identity.Extra = attempt.Extra
 	}
-	identity.Instance = cmp.Or(identity.Instance, claimedInstance(attempt))
+	identity.Instance = cmp.Or(identity.Instance, instance)
 	name := cmp.Or(identity.Realm, hello.Realm)
 	found := g.Realms.Get(name)
 	if found == nil {

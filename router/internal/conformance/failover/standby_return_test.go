@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -192,6 +193,30 @@ func TestTokenExpiriesAreSpread(t *testing.T) {
 		}
 		if last.Sub(first) < 300*time.Millisecond || last.After(expires) {
 			t.Errorf("sessions ended from %v to %v before their tokens", expires.Sub(first), expires.Sub(last))
+		}
+	})
+}
+
+func TestInstanceInTheURL(t *testing.T) {
+	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
+		const refused = "must be printable text"
+		host := s.c.ClientHost("10.0.2.1")
+		for claimed, want := range map[string]string{
+			"a%2Db&x=1": "instance:a-b ", "a;5%": "instance:a;5% ", "a@b": refused, "a%0Ab": refused, "%ff": refused, strings.Repeat("a", 254): refused,
+		} {
+			conn := s.c.DialFrom(host, "ws://"+s.c.Address(0)+"/ws?instance="+claimed, wamp.JSON)
+			c, err := wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.JSON), nil)
+			got := fmt.Sprint(err)
+			if err == nil {
+				details, err := c.Call("wamp.session.get", c.ID)
+				if err != nil {
+					t.Fatal(err)
+				}
+				got = fmt.Sprint(details.Args)
+			}
+			if !strings.Contains(got, want) {
+				t.Errorf("%q: %s, want %q", claimed, got, want)
+			}
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -42,11 +43,11 @@ type simService struct {
 
 func (*simService) WaitRoom(context.Context) error { return nil }
 
-func (c *simService) Unfinished(wamp.ID) int {
+func (c *simService) Unfinished(wamp.ID, time.Time) handover.Work {
 	if c.closed || !c.node.net.now.Before(c.busyUntil) {
-		return 0
+		return handover.Work{}
 	}
-	return 1
+	return handover.Work{Oldest: 1, Newest: 1}
 }
 
 var simStandbys = []struct {

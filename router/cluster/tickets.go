@@ -27,6 +27,9 @@ type ticket struct {
 	sent      time.Time // zero if the gate does not have it yet
 	credit    int
 	queueFull bool
+	// kept has the first call of each caller that passCallback did not send.
+	kept    map[*Order]*place
+	retries bool // see retryCallbacks
 }
 
 // ticket returns the ticket for a callee, or nil. l may be nil.
@@ -79,7 +82,7 @@ func (l *line) awaitRoom(r *routing, v verdict) bool {
 	case !l.Has(waiting.Lane{State: waiting.ForRoom, Class: r.class()}) && !l.takeTickets(r, v.why):
 		return l.awaitCallee(r, refusedUnreachable)
 	}
-	if l.passPause(r, stamp) {
+	if l.passPause(r, stamp) || l.passCallback(r, stamp) {
 		return true
 	}
 	l.put(r, waiting.ForRoom, stamp)

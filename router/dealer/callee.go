@@ -93,7 +93,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	inv := invocation{caller: d.Caller, registration: reg, period: reg.health.Period()}
 	term, ok := d.Admitted()
 	if !ok {
-		if term, inv.nested = cl.admitNested(d); !inv.nested {
+		if term, ok = cl.admitFinishing(d, &inv); !ok {
 			return waiting.ErrPaused
 		}
 	}

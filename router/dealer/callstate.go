@@ -2,6 +2,7 @@ package dealer
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
@@ -77,7 +78,7 @@ func localState(c cluster.Caller) *callState {
 }
 
 // abandonedCaller drops answers that are no longer wanted.
-type abandonedCaller struct{}
+type abandonedCaller struct{ since time.Time }
 
 func (abandonedCaller) Answer(*cluster.Answer) {}
 func (abandonedCaller) Open() bool             { return false }
@@ -98,6 +99,7 @@ type invocation struct {
 	pinned       bool   // its caller would not send it to another callee, see GiveUpCalls
 	overdue      bool   // the call has timed out, and the callee still has it
 	nested       bool   // see admitNested
+	callback     bool   // see admitFinishing
 	killed       bool   // the callee got INTERRUPT with mode kill
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth

@@ -2,6 +2,7 @@ package dealer
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -86,7 +87,7 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	var unsent []failedDelivery
 	switch {
 	case !tell:
-		inv.caller = abandonedCaller{}
+		inv.caller = abandonedCaller{time.Now()}
 		if i.Reason == wamp.ErrTimeout {
 			inv.overdue = true
 			inv.registration.overdue++

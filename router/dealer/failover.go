@@ -1,24 +1,43 @@
 package dealer
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Unfinished returns the number of invocations of a registration that the callee has not answered. It includes
-// those that have timed out, and those from before an UNREGISTER.
-func (cl *Client) Unfinished(registration wamp.ID) (n int) {
+var (
+	_ handover.Callee = (*Client)(nil)
+	_ handover.Caller = (*call)(nil)
+)
+
+// Unfinished implements handover.Callee.
+func (cl *Client) Unfinished(registration wamp.ID, ended time.Time) (work handover.Work) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
-		return reg.open
-	}
-	for _, inv := range cl.invocations.All() {
-		if inv.registration.id == registration {
-			n++
+	calling := cl.callsOpen.Load() > 0
+	for id, inv := range cl.invocations.All() {
+		if a, abandoned := inv.caller.(abandonedCaller); inv.registration.id == registration && (!abandoned || a.since.After(ended)) {
+			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback})
 		}
 	}
-	return n
+	return work
+}
+
+// Serving implements handover.Caller.
+func (c *call) Serving() bool {
+	_, invocations := c.client.OpenCalls()
+	return invocations > 0
+}
+
+// admitFinishing admits a call that a callee may need in order to finish. Called with mu held.
+func (cl *Client) admitFinishing(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
+	if term, inv.nested = cl.admitNested(d); !inv.nested {
+		term, inv.callback = d.AdmittedAsCallback()
+	}
+	return term, inv.nested || inv.callback
 }
 
 // termDetail is the key of the term in INVOCATION.Details.

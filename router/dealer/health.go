@@ -14,7 +14,7 @@ import (
 // recordAnswer records the final answer of the callee to a call. failure is the URI of an ERROR. The
 // answer to a call that has ended without it does not count.
 func (cl *Client) recordAnswer(inv *invocation, failure string) {
-	if inv.caller == nil || !inv.registration.watched || inv.caller == (abandonedCaller{}) {
+	if _, abandoned := inv.caller.(abandonedCaller); inv.caller == nil || !inv.registration.watched || abandoned {
 		return
 	}
 	reg := inv.registration

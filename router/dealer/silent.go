@@ -1,6 +1,8 @@
 package dealer
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -44,7 +46,7 @@ func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 			c.leftCallee(cl)
 		}
 		lost = append(lost, inv.caller)
-		inv.caller = abandonedCaller{}
+		inv.caller = abandonedCaller{time.Now()}
 		inv.dropCopy()
 	}
 	cl.mu.Unlock()

@@ -32,8 +32,8 @@ type pendingAsk struct {
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := registry.RegistrationID(k.Realm, k.Match, k.URI)
-	if m.hasLeft(k) { // a session has one record for a procedure
-		m.RemoveOwn(k)
+	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
+		return
 	}
 	if e, ok := m.OwnRecord(k); ok {
 		if refused := m.registeredAlready(&e, invoke); refused != nil {

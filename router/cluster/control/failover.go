@@ -14,9 +14,6 @@ import (
 // standing of each of its own callees from the list, and writes it into the callee's record. See places.go for
 // names and returns, tenure.go for who is active, and votes.go for how that is confirmed.
 
-// defaultFinishWithin applies to procedures that declare no failover.
-const defaultFinishWithin = 20 * time.Second
-
 // protocolFailover is the first version of the link protocol with standings, votes and switchovers.
 const protocolFailover = 5
 
@@ -31,12 +28,16 @@ type failoverState struct {
 	resumedAt    time.Time // the end of the last pause of the process
 	// maxTerm is the largest term seen so far, endedTerm the largest one that has ended.
 	maxTerm, endedTerm uint64
-	switchovers        []*switchover        // of callees here
-	requests           []*switchoverRequest // made here
+	switchovers        []*switchover         // of callees here
+	requests           []*switchoverRequest  // made here
+	failbacks          map[wamp.ID]*failback // by session
 }
 
 func newFailoverState() failoverState {
-	return failoverState{watches: map[wamp.ID]*watch{}, dirty: map[wamp.ID]struct{}{}, timed: map[wamp.ID]struct{}{}}
+	return failoverState{
+		failbacks: map[wamp.ID]*failback{},
+		watches:   map[wamp.ID]*watch{}, dirty: map[wamp.ID]struct{}{}, timed: map[wamp.ID]struct{}{},
+	}
 }
 
 // memberSummary changes whenever something about the members does that standings depend on.
@@ -64,7 +65,7 @@ type seat struct {
 	returnVersion    uint64    // the version of the own list that has the place of a callee that returned
 	phaseSince       time.Time
 	cutOffAt         time.Time // when the replica was last cut off
-	failbackAt       time.Time // the earliest time for another failback
+	stepsBack        bool      // it has unregistered and registered again while it was the holder
 	switchover       *switchover
 	ballot
 }
@@ -78,21 +79,6 @@ type callee struct {
 	entry    *registry.Entry
 	declared *registry.Failover // nil if there is none
 	next     standing.Standing
-}
-
-func (c *callee) finishWithin() time.Duration {
-	if c.declared == nil {
-		return defaultFinishWithin
-	}
-	return c.declared.FinishWithin
-}
-
-// unfinished reports whether a callee here has invocations of a procedure that it has not answered.
-func unfinished(p *registry.Procedure, e *registry.Entry) bool {
-	counter, ok := e.Handle.(interface {
-		Unfinished(registration wamp.ID) int
-	})
-	return ok && counter.Unfinished(p.ID) > 0
 }
 
 // touch marks a procedure for reconciliation. It must be called before the list changes. It returns nil for
@@ -127,6 +113,7 @@ func (m *Machine) touchAll() {
 func (m *Machine) again(c *callee) { m.failover.timed[c.p.ID] = struct{}{} }
 
 func (m *Machine) tickFailover() {
+	m.tickFailbacks()
 	maps.Copy(m.failover.dirty, m.failover.timed)
 	clear(m.failover.timed)
 }
@@ -163,7 +150,7 @@ func (m *Machine) reconcileFailover() {
 	for round := 0; len(f.dirty) > 0 && round < maxRounds; round++ {
 		ids := slices.Sorted(maps.Keys(f.dirty))
 		f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
-		working := map[wamp.ID]bool{}
+		working := workCache{}
 		for _, id := range ids {
 			if w := f.watches[id]; w != nil {
 				m.reconcile(w, working)
@@ -173,8 +160,8 @@ func (m *Machine) reconcileFailover() {
 	m.answerSwitchovers()
 }
 
-// reconcile makes one transition of each callee here. working caches the results of sessionWorks.
-func (m *Machine) reconcile(w *watch, working map[wamp.ID]bool) {
+// reconcile makes one transition of each callee here.
+func (m *Machine) reconcile(w *watch, working workCache) {
 	v := registry.NoCallees
 	if p, ok := m.Table.Procedures.Get(w.id); ok {
 		v = p.Callees()
@@ -220,7 +207,7 @@ func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *ca
 	return &callee{seat: s, watch: w, p: p, list: p.Callees(), entry: e, declared: m.declaredFailover(p.Key), next: *e.Standing()}
 }
 
-func (m *Machine) reconcileCallee(c *callee, working map[wamp.ID]bool) {
+func (m *Machine) reconcileCallee(c *callee, working workCache) {
 	m.derivePlace(c)
 	switch {
 	case c.next != *c.entry.Standing(): // the tenure depends on the list with this change
@@ -236,6 +223,7 @@ func (m *Machine) reconcileCallee(c *callee, working map[wamp.ID]bool) {
 		}
 		m.again(c)
 	}
+	c.stepsBack = c.stepsBack && c.next.Phase == standing.Finishing
 	m.store(c)
 }
 

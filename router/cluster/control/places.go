@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -114,7 +115,7 @@ func (m *Machine) keepsPlace(c *callee) bool {
 		return false
 	}
 	if _, open := m.Table.Sessions.Get(c.entry.Session); open {
-		return c.heir() == nil || unfinished(c.p, c.entry)
+		return c.heir() == nil || !m.work(c.p, c.entry).Done()
 	}
 	if c.closedAt.IsZero() {
 		c.closedAt = m.Now
@@ -148,6 +149,34 @@ func (m *Machine) hasLeft(k registry.RecordKey) bool {
 	}
 	e := entryOf(p, m.Self, k.Session)
 	return e != nil && e.Left()
+}
+
+// registerAgain handles a REGISTER of a session whose earlier record is still listed, and reports whether it
+// has answered it. A session has one record for a procedure. If that of a holder were replaced, the next callee
+// would begin beside its open calls. So it is used again, with the last place.
+func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, done func(wamp.ID, error)) bool {
+	p, _ := m.Table.Find(k.Procedure())
+	e := entryOf(p, m.Self, k.Session)
+	s, r := *e.Standing(), p.Record(e)
+	if !s.Declared || !s.Phase.Holds() || p.Callees().Find((*registry.Entry).Eligible) == nil {
+		m.RemoveOwn(k)
+		return false
+	}
+	refused := m.registeredAlready(&r, invoke)
+	if refused == nil && flags != e.Flags {
+		refused = &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+			"%q cannot be registered with other options until the calls of the previous registration have ended", k.URI)}
+	}
+	if refused != nil {
+		m.Confirm(func() { done(0, refused) })
+		return true
+	}
+	m.maxStamp++
+	s.Left, s.Away, s.Place = false, false, m.maxStamp
+	m.callee(m.touch(p, &r), p, e).stepsBack = p.Callees().Invoke == registry.First
+	m.setStanding(p, e, s)
+	m.ConfirmRegistration(k, registrationAnswer(p.ID, done))
+	return true
 }
 
 // SendAway is UnregisterAll for a session that this replica ends, and that is expected to connect again.

@@ -106,6 +106,8 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)
+	} else if old.Left() && !next.Left() {
+		m.emitProcedure(RegistrationRegistered, p, e)
 	}
 }
 

@@ -57,7 +57,8 @@ type switchoverRequest struct {
 
 // switchover is a switchover away from a session here.
 type switchover struct {
-	from, to wamp.ID // sessions
+	from, to wamp.ID       // sessions
+	timeout  time.Duration // as requested
 	deadline time.Time
 	force    bool
 	callees  []*callee // as they were at the start; the first one was asked for
@@ -108,7 +109,7 @@ func (m *Machine) startSwitchover(s Switchover, answer func(Switched)) {
 		answer(outcome)
 		return
 	}
-	o := &switchover{from: from.Session, to: to.Session, force: s.Force, outcome: outcome, answer: answer}
+	o := &switchover{from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome, answer: answer}
 	m.addToSwitchover(o, p, from)
 	for other, e := range m.ownCallees(o.from) {
 		v := other.Callees()
@@ -117,7 +118,7 @@ func (m *Machine) startSwitchover(s Switchover, answer func(Switched)) {
 		}
 	}
 	slices.Sort(o.outcome.Procedures)
-	o.deadline = m.Now.Add(cmp.Or(s.Timeout, o.callees[0].finishWithin()))
+	o.deadline = m.Now.Add(cmp.Or(s.Timeout, m.finishWithin(p)))
 	m.failover.switchovers = append(m.failover.switchovers, o)
 }
 

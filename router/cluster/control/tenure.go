@@ -5,19 +5,14 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-const (
-	// cutOffMemory is how long a holder yields to others after its replica has met them again. Their lists
-	// arrive within that time.
-	cutOffMemory = MergeWait + AckTimeout
-	// failbackRetry is the shortest pause after a failback that was given up, since each one delays calls.
-	failbackRetry = time.Minute
-)
+// cutOffMemory is how long a holder yields to others after its replica has met them again. Their lists
+// arrive within that time.
+const cutOffMemory = MergeWait + AckTimeout
 
 // deriveTenure makes at most one transition between phases.
-func (m *Machine) deriveTenure(c *callee, working map[wamp.ID]bool) {
+func (m *Machine) deriveTenure(c *callee, working workCache) {
 	s, holder := &c.next, c.list.Holder()
 	switch {
 	case holder == c.entry:
@@ -73,10 +68,10 @@ func (m *Machine) deriveCutOff(c *callee) {
 }
 
 // hold decides whether the holder continues, finishes its calls, or releases the procedure.
-func (m *Machine) hold(c *callee, working map[wamp.ID]bool) {
+func (m *Machine) hold(c *callee, working workCache) {
 	s := &c.next
 	successor, cause := m.successor(c)
-	s.Switching = c.switchover != nil
+	s.Switching, s.Callbacks = c.switchover != nil, false
 	backed := m.renewVotes(c)
 	switch {
 	case successor == nil && !s.Left:
@@ -87,6 +82,7 @@ func (m *Machine) hold(c *callee, working map[wamp.ID]bool) {
 	case s.Phase == standing.Active:
 		s.Phase = standing.Finishing // calls are counted only after no more can be delivered
 	case m.keepsPlace(c) && cause != standing.Switchover, !m.finished(c, cause, working):
+		s.Callbacks = m.needsCallbacks(c, working)
 		m.again(c)
 	case successor == nil:
 		s.Tenure = standing.Tenure{}
@@ -108,65 +104,26 @@ func (m *Machine) successor(c *callee) (*registry.Entry, standing.Cause) {
 		return c.heir(), standing.Returned
 	}
 	best := v.Best(func(e *registry.Entry) bool { return e != c.entry })
-	if s.Left || best == nil {
+	if s.Left || c.stepsBack || best == nil {
 		return best, causeOfLeaving(c.entry)
 	}
 	own, cause := c.entry.Handicap()
 	if other, _ := best.Handicap(); other < own {
 		return best, cause
 	}
-	mayFailBack := !m.Now.Before(c.failbackAt)
-	if !mayFailBack {
-		m.again(c)
-	}
 	best = v.Best(func(e *registry.Entry) bool {
 		o, newcomer := e.Standing(), e.Place() > s.Horizon
 		if handicap, _ := e.Handicap(); handicap > 0 {
 			return false
 		}
-		return o.Rank > s.Rank && o.Settled && mayFailBack && (newcomer || !s.Pinned) ||
+		return o.Rank > s.Rank && o.Settled && (newcomer || !s.Pinned) ||
 			o.Rank == s.Rank && newcomer && v.Invoke == registry.Last
 	})
 	if best != nil && best.Standing().Rank > s.Rank {
+		if !m.mayFailBack(c) {
+			return nil, ""
+		}
 		return best, standing.Failback
 	}
 	return best, standing.Registered
-}
-
-// finished reports whether a holder that gets no more calls may release the procedure. It gives up a failback
-// that takes too long; answerSwitchovers does that for a switchover.
-func (m *Machine) finished(c *callee, cause standing.Cause, working map[wamp.ID]bool) bool {
-	session := c.entry.Session
-	if _, known := working[session]; !known {
-		working[session] = m.sessionWorks(session)
-	}
-	_, open := m.Table.Sessions.Get(session)
-	switch {
-	case !working[session] && !unfinished(c.p, c.entry), c.next.Left && !open:
-		return true
-	case !c.list.Exclusive && (c.next.Unreachable || cause == standing.Ejected): // its calls may never end
-		return true
-	case cause == standing.Switchover:
-		return c.switchover.force && !m.Now.Before(c.switchover.deadline)
-	case m.Now.Sub(c.phaseSince) < c.finishWithin():
-		return false
-	}
-	m.logger.Warn("the active callee has not finished its calls within failover.finishWithin",
-		"procedure", c.p.Key.URI, "realm", c.p.Key.Realm, "session", session, "cause", cause)
-	if cause == standing.Failback {
-		c.failbackAt = m.Now.Add(failbackRetry)
-		return false
-	}
-	return true
-}
-
-// sessionWorks reports whether a session has unfinished calls of any procedure that it is handing over. The
-// procedures of one service are released together.
-func (m *Machine) sessionWorks(session wamp.ID) bool {
-	for p, e := range m.ownCallees(session) {
-		if e.Standing().Phase == standing.Finishing && unfinished(p, e) {
-			return true
-		}
-	}
-	return false
 }

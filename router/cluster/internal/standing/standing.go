@@ -85,6 +85,8 @@ type Tenure struct {
 	Switching bool `cbor:"20,keyasint,omitempty"`
 	// CutOff reports that the callee's replica was recently alone or in the minority.
 	CutOff bool `cbor:"21,keyasint,omitempty"`
+	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
+	Callbacks bool `cbor:"22,keyasint,omitempty"`
 }
 
 // Encode returns the standing as the detail of a record, which is empty for the zero value.

@@ -101,6 +101,9 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	if e != nil {
 		now = Activation{Stamp: e.Stamp, Term: e.Standing().Term, Cause: string(e.Standing().Cause)}
 	}
+	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure needs no holder any more
+		w.current.Term = now.Term
+	}
 	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastCutOff {
 		if len(v.Entries) > 0 && m.unconfirmed(w, v, e) {
 			return false

@@ -51,3 +51,23 @@ func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
 		}
 	})
 }
+
+func TestEndOfASwitchoverIsAnnouncedOnce(t *testing.T) {
+	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
+		s.uris = s.uris[:1]
+		a := s.start(0, "a")
+		s.start(1, "b")
+		s.meta(a, switchoverURI, nil)
+		events := a.Listen("wamp.registration.on_active", nil)
+		<-s.c.Drain(1)
+		activations := 0
+		for len(events) > 0 {
+			if e := <-events; wholeNumber(e.Args[0]) != 0 {
+				activations++
+			}
+		}
+		if got := s.meta(a, "wamp.registration.get_active", nil); activations != 1 || got["cause"] != "Drain" {
+			t.Errorf("%d activations, the last one %v; want one for Drain", activations, got)
+		}
+	})
+}

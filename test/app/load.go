@@ -104,7 +104,7 @@ func (c *caller) run(ctx context.Context, procedure string, stop <-chan struct{}
 		case <-time.After(loadPause):
 		}
 		callee, err := call(ctx, c.session, procedure, loadWorkMS)
-		for err != nil && c.dismissed() && c.again(ctx) {
+		for err != nil && c.dismissed(err) && c.again(ctx) {
 			c.resent()
 			callee, err = call(ctx, c.session, procedure, loadWorkMS)
 		}
@@ -116,8 +116,16 @@ func (c *caller) run(ctx context.Context, procedure string, stop <-chan struct{}
 }
 
 // dismissed tells whether the router said GOODBYE. It does so to a caller that has no open call, so one
-// that met it was not begun.
-func (c *caller) dismissed() bool { return c.session.RouterGoodbye() != nil }
+// that met it was not begun. A call that it held is refused right before.
+func (c *caller) dismissed(err error) bool {
+	if answer, ok := errors.AsType[client.RPCError](err); ok && answer.Err.Error == "wamp.error.unavailable" {
+		select {
+		case <-c.session.Done():
+		case <-time.After(time.Second):
+		}
+	}
+	return c.session.RouterGoodbye() != nil
+}
 
 // again makes another connection; false when ctx ended before.
 func (c *caller) again(ctx context.Context) bool {

@@ -36,6 +36,8 @@ func (h *handler) Handle(m *wamp.Message) {
 	case wamp.Call:
 		if h.newCalls.Load() != callsDropped {
 			h.dealer.Call(m)
+		} else {
+			h.dropCall(m)
 		}
 	case wamp.Cancel:
 		h.dealer.Cancel(m)

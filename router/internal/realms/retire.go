@@ -6,14 +6,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // What happens to the new calls of a session.
 const (
 	callsPass uint32 = iota
 	callsHeld
-	// callsDropped leaves them without an answer, like those that cross GOODBYE on the connection. So a
-	// client may repeat every call that is open at GOODBYE.
 	callsDropped
 )
 
@@ -47,6 +46,15 @@ func (h *handler) retire(ctx context.Context) {
 func (h *handler) withdraw() {
 	h.dealer.Quiesce()
 	h.set.Node.SendAway(h.session.ID)
+}
+
+// dropCall ends a call that is not executed because its session is about to end. One that was held gets an
+// error, since libraries like Autobahn|JS never end a call without an answer. The others stay open, like
+// those that cross GOODBYE on the connection, and the Go client repeats them.
+func (h *handler) dropCall(m *wamp.Message) {
+	if s := h.session; s.Waited() > 0 && !s.Continues() && !s.RepeatsCalls() {
+		h.dealer.RefuseCall(m, wamp.ErrUnavailable, "the call was not executed because the router ends this session: repeat it in the next one")
+	}
 }
 
 // poll waits until done reports true, or ctx ends.

@@ -52,7 +52,7 @@ func yieldAfterBackend(s *client.Session, invocation wamp.ID, result uint64) {
 	})
 }
 
-// runErrands makes calls until the session ends. It repeats those that were open at the last GOODBYE.
+// runErrands makes calls until the session ends. It repeats those that the last GOODBYE left undone.
 func (c *callee) runErrands(s *client.Session) {
 	for due := c.dismissed.Swap(0) + 1; due > 0; due-- {
 		if !callBackend(s, errandWork, c.errandEnded) {
@@ -66,7 +66,7 @@ func (c *callee) runErrands(s *client.Session) {
 func (c *callee) errandEnded(a *client.Answer) {
 	t := &c.w.Tally
 	switch {
-	case errors.Is(a.Lost, client.ErrDismissed):
+	case errors.Is(a.Lost, client.ErrDismissed), a.Error == wamp.ErrUnavailable: // not executed
 		c.dismissed.Add(1)
 		t.repeated.Add(1)
 		return

@@ -61,7 +61,8 @@ async function call() {
       sum.results += 1;
       return;
     }
-    const gone = answer.error && s.isOpen ? undefined : await Promise.race([lost, pause(2000)]);
+    const gone = answer.error && answer.error !== 'wamp.error.unavailable' && s.isOpen
+      ? undefined : await Promise.race([lost, pause(2000)]);
     if (gone && gone.farewell) { // the router had not begun with it
       sum.resent += 1;
       while ((await session).s === s) {

@@ -55,7 +55,7 @@ func (r *rollout) call(from *wamptest.Client, uri string, work time.Duration, ma
 	_, err := from.Call(uri, work.String())
 	if _, answered := err.(*wamptest.Err); err == nil {
 		r.results.Add(1)
-	} else if answered || !mayBeDropped {
+	} else if !mayBeDropped || answered && wamptest.URI(err) != wamp.ErrUnavailable || !answered && time.Since(began) > 20*time.Millisecond {
 		r.t.Errorf("%s: %v", uri, err)
 	}
 	for waited, most := int64(time.Since(began)-work), r.longest.Load(); waited > most && !r.longest.CompareAndSwap(most, waited); {

@@ -153,7 +153,7 @@ func over(c *call) bool { return c.over.Load() }
 
 // Room implements cluster.Caller.
 func (c *call) Room() cluster.Waiter {
-	if c.client.session.Full() {
+	if c.client.session.FarBehind() {
 		return c.client
 	}
 	return nil

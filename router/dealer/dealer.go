@@ -111,6 +111,7 @@ type Client struct {
 	dict           []byte
 	identity       identity
 	calls          ring.Ring[wamp.ID, *call] // by request; those that are over are forgotten
+	pacing         *pacing                   // nil before its first progressive result
 	throttle       session.Throttle
 	skipCallWait   bool // the last wait for a call to end timed out
 	skipMemoryWait bool // the last wait for memory timed out
@@ -118,6 +119,10 @@ type Client struct {
 	overdrawn      bool // a call was kept beyond limits.callMemory
 	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
 	lacked backlog.Moment
+	// scarceFrom is what its calls took when the router's memory for calls ran out, or any less since
+	// then. scarceAt is when a call last found it so. See mayUseSpare.
+	scarceFrom int64
+	scarceAt   backlog.Moment
 	// memory is the budget for copies of calls. Above memoryLimit the next call waits.
 	memory      *budget.Budget
 	memoryLimit int64

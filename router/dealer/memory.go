@@ -26,6 +26,8 @@ const (
 	// memoryPoll is how long a call waits for memory before it checks whether it still needs a
 	// copy.
 	memoryPoll = 100 * time.Millisecond
+	// spareBytes is what a session may keep beyond the router's memory for calls.
+	spareBytes = 64 << 10
 	// awaitedWait is how long a call may delay the answers of its session for the router's memory.
 	awaitedWait = 20 * time.Millisecond
 )
@@ -54,7 +56,11 @@ func (cl *Client) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	if must {
 		s.budget.Force(s.bytes)
 	} else if room := s.budget.Take(s.bytes); room != nil {
-		return reservation{}, cluster.NoRoom{Waiter: room}
+		// A progressive call from another replica needs only a copy of its details, which are small.
+		if localState(d.Caller) != nil || d.Flags&cluster.Progress == 0 || bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
+			return reservation{}, cluster.NoRoom{Waiter: room}
+		}
+		s.budget.Force(s.bytes)
 	}
 	return s, nil
 }
@@ -129,6 +135,10 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 			return true
 		}
 	}
+	if !room.Of(cl.memory) && cl.mayUseSpare(copyHead+cl.call.Payload.Size()) {
+		cl.call.Must = true
+		return true
+	}
 	if !awaited {
 		look, cancel := context.WithTimeout(ctx, memoryPoll)
 		defer cancel()
@@ -150,6 +160,18 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 	cl.dealer.counts.refusedMemory.Add(1)
 	c.Answer(failure(wamp.ErrUnavailable, cl.noMemoryText(room)+": "+awaitAnswers))
 	return false
+}
+
+// mayUseSpare reports whether a call is kept although the router's memory for calls is used up. Each
+// session gets spareBytes, or one call, from the rest of the router's memory. So only sessions that go on
+// calling are slowed down, and the others are still read.
+func (cl *Client) mayUseSpare(size int) bool {
+	used, now := cl.memory.Used(), backlog.Now()
+	if cl.scarceAt == 0 || time.Duration(now-cl.scarceAt) > calleeWait || used < cl.scarceFrom {
+		cl.scarceFrom = used
+	}
+	cl.scarceAt = now
+	return cl.asksReady && (used == cl.scarceFrom || used+int64(size) <= cl.scarceFrom+spareBytes) && cl.memory.Spare(size)
 }
 
 const awaitAnswers = "wait for answers before calling again"

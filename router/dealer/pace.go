@@ -1,7 +1,6 @@
 package dealer
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -9,55 +8,88 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pacePoll is how often a callee that waits for a slow caller checks whether it has other work.
-const pacePoll = 10 * time.Millisecond
+// WAMP has no flow control for one call. The only means to slow a stream down is not to read its callee,
+// which delays all that the callee sends. So results are buffered until their caller is far behind. Then
+// a callee without other work is read at the caller's speed, and any other one at leastPace. A caller that
+// is slower than that reaches the limit of its connection, and is dropped.
 
-// pace slows a stream down to the speed of its caller, after a result of the given size. ahead is what
-// the callee has sent since the caller last had room.
-//
-// WAMP has no flow control for one call, so the only means is not to read the callee. That would delay
-// its other calls, unless these have slow callers too. For their sake the stream may run ahead by half
-// of limits.messageSize. After a wait in vain there is no other until the caller has room. Then the
-// limits of its connection apply, which drop it.
+const (
+	// leastPace is in bytes per second.
+	leastPace = 32 << 20
+	// pacePoll is how often a callee that waits for a slow caller checks whether it has other work.
+	pacePoll = 10 * time.Millisecond
+	// activeFor is how long a callee is expected to send more requests after one during a stream.
+	activeFor = 10 * time.Second
+	// stalled, as invocation.ahead, marks a caller that was awaited in vain.
+	stalled = 1 << 30
+)
+
+// pacing is the state of a callee that streams. It belongs to the reading goroutine.
+type pacing struct {
+	requests    uint32 // Session.Requests at the last result
+	activeUntil time.Time
+	due         time.Time // when the results so far would have been read at leastPace
+}
+
+// noteRequests records whether the callee has sent requests since its last result. Those before the
+// first result of a stream do not count.
+func (cl *Client) noteRequests(first bool) {
+	if cl.pacing == nil {
+		cl.pacing = &pacing{}
+	}
+	p, requests := cl.pacing, cl.session.Requests()
+	if requests != p.requests && !first {
+		p.activeUntil = time.Now().Add(activeFor)
+	}
+	p.requests = requests
+}
+
+// pace slows a stream down after a result of the given size. ahead is what the callee has sent since the
+// caller last had room.
 func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	room := caller.Room()
 	if room == nil && ahead == 0 {
 		return
 	}
-	most := int(cmp.Or(cl.dealer.limits.MessageSize, largestMessage) / 2)
-	last, until := ahead+size >= most, time.Now().Add(callerWait)
-	if !last {
-		until = until.Add(time.Duration(ahead>>20) * callerWait) // it has more to read
-	}
-	for ; room != nil && ahead < most && cl.mayPace(id, last); room = caller.Room() {
+	p, began := cl.pacing, time.Now()
+	patience := time.Duration(1+ahead>>20) * callerWait
+	for ; room != nil; room = caller.Room() {
+		if time.Until(p.due) < pacePoll && (ahead == stalled || !cl.onlyStreams(id)) {
+			break
+		}
 		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), pacePoll)
-		closed := room.WaitRoom(ctx) != nil && ctx.Err() == nil
-		if cancel(); closed || !time.Now().Before(until) {
-			ahead = most
+		closed := room.WaitRoom(ctx) != nil && ctx.Err() == nil || cl.session.Context().Err() != nil
+		if cancel(); closed || time.Since(began) >= patience {
+			ahead = stalled
+			break
 		}
+	}
+	if room == nil {
+		ahead = 0
+	} else {
+		ahead = min(ahead+size, stalled)
+		p.due = began.Add(max(p.due.Sub(began), 0) + time.Duration(size)*time.Second/leastPace)
 	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if inv := cl.invocations.Get(id); inv != nil && room == nil {
-		inv.ahead = 0
-	} else if inv != nil {
-		inv.ahead = int32(min(ahead+size, most))
+	if inv := cl.invocations.Get(id); inv != nil {
+		inv.ahead = int32(ahead)
 	}
 }
 
-// mayPace reports whether the callee may wait for the caller of an invocation.
-func (cl *Client) mayPace(id wamp.ID, despiteOthers bool) bool {
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	inv := cl.invocations.Get(id)
-	if inv == nil || !inv.caller.Open() || cl.session.Context().Err() != nil {
+// onlyStreams reports whether all work of the callee is this invocation, and others with slow callers.
+func (cl *Client) onlyStreams(id wamp.ID) bool {
+	if cl.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
 		return false
 	}
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
 	for other, inv := range cl.invocations.All() {
 		if other != id && inv.ahead == 0 {
-			return despiteOthers
+			return false
 		}
 	}
-	return despiteOthers || cl.callsOpen.Load() == 0
+	inv := cl.invocations.Get(id)
+	return inv != nil && inv.caller.Open()
 }

@@ -21,6 +21,7 @@ func (cl *Client) progress(id wamp.ID) {
 		cl.mu.Unlock()
 		return
 	}
+	cl.noteRequests(!inv.pinned)
 	inv.pinned = true
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
@@ -152,14 +153,8 @@ type stateWait struct{}
 
 // WaitRoom implements cluster.Waiter.
 func (stateWait) WaitRoom(ctx context.Context) error {
-	look := time.NewTimer(statePoll)
-	defer look.Stop()
-	select {
-	case <-look.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	sleep(ctx, statePoll)
+	return ctx.Err()
 }
 
 // Continue implements cluster.Callee.

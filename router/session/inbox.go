@@ -67,6 +67,9 @@ type request struct {
 // goroutine.
 func (s *Session) Waiting() int { return int(s.waiting.Load()) }
 
+// Requests returns how many requests were read. The count wraps around. Only during Handler.Handle.
+func (s *Session) Requests() uint32 { return s.requests }
+
 // Waited returns how long the message waited before Handler.Handle. Only during that call.
 func (s *Session) Waited() time.Duration { return s.waited }
 
@@ -96,9 +99,11 @@ func (s *Session) dispatch(m *wamp.Message, continues bool) {
 			s.enqueue(true)
 			return
 		}
-	case s.inbox != nil || !s.inEffect(m) || s.question(m) != nil || !s.admits(m):
-		s.enqueue(false)
-		return
+	default:
+		if s.requests++; s.inbox != nil || !s.inEffect(m) || s.question(m) != nil || !s.admits(m) {
+			s.enqueue(false)
+			return
+		}
 	}
 	s.handle(continues)
 }

@@ -164,6 +164,7 @@ type Session struct {
 	waited          time.Duration // see Waited
 	gate            callGate      // the handler, or nil
 	challengeMethod string        // the method of the CHALLENGE
+	requests        uint32        // see Requests
 	left            bool          // handler.Leave was called
 	reused          bool          // the connection had a session before
 	large           bool          // frame is a large message
@@ -421,6 +422,15 @@ func (s *Session) Format() wamp.Format { return s.format }
 
 // Full reports whether the client is slow to read what was sent.
 func (s *Session) Full() bool { return s.conn.Full() }
+
+// FarBehind reports whether the client is so slow that its progressive results are no longer just
+// buffered.
+func (s *Session) FarBehind() bool {
+	if c, ok := s.conn.(interface{ FarBehind() bool }); ok {
+		return c.FarBehind()
+	}
+	return s.conn.Full()
+}
 
 // WaitRoom blocks until the client has read some of it, the connection ends, or ctx ends.
 func (s *Session) WaitRoom(ctx context.Context) error { return s.conn.WaitRoom(ctx) }

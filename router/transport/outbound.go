@@ -200,6 +200,16 @@ func (p *conn) Full() bool {
 	return queued > int64(p.cfg.SoftLimit) || queued > backlogFree && usedUp(p.cfg.Memory)
 }
 
+// FarBehind is Full for senders that are slowed down only as a last resort. While the router has
+// memory to spare, they may use a quarter of what HardLimit leaves beside one message.
+func (p *conn) FarBehind() bool {
+	if !p.Full() {
+		return false
+	}
+	limit := p.cfg.Memory.Limit()
+	return p.out.queued.Load() > int64(p.cfg.HardLimit-p.cfg.MaxMessage)/4 || limit > 0 && p.cfg.Memory.Used() > limit/2
+}
+
 // PeerClosed implements Conn.
 func (p *conn) PeerClosed() bool {
 	if p.loop != nil {

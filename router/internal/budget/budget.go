@@ -81,6 +81,14 @@ func (b *Budget) Force(bytes int) {
 	}
 }
 
+// Spare reports whether the outermost budget has room for bytes, with an eighth of its limit left over.
+func (b *Budget) Spare(bytes int) bool {
+	for b.parent != nil {
+		b = b.parent
+	}
+	return b.fits(b.Used()+b.Limit()/8, int64(bytes))
+}
+
 // Give returns bytes that were taken.
 func (b *Budget) Give(bytes int) {
 	for at := b; at != nil; at = at.parent {

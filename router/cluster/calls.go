@@ -87,8 +87,9 @@ type openCall struct {
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
 	// killed reports that it was canceled with Kill.
-	killed bool
-	realm  string
+	killed    bool
+	departure uint32 // see Order.sentAfter
+	realm     string
 	// uri is the URI of the procedure, for error messages. It is empty for patterns.
 	uri string
 	// lost is how often the call was lost with a callee.
@@ -204,6 +205,10 @@ func (x *calls) attempt(r *routing) verdict {
 	if p == nil {
 		if x.mayHold(r) {
 			return verdict{why: refusedNoCallee}
+		}
+		if l != nil && l.held && r.place.Absent(l.room.now) >= maxDelay && !x.table.InMinority.Load() {
+			x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
+			return verdict{}
 		}
 		return verdict{why: x.askOwner(r)}
 	}
@@ -347,7 +352,7 @@ func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *rou
 	}
 	behind := r.behind
 	if r.order != nil && r.order.remote.Load() {
-		behind, _ = x.depart(r.order, nil, false)
+		behind, _, _ = x.depart(r.order, nil, false)
 	}
 	var err error
 	if behind == "" {
@@ -389,14 +394,15 @@ func (x *calls) sendCall(r *routing, to *registry.Member, f *frame) bool {
 		r.progress = newProgressiveCall()
 	}
 	var w *callPath
+	var departure uint32
 	if r.order != nil {
 		var behind string
-		behind, w = x.depart(r.order, to, f.kind == frameDeal)
+		behind, w, departure = x.depart(r.order, to, f.kind == frameDeal)
 		f.setBehind(behind)
 	}
 	x.open.set(f.call, openCall{
 		caller: r.caller, procedure: r.procedure, at: to, realm: r.realm, uri: r.procedureURI, progress: r.progress,
-		lost: r.lost, place: r.place, path: w,
+		lost: r.lost, place: r.place, path: w, departure: departure,
 	})
 	r.caller.Sent(f.call)
 	if sendTo(to, f) {

@@ -251,9 +251,20 @@ func (x *calls) onRouted(owner *registry.Member, f *frame) {
 	}
 	if to == nil || to != owner && mayHaveLost(to, f.call, owner) {
 		if c, ok := x.open.take(f.call); ok {
-			answerLost(c.caller, "the call was lost: the replica of its callee cannot be reached")
+			x.answerUnreachable(c.caller, c.lost)
 		}
 	}
+}
+
+// answerUnreachable answers a call that an owner has forwarded beyond the links of this replica. While a
+// split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
+func (x *calls) answerUnreachable(caller Caller, losses int) {
+	answer := func() { answerLost(caller, "the call was lost: the replica of its callee cannot be reached") }
+	if losses == 0 {
+		answer()
+		return
+	}
+	x.clock.AfterFunc(min(time.Duration(losses)*maxRoutePause, maxDelay), answer)
 }
 
 // mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call

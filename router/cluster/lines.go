@@ -65,13 +65,14 @@ type line struct {
 	callees *registry.CalleeList
 	reach   uint64
 
-	tickets   []*ticket
-	recall    *recall
-	notOwner  *registry.Member // has answered that it does not act as the owner
-	ownerRest time.Time        // until then no call is sent to the owner, which has refused one
-	due       time.Time        // of the next look
-	touched   bool
-	held      bool // Config.CallHeld was called
+	tickets    []*ticket
+	recall     *recall
+	notOwner   *registry.Member // has answered that it does not act as the owner
+	ownerRest  time.Time        // until then no call is sent to the owner, which has refused one
+	boundUntil time.Time        // see bind; zero if no call is bound
+	due        time.Time        // of the next look
+	touched    bool
+	held       bool // Config.CallHeld was called
 }
 
 // place is the state of a call that waits, or has waited. The waiting room guards it.
@@ -83,9 +84,10 @@ type place struct {
 	order  *Order
 	chain  chainKey
 	buffer *waiting.Buffer // has the payload, unless the caller keeps a copy
-	// needsCredit reports that it has waited for room. Without that, a whole backlog would travel to
-	// each new callee and back.
+	// needsCredit reports that it has waited for room, or was held with many others. Without that, a whole
+	// backlog would travel to each new callee and back.
 	needsCredit bool
+	bound       uint64        // the stamp of the only callee that may take it, or 0; see line.bind
 	returns     int           // how often it was returned
 	timeout     uint32        // as it was when the call began to wait
 	left        chan struct{} // closed when it leaves the line; nil unless a piece waits for that
@@ -305,6 +307,9 @@ func (w *waitingRoom) advance() {
 func (l *line) look() {
 	x, v, reach := l.room.x, registry.NoCallees, uint64(0)
 	stale := l.stale.Swap(false)
+	if !l.boundUntil.IsZero() && !l.room.now.Before(l.boundUntil) {
+		l.boundUntil, stale = time.Time{}, true
+	}
 	p, ok := x.table.Procedures.Get(l.id)
 	if ok {
 		v = p.Callees()
@@ -358,13 +363,17 @@ func (l *line) lookAfter(d time.Duration) {
 func (l *line) sort() {
 	var stalled []*routing
 	for {
-		first, _, _ := l.First(func(lane waiting.Lane, r *routing) bool {
+		first, _, bytes := l.First(func(lane waiting.Lane, r *routing) bool {
 			return lane.State == waiting.ForCallee && !slices.Contains(stalled, r)
 		})
 		if first == nil {
 			return
 		}
-		if r := first.Value; !l.route(r) {
+		r := first.Value
+		if l.held && bytes > waiting.CreditBytes {
+			r.place.needsCredit = true
+		}
+		if !l.route(r) {
 			stalled = append(stalled, r)
 		}
 	}
@@ -381,6 +390,9 @@ func (l *line) route(r *routing) bool {
 	}
 	if l.staysBehind(r, l.soleCallee(r)) {
 		return true
+	}
+	if e := l.boundCallee(r); e != nil {
+		return l.awaitRoom(r, verdict{refusedBusy, e})
 	}
 	v := l.send(r, nil)
 	switch {

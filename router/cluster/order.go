@@ -27,8 +27,9 @@ type Order struct {
 	chained atomic.Int32 // number of its calls in chains; see chains.go
 	remote  atomic.Bool  // a call was sent to another replica
 
-	mu    sync.Mutex
-	paths []*callPath
+	mu         sync.Mutex
+	paths      []*callPath
+	departures uint32 // counts its calls, from the first to another replica on
 	// marks are those that further calls must arrive behind, encoded by appendMark.
 	marks string
 }
@@ -99,8 +100,10 @@ func (w *callPath) ended() {
 }
 
 // depart returns what marksFor does, and counts the call on its path if it goes to a member.
-func (x *calls) depart(o *Order, to *registry.Member, dealt bool) (behind string, w *callPath) {
+func (x *calls) depart(o *Order, to *registry.Member, dealt bool) (behind string, w *callPath, departure uint32) {
 	o.mu.Lock()
+	o.departures++
+	departure = o.departures
 	behind = x.marksFor(o, to, dealt)
 	if to != nil {
 		if len(o.paths) == 0 {
@@ -110,7 +113,14 @@ func (x *calls) depart(o *Order, to *registry.Member, dealt bool) (behind string
 		w.started()
 	}
 	o.mu.Unlock()
-	return behind, w
+	return behind, w, departure
+}
+
+// sentAfter reports whether the session has sent a call after the one with this result of depart.
+func (o *Order) sentAfter(departure uint32) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.departures != departure
 }
 
 // AwaitCalls returns when the calls that a session has made of a procedure have reached the callees
@@ -122,7 +132,7 @@ func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, regi
 		routed := true
 		look := func(l *line) { routed = routed && l.Len(waiting.ForCallee) == 0 }
 		x.withLine(via, registration, look)
-		behind, _ := x.depart(o, nil, false)
+		behind, _, _ := x.depart(o, nil, false)
 		passed := x.marks.passed(x, x.self.Hash, behind)
 		x.withLine(via, registration, look) // a call may have been returned before the mark
 		return routed && passed

@@ -76,12 +76,13 @@ func (x *calls) takeReturned(from *registry.Member, f *frame, c *openCall) {
 	case none && x.holdTime(&r) == 0:
 		x.failNoProcedure(&r)
 	default:
-		x.waitAgain(r, from, f, none)
+		x.waitAgain(r, from, f, c.departure, none)
 	}
 }
 
-// waitAgain puts a returned call into its line. none reports that its procedure has no callee.
-func (x *calls) waitAgain(r routing, from *registry.Member, f *frame, none bool) {
+// waitAgain puts a returned call into its line. departure is that of its openCall. none reports that its
+// procedure has no callee.
+func (x *calls) waitAgain(r routing, from *registry.Member, f *frame, departure uint32, none bool) {
 	w := x.room(r.realm)
 	w.lock(f.via)
 	defer w.unlock()
@@ -94,8 +95,32 @@ func (x *calls) waitAgain(r routing, from *registry.Member, f *frame, none bool)
 		l.look()
 		l.noteRefusal(&r, from, f)
 		l.recallFrom(from)
+		if f.reason == refusedBusy && r.order != nil && r.order.sentAfter(departure) {
+			l.bind(&r, f.stamp)
+		}
 	}
 	w.keep(&r)
+}
+
+// bind makes a call wait for the callee whose full connection has returned it, like the calls in that
+// connection. At another callee it could arrive behind later calls of its caller. The callee may never read
+// again, so the calls of a line are released maxDelay after the last one was bound.
+func (l *line) bind(r *routing, stamp uint64) {
+	if l.callees.Open() && len(l.callees.Entries) > 1 {
+		r.place.bound, l.boundUntil = stamp, l.room.now.Add(maxDelay)
+	}
+}
+
+// boundCallee returns the callee that a call is still bound to, or nil.
+func (l *line) boundCallee(r *routing) *registry.Entry {
+	if r.place.bound == 0 {
+		return nil
+	}
+	if t := l.ticket(r.place.bound); t != nil && t.why == refusedBusy && !l.boundUntil.IsZero() && r.mayTake(l.callees, t.callee) {
+		return t.callee
+	}
+	r.place.bound = 0
+	return nil
 }
 
 // noteRefusal keeps further calls from being refused for the same reason.

@@ -169,9 +169,6 @@ func (inv *invocation) begin() {
 
 func (inv *invocation) work() {
 	s, c := inv.callee, inv.call
-	if c.stream > 1000 {
-		s.streams = append(s.streams, inv)
-	}
 	if c.stream > 0 {
 		inv.progress()
 	}

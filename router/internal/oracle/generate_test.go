@@ -282,7 +282,7 @@ func (g *generator) crowd() {
 	g.job(g.program(), p, 0, 2500*ms)
 	for range 8 {
 		caller := g.program()
-		caller.replica = replica
+		caller.replica, caller.floods = replica, true
 		for i := range 35 {
 			g.job(caller, p, 50*ms+time.Duration(i)*10*ms, 0).size = 25_000
 		}

@@ -16,7 +16,7 @@ func (r *run) judge() {
 	}
 	for _, s := range r.sessions {
 		for _, ping := range s.pings {
-			if !r.throttled() && r.late(ping.from, min(ping.to, s.life.to), s) {
+			if !s.floods && r.late(ping.from, min(ping.to, s.life.to), s) {
 				r.failf("ping", "the ping of %v at %v is answered at %v", s, ping.from, ping.to)
 			}
 		}
@@ -42,7 +42,8 @@ func (r *run) checkOutcome(c *call) {
 	switch c.outcome {
 	case "":
 		killed := r.during(span{c.life.from, c.ended()}, kill)
-		explained, rule = !c.from.open() && (c.from.left || c.from.expired || killed || r.sentAway(c)), "unanswered"
+		crossed := r.sentAway(c) && (c.from.floods || !r.late(c.life.from, c.from.life.to, c.from))
+		explained, rule = !c.from.open() && (c.from.left || c.from.expired || killed || crossed || r.missedGoodbye(c)), "unanswered"
 	case succeeded, failed:
 		explained = slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.answer == c.outcome })
 	case wamp.ErrTimeout:
@@ -53,8 +54,7 @@ func (r *run) checkOutcome(c *call) {
 	case wamp.ErrNoSuchProcedure:
 		explained = r.withoutCallee(c) > c.procedure.hold
 	case wamp.ErrUnavailable:
-		mayDeadlock := r.throttled() && (len(c.from.offers) > 0 || c.pieces > 0)
-		explained = mayDeadlock || r.sentAway(c)
+		explained = r.sentAway(c)
 	}
 	if !explained {
 		r.failf(rule, "%v", c)
@@ -65,7 +65,15 @@ func (r *run) checkOutcome(c *call) {
 func (r *run) sentAway(c *call) bool {
 	when := span{c.life.from, c.from.life.to}
 	return len(c.invocations) == 0 && !c.from.open() && (r.draining(c.from, when) || c.from.stalls.has(c.life.from)) &&
-		(r.throttled() || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
+		(c.from.floods || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
+}
+
+// missedGoodbye reports whether the caller did not read for so long that its router stopped meanwhile.
+func (r *run) missedGoodbye(c *call) bool {
+	s := c.from
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		return o.kind == drain && o.replica == s.at && s.stalls.has(o.to-time.Second) && s.stalls.overlaps(around(o.to, slack))
+	})
 }
 
 // mayBeLost reports whether a call was at a callee, or on its way there, when the callee or a link was lost.
@@ -88,7 +96,7 @@ func (r *run) mayBeLost(c *call) bool {
 // sent only when a callee gets room.
 func (r *run) mayBeSent(c *call, when span) bool {
 	p := c.procedure
-	return c.life.overlaps(when) && (when.has(c.life.from) || r.calleeStalled(p, when) || r.throttled() || c.from.stalls.overlaps(when) ||
+	return c.life.overlaps(when) && (when.has(c.life.from) || r.calleeStalled(p, when) || c.from.floods || c.from.stalls.overlaps(when) ||
 		slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
 			return when.has(reg.life.from) || when.has(reg.life.to) && reg.life.to != reg.callee.life.to
 		}) ||
@@ -124,7 +132,7 @@ func (r *run) checkPromptness(c *call) {
 			r.failf("slow answer", "%v", c)
 		}
 	}
-	if r.throttled() {
+	if c.from.floods {
 		return
 	}
 	if r.late(c.canceled, c.ended(), involved...) {
@@ -144,8 +152,7 @@ func (r *run) checkInvocations(c *call) {
 			r.failf("twice", "%v", c)
 		}
 		skipped := c.mode == "skip" && c.canceled != forever
-		unread := r.throttled() && c.from.left && inv.life.to != forever
-		if !skipped && !unread && r.late(c.ended(), inv.life.to, inv.callee) {
+		if !skipped && r.late(c.ended(), inv.life.to, inv.callee) {
 			r.failf("no interrupt", "%v", c)
 		}
 	}
@@ -174,8 +181,15 @@ func (r *run) checkOrder() {
 }
 
 // crossed reports whether a later call was sent to one callee while another may have been returning the
-// earlier one.
+// earlier one: at its concurrency, because it left, or after a second without reading.
 func (r *run) crossed(earlier, later *call) bool {
+	p, waited := earlier.procedure, span{earlier.life.from, earlier.invocations[0].life.from}
+	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
+		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited)
+	})
+	if p.concurrency == 0 && !leaves && waited.to-waited.from < time.Second {
+		return false
+	}
 	return r.cluster.Size() > 1 && later.life.from-earlier.life.from < transit &&
 		!r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee)
 }

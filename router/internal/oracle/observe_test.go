@@ -35,13 +35,10 @@ func (c *call) waiting() bool { return c.ended() == forever && len(c.invocations
 
 // checkIdleCallees checks that no call waits while a callee that may take it has room.
 func (r *run) checkIdleCallees() {
-	if r.throttled() {
-		return
-	}
 	checked := map[*procedure]bool{}
 	for _, c := range r.calls {
 		p, lately := c.procedure, span{r.now() - 2*slack, r.now()}
-		if !c.waiting() || checked[p] {
+		if !c.waiting() || checked[p] || c.from.floods {
 			continue
 		}
 		callees := slices.DeleteFunc(slices.Clone(r.registrations[p]), func(reg *registration) bool { return !reg.life.overlaps(lately) })
@@ -53,12 +50,23 @@ func (r *run) checkIdleCallees() {
 			continue
 		}
 		checked[p] = true
-		idle := slices.DeleteFunc(slices.Clone(callees), func(reg *registration) bool { return reg.roomSince > lately.from || reg.life.to != forever })
+		idle := slices.DeleteFunc(slices.Clone(callees), func(reg *registration) bool {
+			return reg.roomSince > lately.from || reg.life.to != forever || r.finishesLongCalls(reg, lately)
+		})
 		anyCallee := p.shared() && !p.keyWaits && !draining && (!p.outliers || r.healthy(p))
 		if len(idle) > 0 && (anyCallee || len(idle) == len(callees)) {
 			r.failf("idle", "at %v %v has had room since %v for %v", r.now(), idle[0].callee, idle[0].roomSince, c)
 		}
 	}
+}
+
+// finishesLongCalls reports whether a callee got a call during its drain that turned out to be long. Further
+// ones may wait for its next session, since they would outlast the drain.
+func (r *run) finishesLongCalls(reg *registration, when span) bool {
+	return r.draining(reg.callee, when) && slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
+		return inv.registration == reg && r.draining(reg.callee, around(inv.life.from, 0)) &&
+			inv.life.overlaps(when) && min(inv.life.to, r.now())-inv.life.from > drainPause/2
+	})
 }
 
 // calleeStalled reports whether an INVOCATION may have been written and not read.
@@ -123,10 +131,10 @@ func (r *run) waitingCalls(p *procedure, when span) (least, most int) {
 		if len(c.invocations) > 0 && (!p.idempotent || p.stable()) {
 			waited.to = c.invocations[0].life.from
 		}
-		if waited.overlaps(when) || r.throttled() && c.from.left {
+		if waited.overlaps(when) {
 			most++
 		}
-		if c.waiting() && c.life.from < when.from && !r.throttled() && !r.delayed(when, c.from) && !r.calleeStalled(p, when) {
+		if c.waiting() && c.life.from < when.from && !c.from.floods && !r.delayed(when, c.from) && !r.calleeStalled(p, when) {
 			least++
 		}
 	}

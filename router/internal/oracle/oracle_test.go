@@ -71,7 +71,7 @@ func (r *run) compare(oracle *run) {
 // determined reports whether the outcome of a call depends on no race.
 func (r *run) determined(c *call) bool {
 	p := c.procedure
-	if !p.stable() || r.ejected[p] || c.from.leaves > 0 || r.throttled() && (len(c.from.offers) > 0 || c.pieces > 0) {
+	if !p.stable() || r.ejected[p] || c.from.leaves > 0 {
 		return false
 	}
 	ends := min(orForever(c.cancel), c.deadline())
@@ -79,7 +79,7 @@ func (r *run) determined(c *call) bool {
 		return true
 	}
 	mayWait := p.concurrency > 0 || c.nested != nil || c.pieces > 0 || r.calleeStalled(p, c.life)
-	return !r.throttled() && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
+	return !c.from.floods && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
 		(c.work > ends+slack && c.stream == 0 || c.work < ends-slack && !mayWait)
 }
 

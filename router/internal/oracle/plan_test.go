@@ -40,6 +40,7 @@ type program struct {
 	format          wamp.Format
 	joins, leaves   time.Duration // 0: before the start, never
 	crashes         bool          // it leaves without GOODBYE
+	floods          bool          // it goes on calling when memory is used up, so it may not be read
 	reconnect       time.Duration
 	stalls          span // it does not read
 	offers          []offer

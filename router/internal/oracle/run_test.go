@@ -156,7 +156,7 @@ func (r *run) inject(faults []fault) {
 
 func (r *run) finished() bool {
 	quiet := r.now() - r.lastEvent
-	return r.now() > time.Minute || quiet > stuckAfter || quiet > 600*ms &&
+	return r.now() > 10*time.Minute || quiet > stuckAfter || quiet > 600*ms &&
 		!slices.ContainsFunc(r.programs, func(p *program) bool { return p.stalls.to+600*ms > r.now() }) &&
 		!slices.ContainsFunc(r.calls, func(c *call) bool { return c.ended() == forever }) &&
 		!slices.ContainsFunc(r.invocations, func(inv *invocation) bool { return inv.life.to == forever })
@@ -192,15 +192,7 @@ func (r *run) broken(when span) bool { return r.during(when, kill, pause, split)
 
 // delayed reports whether messages of the sessions may have been late for a reason outside the routers.
 func (r *run) delayed(when span, sessions ...*session) bool {
-	return r.broken(when) || slices.ContainsFunc(sessions, func(s *session) bool { return s.stalls.overlaps(when.widen(slack)) || s.paced(when) })
-}
-
-// paced reports whether a session may not have been read because it streamed to a caller that did not
-// read. That excuses its own requests, and never its answers to other callers.
-func (s *session) paced(when span) bool {
-	return slices.ContainsFunc(s.streams, func(inv *invocation) bool {
-		return inv.life.overlaps(when) && inv.call.from.stalls.overlaps(when.widen(slack))
-	})
+	return r.broken(when) || slices.ContainsFunc(sessions, func(s *session) bool { return s.stalls.overlaps(when.widen(slack)) })
 }
 
 // draining reports whether the replica of a session was in a drain.
@@ -209,6 +201,3 @@ func (r *run) draining(s *session, when span) bool {
 		return o.kind == drain && o.replica == s.at && o.widen(slack).overlaps(when)
 	})
 }
-
-// throttled reports whether routers may stop reading from callers because their memory is used up.
-func (r *run) throttled() bool { return r.memory > 0 }

@@ -32,7 +32,6 @@ type session struct {
 	replies       map[wamp.ID]func(*wamp.Message, []any)
 	registrations map[wamp.ID]*registration
 	invocations   map[wamp.ID]*invocation
-	streams       []*invocation // with large results
 	topics        map[wamp.ID]string
 	roster        map[wamp.ID]string // the last meta event about each session
 	pings         []span
@@ -233,7 +232,7 @@ func (s *session) event(topic string, about any) {
 // checkRoster checks that a message arrives between on_join and on_leave of its sender.
 func (s *session) checkRoster(sender *session, what string) {
 	r := s.run
-	if !r.roster || r.broken(span{sender.life.from, r.now()}) || r.throttled() {
+	if !r.roster || r.broken(span{sender.life.from, r.now()}) {
 		return
 	}
 	if last := s.roster[sender.id]; last == onLeave {

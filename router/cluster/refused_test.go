@@ -111,3 +111,18 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 		t.Errorf("%q: %s", got.uri, got.text)
 	}
 }
+
+// While a split heals, an owner forwards every attempt of a call to a replica that is not known here yet.
+func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
+	for losses := range 3 {
+		r, caller := newRefusing(0), &outcome{}
+		r.calls.open.set(1, openCall{caller: caller, at: r.member, lost: losses})
+		r.calls.receive(r.member, &frame{kind: frameRouted, call: 1, origin: 99})
+		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
+			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)
+		}
+		if r.run(); caller.uri != wamp.ErrCanceled {
+			t.Errorf("after %d losses: got %q", losses, caller.uri)
+		}
+	}
+}

@@ -28,7 +28,11 @@ const (
 // Call handles CALL.
 func (cl *Client) Call(m *wamp.Message) {
 	s := cl.session
-	cl.throttle.Wait(s.Context(), s.Via(), s, callerWait)
+	if !s.Full() {
+		cl.throttle.Reset()
+	} else if s.FarBehind() || !cl.Registered() { // invocations may fill a callee's connection, and others await its answers
+		cl.throttle.Wait(s.Context(), s.Via(), s, callerWait)
+	}
 	if s.Continues() {
 		cl.continueCall(m)
 		return

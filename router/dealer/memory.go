@@ -56,8 +56,8 @@ func (cl *Client) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	if must {
 		s.budget.Force(s.bytes)
 	} else if room := s.budget.Take(s.bytes); room != nil {
-		// A progressive call from another replica needs only a copy of its details, which are small.
-		if localState(d.Caller) != nil || d.Flags&cluster.Progress == 0 || bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
+		// A tiny copy, like that of the details of a progressive call, takes less than the call would if it waited.
+		if bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 			return reservation{}, cluster.NoRoom{Waiter: room}
 		}
 		s.budget.Force(s.bytes)

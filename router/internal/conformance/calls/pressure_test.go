@@ -134,3 +134,17 @@ func TestHeldCallIsNotLostWithItsOwner(t *testing.T) {
 		allEndIn(t, wamp.ErrNoSuchProcedure, answers...)
 	})
 }
+
+func TestCallOfAFullCalleeDelaysNoneOfItsAnswers(t *testing.T) {
+	withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
+		w, caller := newLineWorker(t, c, 0, 200*time.Millisecond, suite.URI), c.Join(0)
+		first := caller.StartCall(suite.URI, 0)
+		time.Sleep(10 * time.Millisecond)
+		w.stallFor(time.Second)
+		others := numberedCalls(caller, 100, 10_000, suite.URI)
+		time.Sleep(170 * time.Millisecond)
+		own := w.StartCall(suite.URI, 0)
+		promptly(t, "an answer behind a call", func() { allEndIn(t, "", first) })
+		allEndIn(t, "", append(others, own)...)
+	})
+}

@@ -95,7 +95,7 @@ func (x *calls) waitAgain(r routing, from *registry.Member, f *frame, departure 
 		l.look()
 		l.noteRefusal(&r, from, f)
 		l.recallFrom(from)
-		if f.reason == refusedBusy && r.order != nil && r.order.sentAfter(departure) {
+		if f.reason == refusedBusy && r.order != nil && (r.place.bound != 0 || r.order.sentAfter(departure)) {
 			l.bind(&r, f.stamp)
 		}
 	}
@@ -106,7 +106,8 @@ func (x *calls) waitAgain(r routing, from *registry.Member, f *frame, departure 
 // connection. At another callee it could arrive behind later calls of its caller. The callee may never read
 // again, so the calls of a line are released maxDelay after the last one was bound.
 func (l *line) bind(r *routing, stamp uint64) {
-	if l.callees.Open() && len(l.callees.Entries) > 1 {
+	if t := l.ticket(stamp); t != nil && t.why != refusedGone && l.callees.Open() && len(l.callees.Entries) > 1 {
+		l.setReason(t, refusedBusy) // it may have been assumed
 		r.place.bound, l.boundUntil = stamp, l.room.now.Add(maxDelay)
 	}
 }

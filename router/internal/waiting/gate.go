@@ -128,7 +128,7 @@ func (g *Gate[R]) Admit(from R, credited bool, room int) Reason {
 	switch {
 	case passes || g.Empty():
 		return 0
-	case g.tickets[0].Reason == Limit:
+	case g.tickets[0].Reason == Limit && room != Unlimited: // a ticket may only assume its reason
 		return Limit
 	}
 	return Busy

@@ -64,6 +64,7 @@ type line struct {
 	p       *registry.Procedure
 	callees *registry.CalleeList
 	reach   uint64
+	served  time.Time // since when a callee can be reached; zero if none can
 
 	tickets    []*ticket
 	recall     *recall
@@ -330,6 +331,7 @@ func (l *line) look() {
 		return
 	}
 	l.p, l.callees, l.reach = p, v, reach
+	l.noteServed()
 	l.tickets = slices.DeleteFunc(l.tickets, func(t *ticket) bool {
 		t.callee = findCallee(v, t.callee.Member, t.stamp)
 		return t.callee == nil || !t.callee.Member.Up.Load() || t.why == refusedGone
@@ -339,6 +341,21 @@ func (l *line) look() {
 		if r.place.chain != (chainKey{}) {
 			l.room.chain(r, l.soleCallee(r))
 		}
+	}
+}
+
+// noteServed records whether a callee can be reached. When the last one is gone, the time that calls have
+// waited for an owner meanwhile is given back to their hold.
+func (l *line) noteServed() {
+	now := l.room.now
+	switch served := l.callees.Find(func(e *registry.Entry) bool { return e.Member.Up.Load() }) != nil; {
+	case served && l.served.IsZero():
+		l.served = now
+	case !served && !l.served.IsZero():
+		for _, r := range l.All() {
+			r.place.Discount(now.Sub(l.served), now)
+		}
+		l.served = time.Time{}
 	}
 }
 

@@ -61,6 +61,13 @@ func (c *Call[T]) Absent(now time.Time) time.Duration {
 // AddAbsent counts time without a callee that the call spent outside of a line.
 func (c *Call[T]) AddAbsent(d time.Duration) { c.absent += d }
 
+// Discount removes the last d from Absent, as far as the call has spent it in its lane.
+func (c *Call[T]) Discount(d time.Duration, now time.Time) {
+	if c.In(ForCallee) {
+		c.absent -= min(d, now.Sub(c.entered))
+	}
+}
+
 // Line contains the waiting calls of one procedure. The zero value is empty. It is not safe for
 // concurrent use.
 type Line[T any] struct{ lanes []*lane[T] }

@@ -148,3 +148,20 @@ func TestCallOfAFullCalleeDelaysNoneOfItsAnswers(t *testing.T) {
 		allEndIn(t, "", append(others, own)...)
 	})
 }
+
+func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
+	withLines(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+		w, caller := newLineWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
+		c.Split(0)
+		time.Sleep(600 * time.Millisecond)
+		answers := numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)
+		time.Sleep(100 * time.Millisecond)
+		w.Kill()
+		left := time.Now()
+		for _, answer := range answers {
+			if m := <-answer; m.URI == wamp.ErrNoSuchProcedure && time.Since(left) < time.Second {
+				t.Errorf("the hold ended %v after the callee had left", time.Since(left))
+			}
+		}
+	})
+}

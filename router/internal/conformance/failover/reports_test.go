@@ -32,15 +32,15 @@ func TestFaultOfAnotherReplicaIsNoTakeOver(t *testing.T) {
 func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.uris = s.uris[:1]
-		a, b := s.start(0, "a"), s.start(1, "b")
+		s.start(0, "a")
+		b := s.start(1, "b")
 		var all []<-chan *wamptest.Message
 		for replica := range 3 {
 			all = append(all, s.c.Join(replica).Listen("wamp.registration.on_active", nil))
 		}
-		a.StartCall("svc.a", 100)
-		time.AfterFunc(50*time.Millisecond, func() { s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) }) // the claim overtakes the release
+		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // the claim overtakes the release
 		time.AfterFunc(200*time.Millisecond, s.c.Heal)
-		s.meta(a, switchoverURI, nil)
+		s.meta(b, switchoverURI, nil)
 		for replica, events := range all {
 			for active := int64(0); active != int64(b.ID); {
 				e := wamptest.Receive(t, events)

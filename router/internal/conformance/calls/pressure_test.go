@@ -153,15 +153,20 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 	withLines(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		w, caller := newLineWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
 		c.Split(0)
-		time.Sleep(600 * time.Millisecond)
-		answers := numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)
+		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // until the owners are found to be lost
+			if n == 100 {
+				t.Fatal("no call waits for an owner")
+			}
+			numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)
+			time.Sleep(20 * time.Millisecond)
+		}
 		time.Sleep(100 * time.Millisecond)
 		w.Kill()
-		left := time.Now()
-		for _, answer := range answers {
-			if m := <-answer; m.URI == wamp.ErrNoSuchProcedure && time.Since(left) < time.Second {
-				t.Errorf("the hold ended %v after the callee had left", time.Since(left))
-			}
+		time.Sleep(20 * time.Millisecond)
+		waiting := c.Metrics(0).Sum("calls_held")
+		time.Sleep(950 * time.Millisecond)
+		if n := c.Metrics(0).Sum("calls_held"); n < waiting || n == 0 {
+			t.Errorf("%v of %v calls are still held", n, waiting)
 		}
 	})
 }

@@ -4,6 +4,8 @@ module github.com/wamp-operator/wamp-operator/test
 
 go 1.26.0
 
+ignore node_modules
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/chromedp/cdproto v0.161.4

@@ -63,10 +63,6 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
 	}
-	instance, refusal := g.claimedInstance(hello.Realm, attempt)
-	if refusal != nil {
-		return nil, refusal
-	}
 	ctx := s.JoinContext()
 	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
 	if err != nil {
@@ -75,7 +71,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if rules.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {
 		identity.Extra = attempt.Extra
 	}
-	identity.Instance = cmp.Or(identity.Instance, instance)
+	identity.Instance = cmp.Or(identity.Instance, g.claimedInstance(hello.Realm, attempt))
 	name := cmp.Or(identity.Realm, hello.Realm)
 	found := g.Realms.Get(name)
 	if found == nil {

@@ -2,7 +2,6 @@ package failover_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -199,22 +198,20 @@ func TestTokenExpiriesAreSpread(t *testing.T) {
 
 func TestInstanceInTheURL(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
-		const refused = "must be printable text"
 		host := s.c.ClientHost("10.0.2.1")
 		for claimed, want := range map[string]string{
-			"a%2Db&x=1": "instance:a-b ", "a;5%": "instance:a;5% ", "a@b": refused, "a%0Ab": refused, "%ff": refused, strings.Repeat("a", 254): refused,
+			"a%2Db&x=1": "a-b", "a;5%": "a;5%", "a@b": "", "a%0Ab": "", "%ff": "", strings.Repeat("a", 254): "",
 		} {
 			conn := s.c.DialFrom(host, "ws://"+s.c.Address(0)+"/ws?instance="+claimed, wamp.JSON)
 			c, err := wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.JSON), nil)
-			got := fmt.Sprint(err)
-			if err == nil {
-				details, err := c.Call("wamp.session.get", c.ID)
-				if err != nil {
-					t.Fatal(err)
-				}
-				got = fmt.Sprint(details.Args)
+			if err != nil {
+				t.Fatal(err)
 			}
-			if !strings.Contains(got, want) {
+			details, err := c.Call("wamp.session.get", c.ID)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, _ := details.Args[0].(map[string]any)["instance"].(string); got != want {
 				t.Errorf("%q: %s, want %q", claimed, got, want)
 			}
 		}

@@ -183,7 +183,8 @@ func (l *Link) Run(user Handler) error {
 				}
 				continue
 			}
-			via.Received()
+			// Frames are not counted as received, so this goroutine writes their results itself. They go to
+			// many connections, and waking a writer for each costs more than the writes.
 			if err := user.Frame(b, via); err != nil {
 				return err
 			}

@@ -225,5 +225,5 @@ func fires(t *testing.T, series, expression string, hold time.Duration) bool {
 }
 
 func labelsOf(sample promql.Sample) string {
-	return labels.NewBuilder(sample.Metric).Del(labels.MetricName).Labels().String()
+	return labels.NewBuilder(sample.Metric).Del("__name__").Labels().String()
 }

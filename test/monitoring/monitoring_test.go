@@ -10,7 +10,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/yaml"
@@ -77,7 +76,7 @@ func check(t *testing.T, where, expression string, known map[string][]string) {
 			}
 			allowed = append(allowed, names...)
 			for _, m := range n.LabelMatchers {
-				if m.Name != labels.MetricName && !slices.Contains(target, m.Name) && !slices.Contains(names, m.Name) {
+				if m.Name != "__name__" && !slices.Contains(target, m.Name) && !slices.Contains(names, m.Name) {
 					t.Errorf("%s: %s has no label %q", where, n.Name, m.Name)
 				}
 			}

@@ -7,10 +7,15 @@ package wamp
 // [Payload.In] first and pass its result. Ids and URIs are not checked. A type without a layout
 // appends nothing.
 func Append(dst []byte, f Format, m *Message) []byte {
-	if f == JSON {
-		if out := appendCompact(dst, m); out != nil {
-			return out
-		}
+	var out []byte
+	switch f {
+	case JSON:
+		out = appendCompactJSON(dst, m)
+	case MessagePack:
+		out = appendCompactMessagePack(dst, m)
+	}
+	if out != nil {
+		return out
 	}
 	return appendByLayout(dst, f, m)
 }

@@ -19,7 +19,7 @@ import "strconv"
 // in the head is escaped (JSON) or in chunks (CBOR), or something is mended.
 func Decode(f Format, frame []byte, m *Message) error {
 	*m = Message{}
-	if f == JSON && decodeCompact(frame, m) {
+	if f == JSON && decodeCompactJSON(frame, m) || f == MessagePack && decodeCompactMessagePack(frame, m) {
 		return nil
 	}
 	s := f.syntax()

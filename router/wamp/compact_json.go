@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 )
 
-// decodeCompact reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
+// decodeCompactJSON reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
 // is most of what a router receives. It reports false for all else, and then leaves m unchanged.
-func decodeCompact(b []byte, m *Message) bool {
+func decodeCompactJSON(b []byte, m *Message) bool {
 	end := len(b) - 1
 	if end < len("[70,1,{}") || b[end] != ']' {
 		return false
@@ -68,8 +68,8 @@ func compactElement(b []byte, i int, opening byte) (raw []byte, next int) {
 	return b[i+1 : next : next], next
 }
 
-// appendCompact writes EVENT, INVOCATION and RESULT whose parts are in JSON already. It returns nil for all else.
-func appendCompact(dst []byte, m *Message) []byte {
+// appendCompactJSON writes EVENT, INVOCATION and RESULT whose parts are in JSON already. It returns nil for all else.
+func appendCompactJSON(dst []byte, m *Message) []byte {
 	p := &m.Payload
 	if p.Format != JSON || len(p.Args) == 0 || p.Args[0] != '[' || m.Dict.Raw != nil && m.Dict.Format != JSON {
 		return nil

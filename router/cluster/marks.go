@@ -28,8 +28,10 @@ type marks struct {
 	mu sync.Mutex
 	// seen is the last mark of a caller's replica (origin) that arrived through a member. A mark
 	// that came directly from the origin has the origin as through.
-	seen    map[markKey]uint64
-	delayed []delayedCall // by number, so that calls of one session keep their order
+	seen map[markKey]uint64
+	// delayed has each call under the first mark that it lacks, sorted by the number of that mark. A paused
+	// owner delays thousands, and no call or mark may have to look at them all.
+	delayed map[markKey][]*delayedCall
 	// checkScheduled reports that a check of the delayed calls is scheduled.
 	checkScheduled bool
 }
@@ -49,6 +51,7 @@ type delayedCall struct {
 	callee       Callee
 	caller       Caller
 	registration *registry.Procedure
+	lacks        uint64 // the number of the mark under which it is kept
 }
 
 // deliver passes a call to a callee here. The callee delays it until the marks that it must arrive
@@ -61,15 +64,14 @@ func (s *marks) deliver(x *calls, to Callee, p *registry.Procedure, d *Delivery,
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.release(x) // calls that need not wait any more come first
-	if s.passedLocked(x, origin.Hash, behind) {
+	key, lacks := s.missing(x, origin.Hash, behind)
+	if lacks == 0 {
 		return to.Deliver(d)
 	}
 	d.Early = true
 	err := to.Deliver(d)
 	if err == nil {
-		k := delayedCall{cmp.Or(number, x.last.Add(1)), origin.Hash, behind, x.clock.Now(), to, d.Caller, p}
-		at, _ := slices.BinarySearchFunc(s.delayed, k, func(a, b delayedCall) int { return cmp.Compare(a.number, b.number) })
-		s.delayed = slices.Insert(s.delayed, at, k)
+		s.delay(key, &delayedCall{cmp.Or(number, x.last.Add(1)), origin.Hash, behind, x.clock.Now(), to, d.Caller, p, lacks})
 		s.checkLater(x)
 	}
 	return err
@@ -80,11 +82,29 @@ func (s *marks) passed(x *calls, origin uint64, behind string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.release(x)
-	return s.passedLocked(x, origin, behind)
+	_, lacks := s.missing(x, origin, behind)
+	return lacks == 0
 }
 
-func (s *marks) passedLocked(x *calls, origin uint64, behind string) bool {
-	passed := true
+func (s *marks) delay(key markKey, k *delayedCall) {
+	if s.delayed == nil {
+		s.delayed = map[markKey][]*delayedCall{}
+	}
+	at, _ := slices.BinarySearchFunc(s.delayed[key], k.lacks+1, func(a *delayedCall, n uint64) int { return cmp.Compare(a.lacks, n) })
+	s.delayed[key] = slices.Insert(s.delayed[key], at, k)
+}
+
+// awaits reports whether a mark has not arrived and still can. Nothing more arrives through a member without links.
+func (s *marks) awaits(x *calls, key markKey, number uint64) bool {
+	if s.seen[key] >= number {
+		return false
+	}
+	who := x.table.Member(key.through)
+	return who != nil && (who == x.self || who.Connected.Load())
+}
+
+// missing returns the first mark that a call has to wait for. Its number is 0 if there is none.
+func (s *marks) missing(x *calls, origin uint64, behind string) (key markKey, number uint64) {
 	eachMark(behind, func(m mark) bool {
 		through := m.to
 		if !m.dealt {
@@ -93,14 +113,12 @@ func (s *marks) passedLocked(x *calls, origin uint64, behind string) bool {
 			}
 			through = origin
 		}
-		if s.seen[markKey{origin, through}] < m.number {
-			// Nothing more arrives through a member without links.
-			who := x.table.Member(through)
-			passed = who == nil || who != x.self && !who.Connected.Load()
+		if key = (markKey{origin, through}); s.awaits(x, key, m.number) {
+			number = m.number
 		}
-		return passed
+		return number == 0
 	})
-	return passed
+	return key, number
 }
 
 // onMark handles a mark, and forwards it if the sender asks for that.
@@ -132,24 +150,34 @@ func (s *marks) arrived(x *calls, number uint64, keys ...markKey) {
 	s.release(x)
 }
 
-// release delivers the calls for which all marks have arrived, or that were delayed for too long.
+// release delivers the calls for which all marks have arrived or were given up.
 // mu must be held, so that later calls stay behind them.
 func (s *marks) release(x *calls) {
 	if len(s.delayed) == 0 {
 		return
 	}
-	now := x.clock.Now()
-	s.delayed = slices.DeleteFunc(s.delayed, func(k delayedCall) bool {
-		late := now.Sub(k.since) >= maxDelay
-		if !late && !s.passedLocked(x, k.origin, k.marks) {
-			return false
+	var woken []*delayedCall
+	for key, calls := range s.delayed {
+		for len(calls) > 0 && !s.awaits(x, key, calls[0].lacks) {
+			woken = append(woken, calls[0])
+			calls[0], calls = nil, calls[1:]
 		}
-		if late {
-			s.giveUp(x, &k)
+		if s.delayed[key] = calls; len(calls) == 0 {
+			delete(s.delayed, key)
 		}
-		k.callee.Release(k.registration.ID, k.caller)
-		return true
+	}
+	// By number, so that calls of one session keep their order.
+	slices.SortFunc(woken, func(a, b *delayedCall) int {
+		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.origin, b.origin))
 	})
+	for _, k := range woken {
+		var key markKey
+		if key, k.lacks = s.missing(x, k.origin, k.marks); k.lacks != 0 {
+			s.delay(key, k)
+		} else {
+			k.callee.Release(k.registration.ID, k.caller)
+		}
+	}
 }
 
 // giveUp stops waiting for the marks of a call, and for later calls as well.
@@ -178,6 +206,14 @@ func (s *marks) checkLater(x *calls) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.checkScheduled = false
+		now := x.clock.Now()
+		for _, calls := range s.delayed {
+			for _, k := range calls {
+				if now.Sub(k.since) >= maxDelay {
+					s.giveUp(x, k)
+				}
+			}
+		}
 		s.release(x)
 		if len(s.delayed) > 0 {
 			s.checkLater(x)

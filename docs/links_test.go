@@ -20,7 +20,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range append(pages, "../README.md") {
+	for _, page := range append(pages, "../README.md", "../CONTRIBUTING.md", "../SECURITY.md", "../examples/README.md", "../test/README.md", "../test/chaos/README.md") {
 		text := read(t, page)
 		for _, l := range link.FindAllStringSubmatch(text, -1) {
 			target, place, _ := strings.Cut(l[1], "#")

@@ -32,6 +32,23 @@ func TestWampNamesTestsThatExist(t *testing.T) {
 	}
 }
 
+// Pages for users name no tests, except in the command that measures a figure.
+func TestPagesForUsersNameNoTests(t *testing.T) {
+	t.Parallel()
+	pages, err := filepath.Glob("*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range append(pages, "../README.md") {
+		if page == "conformance.md" || page == "architecture.md" {
+			continue
+		}
+		if name := inText.FindString(read(t, page)); name != "" {
+			t.Errorf("%s names %s; test names belong in conformance.md", page, name)
+		}
+	}
+}
+
 // tests are the test functions in folders.
 func tests(t *testing.T, root string, folders ...string) map[string]bool {
 	found := map[string]bool{}

@@ -224,6 +224,9 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 	if reason := answer["error"]; answer["allow"] == false || reason != nil && reason != "" && reason != false {
 		return nil, denied()
 	}
+	if allow, given := answer["allow"]; given && allow != true { // such as 0 or null from a database
+		return nil, fmt.Errorf("its answer has allow %s: write true or false", describeValue(allow))
+	}
 	realm, err := r.joinedRealm(by, method, a, answer["realm"])
 	if err != nil {
 		return nil, err

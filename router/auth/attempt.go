@@ -53,6 +53,9 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	if len(methods) == 0 {
 		methods = []string{Anonymous}
 	}
+	if r.leavesToTenants(methods[:min(len(methods), maxMethods)], a) {
+		return r.tenants.Admit(ctx, a)
+	}
 	plain := r.decoy(a.name(), "") // also for known names, to take the same time
 	open, missing := "", ""
 	for _, method := range methods[:min(len(methods), maxMethods)] {

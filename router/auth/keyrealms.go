@@ -4,22 +4,17 @@ import (
 	"slices"
 )
 
-// realmsByKey returns the realms that a static cryptosign key may select, as in Crossbar.io. Public keys are no
-// secret, so tenants count only if the namespace of the WampCluster has no such realm.
-func realmsByKey(realms []*Realm) []*Realm {
-	realms = slices.DeleteFunc(slices.Clone(realms), func(r *Realm) bool { return !r.crossbar || len(r.byKey) == 0 })
-	if slices.ContainsFunc(realms, func(r *Realm) bool { return !r.ofTenant }) {
-		return slices.DeleteFunc(realms, func(r *Realm) bool { return r.ofTenant })
-	}
-	return realms
+// keyOwners returns the realms that the static cryptosign key of a client may select, as in Crossbar.io.
+func (r *Realm) keyOwners(a *Attempt) []*Realm {
+	return slices.DeleteFunc(slices.Clone(r.keyRealms), func(in *Realm) bool {
+		p := in.find(Cryptosign, a)
+		return p == nil || !p.keys[a.publicKey()]
+	})
 }
 
 // admitByKey admits a client without a realm to the only one that has its key.
 func (r *Realm) admitByKey(a *Attempt) (Identity, error) {
-	owners := slices.DeleteFunc(slices.Clone(r.keyRealms), func(in *Realm) bool {
-		p := in.find(Cryptosign, a)
-		return p == nil || !p.keys[a.publicKey()]
-	})
+	owners := r.keyOwners(a)
 	if first := r.keyRealms[0]; len(owners) != 1 {
 		return first.prove(Cryptosign, a, first.decoy(a.name(), Cryptosign))
 	}

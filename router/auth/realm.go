@@ -23,8 +23,9 @@ type Realm struct {
 	ofTenant bool
 	// authenticators by method.
 	authenticators map[string]*authenticator
-	// keyRealms is set by WithoutRealm; see admitByKey.
+	// keyRealms and tenants are set by WithoutRealm; see admitByKey and leavesToTenants.
 	keyRealms []*Realm
+	tenants   *Realm
 	// warn is Options.Warn.
 	warn   func(message string)
 	warned *sync.Map // authids

@@ -1,6 +1,9 @@
 package auth
 
 import (
+	"context"
+	"crypto/ed25519"
+	"encoding/hex"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -22,4 +25,48 @@ func TestTenantsDoNotDisableLoginsWithoutRealm(t *testing.T) {
 	if WithoutRealm([]*Realm{in("lab"), in("shop")}) != nil {
 		t.Error("one tenant gets the tickets of another")
 	}
+}
+
+// A tenant with an authenticator for another method gets no client that the cluster's namespace can admit.
+func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
+	t.Parallel()
+	in := func(namespace string, methods ...v1alpha1.AuthMethod) *Realm {
+		return people(t, func(r *v1alpha1.WampRealm) {
+			r.Namespace, r.Spec.ClusterRef.Namespace, r.Spec.Realm, r.Spec.Dialect = namespace, "platform", namespace, v1alpha1.DialectCrossbar
+			r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: methods, Procedure: namespace}}
+		})
+	}
+	lab := in("lab", v1alpha1.AuthTicket, v1alpha1.AuthCryptosign)
+	otherKey := ed25519.NewKeyFromSeed([]byte("another seed of thirty-two bytes"))
+	for name, c := range map[string]struct {
+		platform *Realm
+		key      ed25519.PrivateKey
+		methods  []string
+		want     string
+	}{
+		"a static key":                 {in("platform"), aliceKey, []string{Cryptosign}, "platform"},
+		"a static key after a ticket":  {in("platform"), aliceKey, []string{Ticket, Cryptosign}, "platform"},
+		"a key that is not static":     {in("platform"), otherKey, []string{Cryptosign}, "lab"},
+		"a ticket before that key":     {in("platform"), otherKey, []string{Ticket, Cryptosign}, "lab"},
+		"an authenticator of each":     {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket, Cryptosign}, "platform"},
+		"only the method of the other": {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, "lab"},
+	} {
+		a := new(answers).attempt("alice", func(extra map[string]any) (string, map[string]any) {
+			text, _ := extra["challenge"].(string)
+			challenge, _ := hex.DecodeString(text)
+			return hex.EncodeToString(ed25519.Sign(c.key, challenge)), nil
+		}, c.methods...)
+		a.Extra, a.Caller = map[string]any{"pubkey": public(c.key)}, selectsItsRealm{}
+		a.OtherRealm = func(name string) *Realm { return map[string]*Realm{"lab": lab, "platform": c.platform}[name] }
+		if id, err := WithoutRealm([]*Realm{lab, c.platform}).Admit(t.Context(), a); id.Realm != c.want {
+			t.Errorf("%s: realm %q, %v; want %s", name, id.Realm, err, c.want)
+		}
+	}
+}
+
+// selectsItsRealm is an authenticator that admits every client to the realm in which it is registered.
+type selectsItsRealm struct{}
+
+func (selectsItsRealm) CallInternal(_ context.Context, realm, _ string, _ []any, _ map[string]any) ([]any, map[string]any, error) {
+	return nil, map[string]any{"realm": realm, "role": "user"}, nil
 }

@@ -2,6 +2,7 @@ package meta
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,31 +40,37 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 	events, _ := m.broker.History(a.caller, match, uri, filter)
 	list := []any{}
 	for _, e := range events {
-		details, err := e.Details.Decode()
-		if err != nil {
-			continue
-		}
-		said := map[string]any{
-			"time_ns": e.Stamp * 1000, "realm": a.caller.Realm, "publication": uint64(e.Publication), "topic": e.Topic,
-			"session_id": details["publisher"], "authid": details["publisher_authid"], "authrole": details["publisher_authrole"],
-			"args": nil, "kwargs": nil,
-		}
-		p := e.Payload
-		args := wamp.Value{Format: p.Format, Raw: p.Args}
-		if _, isList := args.Elements(); isList {
-			said["args"] = args
-		} else if p.Args != nil { // encrypted
-			said["payload"] = args
-			for _, key := range []string{"enc_algo", "enc_key", "enc_serializer"} {
-				said[key] = details[key]
-			}
-		}
-		if p.Kwargs != nil {
-			said["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
-		}
-		list = append(list, said)
+		list = append(list, crossbarEvent(e, a.caller.Realm))
 	}
 	return single(list)
+}
+
+func crossbarEvent(e *cluster.Event, realm string) map[string]any {
+	detail := func(key string) any {
+		if value, ok := e.Details.Get(key); ok {
+			return value
+		}
+		return nil
+	}
+	said := map[string]any{
+		"time_ns": e.Stamp * 1000, "realm": realm, "publication": uint64(e.Publication), "topic": e.Topic,
+		"session_id": detail("publisher"), "authid": detail("publisher_authid"), "authrole": detail("publisher_authrole"),
+		"args": nil, "kwargs": nil,
+	}
+	p := e.Payload
+	args := wamp.Value{Format: p.Format, Raw: p.Args}
+	if _, isList := args.Elements(); isList {
+		said["args"] = args
+	} else if p.Args != nil { // encrypted
+		said["payload"] = args
+		for _, key := range []string{"enc_algo", "enc_key", "enc_serializer"} {
+			said[key] = detail(key)
+		}
+	}
+	if p.Kwargs != nil {
+		said["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
+	}
+	return said
 }
 
 // crossbarSession returns the session whose registrations or subscriptions are to be listed, an

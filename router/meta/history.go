@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -67,9 +68,7 @@ func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri strin
 func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.Match) []any {
 	args := []any{}
 	for _, e := range events {
-		if said := eventArgument(e, subscription, match); said != nil {
-			args = append(args, said)
-		}
+		args = append(args, eventArgument(e, subscription, match))
 	}
 	return args
 }
@@ -109,16 +108,17 @@ func (a *arguments) filter() (f broker.Filter, err error) {
 
 // eventArgument returns an event in the format of the WAMP specification.
 func eventArgument(e *cluster.Event, subscription wamp.ID, match wamp.Match) map[string]any {
-	details, err := e.Details.Decode()
-	if err != nil {
-		return nil
+	// The details stay encoded, since the publisher chooses some of them.
+	details := wamp.StartDict(cmp.Or(e.Details.Format, wamp.MessagePack), nil)
+	for key, value := range e.Details.All() {
+		details.Value(key, value)
 	}
 	if match != wamp.Exact {
-		details["topic"] = e.Topic
+		details.Str("topic", e.Topic)
 	}
 	said := map[string]any{
 		"timestamp": moment(time.UnixMicro(int64(e.Stamp))), "subscription": uint64(subscription),
-		"publication": uint64(e.Publication), "details": details,
+		"publication": uint64(e.Publication), "details": wamp.Value(details.Dict()),
 	}
 	if p := e.Payload; p.Args != nil {
 		said["args"] = wamp.Value{Format: p.Format, Raw: p.Args}

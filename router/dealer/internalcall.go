@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/decodable"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -52,7 +53,7 @@ func (c *internalCall) Answer(a *cluster.Answer) {
 	}
 	c.dropCopy()
 	var got internalAnswer
-	got.args, got.kwargs, got.err = a.Payload.Decode()
+	got.args, got.kwargs, got.err = decodable.Answer(a.Payload)
 	if a.Error != "" {
 		message := "the callee failed"
 		if len(got.args) > 0 {

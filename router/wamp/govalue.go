@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -11,13 +12,19 @@ import (
 
 // decodeValue reads one value of at most MaxDepth levels into the kinds of Go values that
 // Payload.Decode names.
-func decodeValue(f Format, raw []byte) (any, error) {
+func decodeValue(f Format, raw []byte) (any, error) { return decodeAtMost(f, raw, math.MaxInt) }
+
+// decodeAtMost is decodeValue for a value with a limited number of elements, at any depth.
+func decodeAtMost(f Format, raw []byte, elements int) (any, error) {
 	s := f.syntax()
 	if s == nil {
 		return nil, fmt.Errorf("no serialization %d", f)
 	}
-	r := goReader{syntax: s, format: f, b: raw}
+	r := goReader{syntax: s, format: f, b: raw, left: elements}
 	v, next, why := r.value(jsonStart(f, raw), MaxDepth)
+	if r.left < 0 {
+		return nil, fmt.Errorf("it has more than %d values", elements)
+	}
 	if why == "" && s.end(raw, next) != len(raw) {
 		why = whyMore
 	}
@@ -33,6 +40,7 @@ type goReader struct {
 	format Format
 	b      []byte
 	it     item
+	left   int // elements that may still be read
 }
 
 func (r *goReader) value(i, depth int) (v any, next int, why string) {
@@ -59,6 +67,9 @@ func (r *goReader) value(i, depth int) (v any, next int, why string) {
 		var more bool
 		if i, state, more, why = r.step(r.b, i, state); !more || why != "" {
 			break
+		}
+		if r.left--; r.left < 0 {
+			return nil, i, "too many values"
 		}
 		var key string
 		if k == kindMap {

@@ -140,6 +140,9 @@ func (w *Walk) Next() (v Value, ok bool) {
 // Any returns the value as a Go value (see [Payload.Decode]).
 func (v Value) Any() (any, error) { return decodeValue(v.Format, v.Raw) }
 
+// AnyAtMost is Any for a value with a limited number of elements, at any depth. Each can take some hundred bytes.
+func (v Value) AnyAtMost(elements int) (any, error) { return decodeAtMost(v.Format, v.Raw, elements) }
+
 // Scalar reports whether the value is there, and neither null nor a list or dictionary.
 func (v Value) Scalar() bool {
 	switch v.kind() {

@@ -1,0 +1,56 @@
+// Package decodable bounds what the router decodes of a client's message. As Go values a message can take
+// 60 times its size, and limits.memory does not count these.
+package decodable
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// maxExtraValues bounds what a client that is not authenticated yet makes the router hold.
+	maxExtraValues = 1024
+	// maxAnswerValues and maxAnswerBytes bound the answer of an authenticator or authorizer.
+	maxAnswerValues = 8192
+	maxAnswerBytes  = 256 << 10
+)
+
+// ErrAnswer is wrapped by the errors of Answer.
+var ErrAnswer = errors.New("its answer cannot be read")
+
+// Extra decodes the authextra of HELLO or the Extra of AUTHENTICATE. limits.handshakeSize bounds their size.
+func Extra(d wamp.Dict) (map[string]any, error) {
+	if d.Raw == nil {
+		return map[string]any{}, nil
+	}
+	return decode[map[string]any](wamp.Value(d), maxExtraValues)
+}
+
+// Answer decodes the answer to a call of the router.
+func Answer(p wamp.Payload) (args []any, kwargs map[string]any, err error) {
+	if p.Size() > maxAnswerBytes {
+		return nil, nil, fmt.Errorf("%w: it has more than %d bytes", ErrAnswer, maxAnswerBytes)
+	}
+	if args, err = decode[[]any](wamp.Value{Format: p.Format, Raw: p.Args}, maxAnswerValues); err == nil {
+		kwargs, err = decode[map[string]any](wamp.Value{Format: p.Format, Raw: p.Kwargs}, maxAnswerValues)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrAnswer, err)
+	}
+	return args, kwargs, nil
+}
+
+// decode returns a list or dictionary, or nil for an absent value.
+func decode[T []any | map[string]any](v wamp.Value, values int) (T, error) {
+	if v.Raw == nil {
+		return nil, nil
+	}
+	decoded, err := v.AnyAtMost(values)
+	typed, ok := decoded.(T)
+	if err == nil && !ok {
+		err = fmt.Errorf("it is %s", v.Kind())
+	}
+	return typed, err
+}

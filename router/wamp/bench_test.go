@@ -45,15 +45,22 @@ func BenchmarkTranscode(b *testing.B) {
 			if from == to {
 				continue
 			}
-			b.Run(from.String()+"-"+to.String(), func(b *testing.B) {
-				p := sampleCall(from).Payload
-				b.ReportAllocs()
-				for b.Loop() {
-					if _, err := p.In(to); err != nil {
-						b.Fatal(err)
+			run := func(name string, p Payload) {
+				b.Run(from.String()+"-"+to.String()+name, func(b *testing.B) {
+					b.ReportAllocs()
+					for b.Loop() {
+						if _, err := p.In(to); err != nil {
+							b.Fatal(err)
+						}
 					}
-				}
-			})
+				})
+			}
+			run("", sampleCall(from).Payload)
+			list, err := Payload{Format: JSON, Args: records(45)}.In(from)
+			if err != nil {
+				b.Fatal(err)
+			}
+			run("/records", list)
 		}
 	}
 }

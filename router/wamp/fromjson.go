@@ -1,91 +1,169 @@
 package wamp
 
 import (
+	"encoding/binary"
 	"math"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 )
 
+// shortForms are the first bytes of the values that MessagePack and CBOR write alike. A text, list or map of
+// fewer than shortSize elements has its size added to that byte.
+type shortForms struct{ text, list, dict, no, yes, null, float byte }
+
+const shortSize = 16
+
+var shortFormsOf = [...]shortForms{
+	MessagePack: {text: 0xa0, list: 0x90, dict: 0x80, no: 0xc2, yes: 0xc3, null: 0xc0, float: 0xcb},
+	CBOR:        {text: 0x60, list: 0x80, dict: 0xa0, no: 0xf4, yes: 0xf5, null: 0xf6, float: 0xfb},
+}
+
+// container is a list or map that is being written.
+type container struct {
+	start  int // of its head, which has one byte until the container ends
+	items  int // keys count too
+	entry0 int
+	dict   bool
+	keys   keyFilter
+}
+
+// keyFilter is a Bloom filter for the keys of a map. Most maps are then known to repeat no key, without
+// comparing each with all others.
+type keyFilter struct {
+	a, b   uint64
+	repeat bool // a key may occur twice
+}
+
+func (f *keyFilter) add(hash uint64) {
+	a, b := uint64(1)<<(hash>>58), uint64(1)<<(hash>>52&63)
+	f.repeat = f.repeat || f.a&a != 0 && f.b&b != 0
+	f.a, f.b = f.a|a, f.b|b
+}
+
 // fromCheckedJSON is converter.value for a list or dictionary in JSON that package scan has accepted, and a binary
 // serialization. It needs no checks and no recursion. Uncommon scalars take the general way.
 func (c *converter) fromCheckedJSON() {
-	type container struct {
-		kind                       kind
-		start, body, items, entry0 int // keys count as items
-	}
 	var outer [scan.MaxDepth]container
 	var in container
-	for b, i, depth := c.b, 0, 0; i < len(b); {
+	b, dst, forms := c.b, c.dst, shortFormsOf[c.to]
+	for i, depth := 0, 0; i < len(b); {
 		switch first := b[i]; first {
 		case ',', ':', ' ', '\n', '\t', '\r':
 			i++
 			continue
 		case '[', '{':
-			outer[depth], in = in, container{kind: kindArray, entry0: len(c.entries)}
-			if first == '{' {
-				in.kind = kindMap
-			}
-			in.start, in.body = c.begin(in.kind, 0)
-			i, depth = i+1, depth+1
+			outer[depth], in = in, container{start: len(dst), entry0: len(c.entries), dict: first == '{'}
+			i, depth, dst = i+1, depth+1, append(dst, 0)
 			continue
 		case ']', '}':
-			if in.kind == kindMap {
-				in.items = in.items/2 - c.dropRepeated(in.entry0)
-				c.entries = c.entries[:in.entry0]
-			}
-			c.end(in.kind, in.start, in.body, in.items)
+			dst = c.endContainer(dst, &in)
 			i, depth, in = i+1, depth-1, outer[depth-1]
 		case '"':
-			i = c.checkedString(i, in.kind == kindMap && in.items&1 == 0)
+			start, key := len(dst), in.dict && in.items&1 == 0
+			if size, word := shortText(b[i+1:]); size < shortSize && cap(dst)-start > shortSize {
+				dst = append(dst, forms.text+byte(size))[:start+1+size]
+				*(*[shortSize]byte)(dst[start+1 : start+1+shortSize]) = [shortSize]byte(b[i+1:])
+				if i += size + len(`""`); key {
+					in.keys.add((word + uint64(size)) * 0x9e3779b97f4a7c15)
+				}
+			} else {
+				dst, i = c.checkedString(dst, i, key)
+				in.keys.repeat = in.keys.repeat || key
+			}
+			if key {
+				c.entries = append(c.entries, entry{start: start, keyEnd: len(dst)})
+			}
 		case 't':
-			i, c.dst = i+len("true"), c.out.appendBool(c.dst, true)
+			i, dst = i+len("true"), append(dst, forms.yes)
 		case 'f':
-			i, c.dst = i+len("false"), c.out.appendBool(c.dst, false)
+			i, dst = i+len("false"), append(dst, forms.no)
+		case 'n':
+			i, dst = i+len("null"), append(dst, forms.null)
 		default:
-			i = c.checkedNumberOrNull(i)
+			dst, i = c.checkedNumber(dst, i)
 		}
 		in.items++
+		if i < len(b) && (b[i] == ',' || b[i] == ':') { // saves a jump that is hard to predict
+			i++
+		}
 	}
+	c.dst = dst
 }
 
-func (c *converter) checkedString(i int, key bool) (next int) {
-	start := len(c.dst)
+// shortText returns the size and the first eight bytes of the string whose content b begins with. The size is
+// shortSize unless the string is shorter, is ASCII without escapes, and b has shortSize bytes.
+func shortText(b []byte) (size int, word uint64) {
+	if len(b) < shortSize {
+		return shortSize, 0
+	}
+	word = binary.LittleEndian.Uint64(b)
+	if size = plainBytes(word); size < 8 {
+		word &= 1<<(8*size&63) - 1
+	} else {
+		size += plainBytes(binary.LittleEndian.Uint64(b[8:]))
+	}
+	if size == shortSize || b[size] != '"' {
+		return shortSize, 0
+	}
+	return size, word
+}
+
+func (c *converter) endContainer(dst []byte, in *container) []byte {
+	k, n, head := kindArray, in.items, shortFormsOf[c.to].list
+	if in.dict {
+		k, n, head = kindMap, n/2, shortFormsOf[c.to].dict
+		if in.keys.repeat {
+			c.dst = dst
+			n -= c.dropRepeated(in.entry0)
+			dst = c.dst
+		}
+		c.entries = c.entries[:in.entry0]
+	}
+	if n < shortSize {
+		dst[in.start] = head + byte(n)
+		return dst
+	}
+	c.dst = dst
+	c.end(k, in.start, in.start+1, n)
+	return c.dst
+}
+
+func (c *converter) checkedString(dst []byte, i int, key bool) (_ []byte, next int) {
 	next, escaped, _ := jsonString(c.b, i)
-	switch {
-	case !escaped:
-		c.dst = c.out.appendString(c.dst, alias(c.b[i+1:next-1]))
-	case key:
+	if !escaped {
+		return c.out.appendString(dst, alias(c.b[i+1:next-1])), next
+	}
+	if c.dst = dst; key {
 		_, _ = c.key(i, 0)
-	default:
+	} else {
 		_, _ = c.value(i, 0)
 	}
-	if key {
-		c.entries = append(c.entries, entry{start: start, keyEnd: len(c.dst)})
-	}
-	return next
+	return c.dst, next
 }
 
 // exactDigits is how many digits a double always holds. So does the power of ten that they are divided by, and the
 // quotient is then rounded correctly.
 const exactDigits = 15
 
-func (c *converter) checkedNumberOrNull(start int) (next int) {
+func (c *converter) checkedNumber(dst []byte, start int) (_ []byte, next int) {
 	b, digits, point := c.b, uint64(0), 0
-	for next = start; b[next]-'0' < 10 || b[next] == '.'; next++ {
-		if b[next] == '.' {
+	for next = start; ; next++ {
+		if digit := b[next] - '0'; digit < 10 {
+			digits = 10*digits + uint64(digit)
+		} else if b[next] == '.' {
 			point = next
 		} else {
-			digits = 10*digits + uint64(b[next]-'0')
+			break
 		}
 	}
 	switch {
 	case next == start || next-start > exactDigits || b[next]|0x20 == 'e':
+		c.dst = dst
 		next, _ = c.value(start, 0)
+		return c.dst, next
 	case point == 0:
-		c.dst = c.out.appendUint(c.dst, digits)
-	default:
-		c.it.float(float64(digits) / math.Pow10(next-point-1))
-		c.dst = c.out.appendItem(c.dst, &c.it)
+		return c.out.appendUint(dst, digits), next
 	}
-	return next
+	f := float64(digits) / math.Pow10(next-point-1)
+	return binary.BigEndian.AppendUint64(append(dst, shortFormsOf[c.to].float), math.Float64bits(f)), next
 }

@@ -37,6 +37,8 @@ func scanSamples(t testing.TB, f Format) (samples [][]byte) {
 		string(records(2)), `[]`, `{}`, `{"a":1,"b":{"a":2,"a":[3]},"\u0061":0.1234567890123,"\u0000":123456789012345}`, `[[],{},[{}],{"":[]}]`,
 		"{ \"a\" : [ 1 , -0.5e+10 , 0 , -0 , 1E5, 300, 70000, -5000000000 ] ,\n\t\"b\\n\":\r{ } , \"ü\": [ ] }",
 		`["\u00e4\"\\\/\b","größer 日本語 😀",null,false,true,"\u0000AAEC","` + strings.Repeat("long text ", 8) + `"]`,
+		`[{"k":1,"eight ch":2,"fifteen letters":3,"k":4,"sixteen letters.":5},{"ü":1,"ü":2},{"eight ch1":0,"eight ch1":0},` +
+			`[0,1,2,3,4,5,6,7,8,9,0,1,2,3,4],{"z":1,"z":2}]`,
 		strings.Repeat("[", scan.MaxDepth) + strings.Repeat("]", scan.MaxDepth),
 	} {
 		p, err := Payload{Format: JSON, Args: []byte(text)}.In(f)

@@ -1,10 +1,6 @@
 package wamp
 
-import (
-	"strconv"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/scan"
-)
+import "github.com/wamp-operator/wamp-operator/router/internal/scan"
 
 // decodeCompactJSON reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
 // is most of what a router receives. It reports false for all else, and then leaves m unchanged.
@@ -94,5 +90,3 @@ func appendCompactJSON(dst []byte, m *Message) []byte {
 	}
 	return append(dst, ']')
 }
-
-func appendID(dst []byte, id ID) []byte { return append(strconv.AppendUint(dst, uint64(id), 10), ',') }

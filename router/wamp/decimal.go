@@ -1,0 +1,39 @@
+package wamp
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"strconv"
+)
+
+// appendID writes an id in JSON, and the comma behind it. Most ids are random and have 16 digits, for which
+// strconv takes a twentieth of the time of a small event.
+func appendID(dst []byte, id ID) []byte {
+	const half = 100_000_000
+	switch n := uint64(id); {
+	case n == 0 || n >= half*half:
+		dst = strconv.AppendUint(dst, n, 10)
+	case n < half:
+		dst = appendSignificant(dst, eightDigits(n))
+	default:
+		dst = binary.LittleEndian.AppendUint64(appendSignificant(dst, eightDigits(n/half)), eightDigits(n%half)+'0'*ones)
+	}
+	return append(dst, ',')
+}
+
+// eightDigits returns the decimal digits of n < 10^8, one in each byte, the first in the lowest. Each line halves
+// all groups of digits at once. The factors and shifts divide by 100 and by 10.
+func eightDigits(n uint64) uint64 {
+	fours := n/10_000 | n%10_000<<32
+	upper := fours * 10486 >> 20 & 0x7f_0000007f
+	twos := upper | (fours-100*upper)<<16
+	upper = twos * 103 >> 10 & 0x000f_000f_000f_000f
+	return upper | (twos-10*upper)<<8
+}
+
+// appendSignificant writes the result of eightDigits without its leading zeros.
+func appendSignificant(dst []byte, digits uint64) []byte {
+	zeros := bits.TrailingZeros64(digits) / 8
+	dst = binary.LittleEndian.AppendUint64(dst, (digits+'0'*ones)>>(8*zeros&63))
+	return dst[:len(dst)-zeros]
+}

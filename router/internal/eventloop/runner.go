@@ -43,7 +43,7 @@ func (r *runner) run() {
 				return
 			}
 			now = backlog.Now()
-		case len(r.flushes) > 0:
+		case len(r.flushes) > 0 && !r.mayGather(now):
 			r.flush()
 		case r.polling || r.finished():
 			r.runners--
@@ -89,6 +89,7 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 	r.flushing = via.LeaveLoop(r.flushing)
 	c.park(next)
 	r.mu.Lock()
+	r.stepped(next, len(r.flushes) == 0, now)
 	r.flushes = append(r.flushes, r.flushing...)
 	clear(r.flushing)
 	r.flushing = r.flushing[:0]

@@ -17,7 +17,26 @@ type schedule struct {
 	steps int    // that the turn may still begin
 	began backlog.Moment
 	share time.Duration // of the next turn of busy; 0 after such a turn
+
+	gatherUntil backlog.Moment // see mayGather
 }
+
+// gatherFor is how long the output of a burst waits for the rest of that burst.
+const gatherFor = 150 * time.Microsecond
+
+// stepped records a step that began at now. first is whether no output was waiting before it.
+func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
+	switch {
+	case next != Later:
+		s.gatherUntil = 0
+	case first:
+		s.gatherUntil = now + backlog.Moment(gatherFor)
+	}
+}
+
+// mayGather reports whether output may wait for another turn. It may if all steps since the last write had input
+// left, which they will add to it. A write costs as much as dozens of small messages.
+func (s *schedule) mayGather(now backlog.Moment) bool { return s.busy.n > 0 && now < s.gatherUntil }
 
 func (s *schedule) push(c *Conn, next Next) {
 	if next == Later {

@@ -42,3 +42,29 @@ func TestSchedule(t *testing.T) {
 		}
 	}
 }
+
+func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
+	const late = 1 + backlog.Moment(gatherFor)
+	for _, c := range []struct {
+		what  string
+		steps []Next // each has output
+		now   backlog.Moment
+		want  bool
+	}{
+		{"all steps have input left", []Next{Later, Later}, late - 1, true},
+		{"the first output has waited long enough", []Next{Later, Later}, late, false},
+		{"another client's step came before", []Next{OnInput, Later}, 3, false},
+		{"another client's step came after", []Next{Later, OnInput}, 3, false},
+	} {
+		var s schedule
+		for i, next := range c.steps {
+			s.stepped(next, i == 0, backlog.Moment(1+i))
+		}
+		if s.mayGather(c.now) {
+			t.Errorf("%s: output waits although no step will follow", c.what)
+		}
+		if s.push(&Conn{}, Later); s.mayGather(c.now) != c.want {
+			t.Errorf("%s: output waits is %v", c.what, !c.want)
+		}
+	}
+}

@@ -1,5 +1,4 @@
-# The benchmark against nexus's router and nats-server. It is a Go module of its own, so that the
-# main one does not depend on them.
+# The benchmark against nexus's router and nats-server.
 
 BENCH_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 BENCH_BIN := $(CURDIR)/bin/bench
@@ -7,11 +6,16 @@ BENCH_BIN := $(CURDIR)/bin/bench
 # Flags for the benchmark, for example BENCH='-rounds 5 -only "8x16"'; -help lists them.
 BENCH ?=
 
+# nats-server is built with the modules of its own release, which are newer than the router's.
+NATS_VERSION := v2.15.2
+$(BENCH_BIN)/nats-server: $(BENCH_SRC)/bench.mk
+	@GOBIN=$(BENCH_BIN) go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
+	@touch $@
+
 .PHONY: bench-build
-bench-build:
-	@mkdir -p $(BENCH_BIN)
+bench-build: $(BENCH_BIN)/nats-server
 	@go build -ldflags '$(LDFLAGS)' -o $(BENCH_BIN)/ ./cmd/wamp-router
-	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/... github.com/nats-io/nats-server/v2
+	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/...
 
 .PHONY: bench
 bench: bench-build ## Compare speed with nexus and nats-server, in about 17 minutes (BENCH='-only "1x1" -rounds 5')

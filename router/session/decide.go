@@ -188,10 +188,6 @@ func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string)
 	return cmp.Or(errorURI, wamp.ErrNotAuthorized), text + ": the authorizer failed"
 }
 
-// AuthorizerFailed reports whether the last decision was a refusal for lack of an answer, so that the
-// request may succeed later. Only for the goroutine that reads the connection.
-func (s *Session) AuthorizerFailed() bool { return s.lastAnswer != nil && s.lastAnswer.Err != nil }
-
 // Denied returns the text for an action that is not allowed.
 func (s *Session) Denied(action auth.Action, uri string) string {
 	return fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)

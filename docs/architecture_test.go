@@ -10,21 +10,23 @@ import (
 	"testing"
 )
 
-// Files, methods and types that the architecture page names are in the code.
+// Files, methods and types that the architecture page names are in the code, each method in the file beside its name.
 func TestArchitectureNamesWhatExists(t *testing.T) {
 	page, err := os.ReadFile("architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var files []string
+	contents := map[string]string{}
 	var source strings.Builder
 	for _, dir := range []string{"../api", "../cmd", "../controllers", "../router", "../hack", "../test"} {
 		if err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 			if err != nil || e.IsDir() || !strings.HasSuffix(path, ".go") {
 				return err
 			}
-			files = append(files, strings.TrimPrefix(filepath.ToSlash(path), ".."))
+			file := strings.TrimPrefix(filepath.ToSlash(path), "..")
 			content, err := os.ReadFile(path)
+			files, contents[file] = append(files, file), string(content)
 			source.Write(content)
 			return err
 		}); err != nil {
@@ -56,6 +58,12 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 			continue
 		}
 		named++
+	}
+	for _, m := range regexp.MustCompile("`(\\w+)\\.(\\w+)`(?:\\s+\\(|\\s+in\\s+)`([\\w/]+\\.go)`").FindAllStringSubmatch(string(page), -1) {
+		declared := regexp.MustCompile(`(?m)^func (\(\w+ \*?` + m[1] + `\) )?` + m[2] + `\(`)
+		if !slices.ContainsFunc(files, func(f string) bool { return strings.HasSuffix(f, "/"+m[3]) && declared.MatchString(contents[f]) }) {
+			t.Errorf("%s.%s is not in %s", m[1], m[2], m[3])
+		}
 	}
 	if named < 50 {
 		t.Errorf("only %d names were found on the page", named)

@@ -2,6 +2,7 @@ package control
 
 import (
 	"encoding/binary"
+	"maps"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -106,6 +107,10 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	return e, ok
 }
 
+// fewRegistrations is how many registrations of a session end in a fixed order, so that simulations with small
+// steps are reproducible. Sorting many would take too long for each step.
+const fewRegistrations = 16
+
 // ownKeys returns the keys of a session's records, except for that of the session itself, in the
 // order of CompareKeys. If there are more than one step can handle, it returns a part and reports
 // true. It returns other records than registrations only if all is true.
@@ -114,7 +119,11 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 	if of == nil {
 		return nil, false
 	}
-	for id := range of.registrations {
+	ids := maps.Keys(of.registrations)
+	if len(of.registrations) <= fewRegistrations {
+		ids = slices.Values(slices.Sorted(ids))
+	}
+	for id := range ids {
 		if len(keys) == m.MaxStepSize {
 			return keys, true
 		}

@@ -126,13 +126,14 @@ func (m *Machine) startSwitchover(s Switchover, answer func(Switched)) {
 func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *registry.Entry, outcome Switched) {
 	v := p.Callees()
 	from = v.Active()
-	to = v.Best(func(e *registry.Entry) bool {
+	meant := func(e *registry.Entry) bool {
 		if name == "" {
 			return e != from
 		}
 		n := m.Table.NameOf(e)
 		return name == n.String() || name == n.Instance+"@"+n.AuthID || name == strconv.FormatUint(uint64(e.Session), 10)
-	})
+	}
+	to = v.Best(meant)
 	switch {
 	case v.Invoke != registry.First && v.Invoke != registry.Last:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", p.Key.URI, v.Invoke)
@@ -145,6 +146,8 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", p.Key.URI)
 	case to == nil:
 		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no callee %q", p.Key.URI, name)
+	case name != "" && v.Best(func(e *registry.Entry) bool { return meant(e) && !m.sameInstance(e, to) }) != nil:
+		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", p.Key.URI, name)
 	default:
 		outcome = Switched{From: m.Table.NameOf(from), To: m.Table.NameOf(to), Term: from.Standing().Term}
 		if handicap, why := to.Handicap(); handicap > 0 && to != from {
@@ -152,6 +155,13 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 		}
 	}
 	return from, to, outcome
+}
+
+// sameInstance reports whether two callees have the same instance and principal, or are both unnamed.
+func (m *Machine) sameInstance(a, b *registry.Entry) bool {
+	_, _, x := m.Table.InstanceOf(a.Session)
+	_, _, y := m.Table.InstanceOf(b.Session)
+	return x == y
 }
 
 // addToSwitchover makes an active callee finish. Without failover it becomes a holder by that.

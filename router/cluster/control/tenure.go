@@ -21,7 +21,8 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 		s.Tenure = standing.Tenure{}
 	case s.Phase == standing.Released:
 		successor := c.list.Best(func(e *registry.Entry) bool { return e.Stamp == s.Successor })
-		if successor == nil || m.Now.Sub(c.phaseSince) > OwnerTimeout {
+		// The successor may have held the procedure too briefly for this replica to see it.
+		if successor == nil || c.list.LastReleased() != c.entry || m.Now.Sub(c.phaseSince) > OwnerTimeout {
 			s.Tenure = standing.Tenure{}
 		}
 		m.again(c)
@@ -96,7 +97,9 @@ func (m *Machine) successor(c *callee) (*registry.Entry, standing.Cause) {
 	s, v := &c.next, c.list
 	if o := c.switchover; o != nil {
 		if e := v.Best(func(e *registry.Entry) bool { return e.Session == o.to }); e != nil {
-			return e, standing.Switchover
+			if handicap, _ := e.Handicap(); handicap == 0 {
+				return e, standing.Switchover
+			}
 		}
 		c.switchover = nil
 	}

@@ -25,8 +25,8 @@ type voteRequest struct {
 	Term      uint64
 }
 
-// vote answers a voteRequest, behind all earlier changes of the sender's list. Binding reports that the rules
-// of an exclusive procedure were applied. Ended is the largest term that the sender knows to have ended. A
+// vote answers a voteRequest, behind all earlier changes of the sender's list. Binding reports that the vote
+// counts for the majority of an exclusive procedure. Ended is the largest term that the sender knows to have ended. A
 // vote with only that field follows each greeting, so that terms outlive the members that saw them.
 type vote struct {
 	_                struct{} `cbor:",toarray"`
@@ -42,8 +42,9 @@ func (*vote) kind() MessageKind { return kindVote }
 // ballot has the votes for one term.
 type ballot struct {
 	asked   []registry.Vote // members that were asked and have not refused
-	granted []registry.Vote
+	granted []registry.Vote // including those that are not binding yet
 	binding []registry.Vote // shared with the callee's entry, so it is replaced and not modified
+	since   time.Time       // when the term was chosen
 	askAt   time.Time       // when to ask those again that refused
 	stale   bool            // a member has seen a later term end
 }
@@ -59,7 +60,7 @@ func (m *Machine) needsMajority(v *registry.CalleeList) bool {
 // all members.
 func (m *Machine) claimTerm(c *callee) {
 	m.failover.maxTerm = max(m.failover.maxTerm+1, uint64(m.Now.UnixMicro()))
-	c.next.Phase, c.next.Term, c.ballot = standing.Claiming, m.failover.maxTerm, ballot{}
+	c.next.Phase, c.next.Term, c.ballot = standing.Claiming, m.failover.maxTerm, ballot{since: m.Now}
 }
 
 // noteTerms records that the term of a record changed. Either may be 0.
@@ -70,13 +71,15 @@ func (m *Machine) noteTerms(before, after uint64) {
 	}
 }
 
-// requestVotes asks the reachable members that have not voted, and reports whether there are any.
+// requestVotes asks the reachable members for the votes that a callee lacks. It reports whether one of them may
+// still object.
 func (m *Machine) requestVotes(c *callee) (missing bool) {
 	for _, p := range m.Peers {
-		if !p.Up.Load() || slices.Contains(c.granted, p.vote()) {
+		granted := slices.Contains(c.granted, p.vote())
+		if !p.Up.Load() || granted && (!m.needsMajority(c.list) || slices.Contains(c.binding, p.vote())) {
 			continue
 		}
-		missing = true
+		missing = missing || !granted
 		m.again(c)
 		if !slices.Contains(c.asked, p.vote()) && !m.Now.Before(c.askAt) {
 			c.asked = append(c.asked, p.vote())
@@ -98,7 +101,13 @@ func (m *Machine) countVotes(c *callee) {
 	if (missing || contested || m.relinking(c.list)) && m.Now.Sub(c.phaseSince) < voteWait {
 		return
 	}
-	if !m.needsMajority(c.list) || !contested && m.Table.Backed(c.binding, m.Now) {
+	switch {
+	case !m.needsMajority(c.list):
+		c.next.Phase = standing.Active
+	case contested || m.mayHavePromised() || !m.Table.Backed(c.binding, m.Now):
+	case m.Now.Sub(c.since) >= LeaseExpiry: // a voter may have restarted since, and forgotten a later term
+		m.claimTerm(c)
+	default:
 		c.next.Phase = standing.Active
 	}
 }
@@ -115,13 +124,13 @@ func (m *Machine) renewVotes(c *callee) bool {
 	return true
 }
 
-// contested reports whether this member may have voted for another callee than e.
+// contested reports whether this member lists another callee than e that claims or holds the procedure.
 func (m *Machine) contested(v *registry.CalleeList, e *registry.Entry) bool {
 	if m.Table.Flaw.Is(registry.FlawBlindVote) {
 		return false
 	}
 	strict := m.needsMajority(v)
-	return strict && m.mayHavePromised() || v.Find(func(o *registry.Entry) bool {
+	return v.Find(func(o *registry.Entry) bool {
 		phase := o.Standing().Phase
 		return o != e && (phase == standing.Claiming || phase.Holds()) && (strict || o.Member.Up.Load())
 	}) != nil
@@ -141,7 +150,10 @@ func (m *Machine) claimed(who *registry.Member, r *voteRequest) (*registry.Proce
 func (m *Machine) onVoteRequest(from *Peer, r *voteRequest) {
 	answer := &vote{Request: *r, Ended: m.failover.endedTerm}
 	if p, e := m.claimed(from.Member, r); e != nil {
-		answer.Granted, answer.Binding = !m.contested(p.Callees(), e), m.needsMajority(p.Callees())
+		answer.Granted, answer.Binding = !m.contested(p.Callees(), e), m.needsMajority(p.Callees()) && !m.mayHavePromised()
+		if old := p.Callees().LastReleased(); old != nil {
+			answer.Ended = max(answer.Ended, old.Standing().Term)
+		}
 	}
 	m.FlushOwn()
 	m.sendAfterTransfer(from, answer)
@@ -158,12 +170,14 @@ func (m *Machine) onVote(from *Peer, v *vote) {
 	c.asked = slices.DeleteFunc(c.asked, func(o registry.Vote) bool { return o.Member == from.Member })
 	strict := m.needsMajority(c.list)
 	c.stale = c.stale || strict && v.Ended >= c.next.Term
+	if v.Granted {
+		c.granted = withVote(c.granted, from)
+	}
 	// A holder that has lost its majority may have been replaced, so later votes must not restore its term.
 	if !v.Granted || strict && (!v.Binding || c.next.Phase != standing.Claiming && !m.Table.Backed(c.binding, m.Now)) {
 		c.askAt = m.Now.Add(askPause)
 		return
 	}
-	c.granted = withVote(c.granted, from)
 	if strict {
 		c.binding = withVote(c.binding, from)
 		m.updateRecord(m.Self, &r)

@@ -145,19 +145,31 @@ func (v *CalleeList) Best(which func(*Entry) bool) *Entry {
 	return best
 }
 
+// LastReleased returns the callee with the largest term among those in phase Released, or nil.
+func (v *CalleeList) LastReleased() *Entry {
+	var last *Entry
+	for i := range v.Entries {
+		if e := &v.Entries[i]; e.Standing().Phase == standing.Released && (last == nil || e.Standing().Term > last.Standing().Term) {
+			last = e
+		}
+	}
+	return last
+}
+
 // Predecessor returns the callee that has released the procedure to e, or nil.
 func (v *CalleeList) Predecessor(e *Entry) *Entry {
-	return v.Find(func(o *Entry) bool { return o.Standing().Successor == e.Stamp })
+	if old := v.LastReleased(); old != nil && old.Standing().Successor == e.Stamp {
+		return old
+	}
+	return nil
 }
 
 // Next returns the callee that should claim a procedure without a holder, or nil: the successor of the last
 // holder, else a holder that has only lost its term, else the best one.
 func (v *CalleeList) Next() *Entry {
-	for i := range v.Entries {
-		if successor := v.Entries[i].Standing().Successor; successor != 0 {
-			if e := v.Best(func(e *Entry) bool { return e.Stamp == successor }); e != nil {
-				return e
-			}
+	if old := v.LastReleased(); old != nil {
+		if e := v.Best(func(e *Entry) bool { return e.Stamp == old.Standing().Successor }); e != nil {
+			return e
 		}
 	}
 	if e := v.Best(func(e *Entry) bool {

@@ -14,8 +14,9 @@ import (
 const (
 	// returnWait is how long clients may take to connect again.
 	returnWait = 15 * time.Second
-	// maxIdleRounds is the number of rounds without gain after which rebalancing ends.
-	maxIdleRounds = 5
+	// Rebalancing ends after maxIdleRounds without gain, with at least maxIdleMoves for each router. Fewer clients
+	// can all return to full routers by chance.
+	maxIdleRounds, maxIdleMoves = 5, 20
 )
 
 // spread is the answer of wamp.session.rebalance.
@@ -101,18 +102,18 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (spread, erro
 		return err
 	}
 	fewest := now.total() - now.total()/20 // some clients leave anyway
-	for best, idle := now.excess(), 0; ; idle++ {
+	var before spread
+	for best, idle, moves := now.excess(), 0, 0; ; idle, moves = idle+1, moves+before.Asked {
 		if err := show(now); err != nil || now.excess() == 0 {
 			return err
 		}
 		if now.excess() < best {
-			best, idle = now.excess(), 0
+			best, idle, moves = now.excess(), 0, 0
 		}
-		if idle == maxIdleRounds {
+		if idle >= maxIdleRounds && (before.Asked == 0 || moves >= maxIdleMoves*len(now.Sessions)) {
 			return fmt.Errorf("%d clients could not be moved: they are callees or busy, or return to the same router", now.excess())
 		}
-		before, err := move(rate)
-		if err != nil {
+		if before, err = move(rate); err != nil {
 			return err
 		}
 		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < max(fewest, before.total()-before.Asked/10); waited += time.Second {

@@ -3,6 +3,7 @@ package verbs
 import (
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,19 +11,21 @@ import (
 )
 
 func TestRebalanceRounds(t *testing.T) {
-	const rate = 20
+	random := rand.New(rand.NewPCG(1, 2))
 	for name, c := range map[string]struct {
+		rate     int
 		arrive   func(n int, from string) string // empty for a client that stays away
 		want     string
 		maxMoves int
 	}{
-		"load balancer":  {func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
-		"sticky clients": {func(_ int, from string) string { return from }, "could not be moved", rate * maxIdleRounds},
-		"no reconnect":   {func(int, string) string { return "" }, "did not connect again", rate},
+		"random, slowly": {1, func(int, string) string { return string("abc"[random.IntN(3)]) }, "<nil>", 600},
+		"load balancer":  {20, func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
+		"sticky clients": {20, func(_ int, from string) string { return from }, "could not be moved", 20 * maxIdleRounds},
+		"no reconnect":   {20, func(int, string) string { return "" }, "did not connect again", 20},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sessions, moves, began := map[string]int{"a": 0, "b": 119, "c": 181}, 0, time.Now()
-			err := rebalance(t.Context(), rate, func(limit int) (spread, error) {
+			err := rebalance(t.Context(), c.rate, func(limit int) (spread, error) {
 				s := spread{Sessions: maps.Clone(sessions)}
 				for _, from := range []string{"c", "b"} {
 					for range min(s.Sessions[from]-100, limit-s.Asked) {
@@ -38,7 +41,7 @@ func TestRebalanceRounds(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(err), c.want) || err == nil && sessions["a"] < 90 {
 				t.Errorf("%s: ended at %v with %v, want %s", name, sessions, err, c.want)
 			}
-			if moves > min(c.maxMoves, rate*int(time.Since(began).Seconds())) {
+			if moves > min(c.maxMoves, c.rate*int(time.Since(began).Seconds())) {
 				t.Errorf("%s: %d moves in %v", name, moves, time.Since(began))
 			}
 		})

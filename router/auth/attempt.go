@@ -81,6 +81,9 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 					return id, err
 				}
 			}
+			if r.leavesNameOpen(method, a) {
+				return r.admitNameless(ctx, method, a)
+			}
 			if why := a.missingDetail(method); r.offered[method] && why != "" && !r.looksUpKey(method, a) {
 				missing = why
 				continue

@@ -120,7 +120,7 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	if ticket != nil {
 		details["ticket"] = *ticket
 	}
-	args, kwargs, err := by.call(ctx, a, []any{textOrNull(r.name), a.AuthID, details})
+	args, kwargs, err := by.call(ctx, a, []any{textOrNull(r.name), r.askedName(method, a), details})
 	var no *ProcedureError
 	switch {
 	case errors.Is(err, ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil:
@@ -157,7 +157,7 @@ func refusedBy(no *ProcedureError) error {
 	if no.URI == "" || no.URI == runtimeError {
 		return denied()
 	}
-	refusal := &Refusal{URI: no.URI, Message: "the authenticator refuses", Args: no.Args, Kwargs: no.Kwargs, Denied: true}
+	refusal := &Refusal{URI: no.URI, Message: "the authenticator refuses", Args: no.Args, Kwargs: no.Kwargs, Denied: true, Relayed: true}
 	if len(no.Args) > 0 {
 		refusal.Message = fmt.Sprint(no.Args[0])
 	}

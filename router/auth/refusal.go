@@ -13,6 +13,8 @@ type Refusal struct {
 	// Args and Kwargs are those of the ERROR with which an authenticator refused.
 	Args   []any
 	Kwargs map[string]any
+	// Relayed is set when URI is that of an authenticator's ERROR.
+	Relayed bool
 	// Denied is set when the client or an authenticator is the reason, and not the router.
 	Denied bool
 	// Logged is set when the message helps administrators and has no secret.

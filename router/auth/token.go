@@ -201,6 +201,9 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over 
 	again.Challenge = func(string, map[string]any) (string, map[string]any, error) { return ticket, answer, nil }
 	known := r.principals[a.AuthID]
 	switch {
+	case r.leavesNameOpen(Ticket, a):
+		id, err = r.admitNameless(ctx, Ticket, &again)
+		return id, true, err
 	case a.AuthID == "":
 	case known != nil && known.can(Ticket):
 		id, err = r.prove(Ticket, &again, known)

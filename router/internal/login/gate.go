@@ -66,6 +66,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	ctx := s.JoinContext()
 	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
 	if err != nil {
+		if rules.Crossbar() {
+			err = asCrossbar(err, &hello)
+		}
 		return nil, g.refuse(hello.Realm, err)
 	}
 	if rules.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {

@@ -164,7 +164,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 			t.Errorf("%q subscribes with the role %s: %v", c.authID, c.role, err)
 		}
 	}
-	if _, err := logIn(wamptest.WithTicket("tina", "wrong")); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
+	if _, err := logIn(wamptest.WithTicket("tina", "wrong")); wamptest.URI(err) != wamp.ErrNotAuthorized {
 		t.Errorf("the wrong ticket: %v", err)
 	}
 }

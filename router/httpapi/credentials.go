@@ -6,7 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/url"
-	"strconv"
+	"regexp"
 	"strings"
 	"time"
 
@@ -114,6 +114,9 @@ func (q *request) credentials() (c *Credentials, why string) {
 // signatureParameters are the query parameters of a signed request.
 var signatureParameters = []string{"key", "timestamp", "seq", "nonce", "signature"}
 
+// integer matches seq and nonce. Some senders make the nonce of 128 random bits.
+var integer = regexp.MustCompile(`^[+-]?[0-9]{1,80}$`)
+
 // target returns the line that is signed before the body: the path, and the match of a pattern. It is
 // empty in the form of Crossbar.io, whose body has the URI.
 func (q *request) target(query url.Values) string {
@@ -142,7 +145,7 @@ func signatureOf(query url.Values, target string, now time.Time) (c *Credentials
 		return nil, fmt.Sprintf("the timestamp differs from the time of this router by more than %v", maxClockSkew)
 	}
 	for _, name := range []string{"seq", "nonce"} {
-		if _, err := strconv.ParseInt(query.Get(name), 10, 64); err != nil {
+		if !integer.MatchString(query.Get(name)) {
 			return nil, fmt.Sprintf("the query parameter %s is %.40q: write an integer", name, query.Get(name))
 		}
 	}

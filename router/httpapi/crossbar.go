@@ -48,6 +48,12 @@ func (q *request) crossbarWebhook() bool {
 	return q.isWebhook() && q.r.URL.Query().Get("format") == "crossbar"
 }
 
+// subscribersVerify reports whether the signature of a webhook is for its receivers. Crossbar.io checks only that
+// of GitHub, so its applications check others themselves, from the headers and the text of the body.
+func (q *request) subscribersVerify() bool {
+	return q.crossbarWebhook() && q.r.URL.Query().Get(webhookParameter) == ""
+}
+
 // acceptsText reports whether the request is a webhook whose payload need not be JSON.
 func (q *request) acceptsText() bool {
 	return q.crossbarWebhook() || q.isWebhook() && q.realm.Access.Load().Crossbar()

@@ -35,8 +35,12 @@ var webhookProofs = []struct {
 	{"Webhook-Signature", v1alpha1.SchemeStandardWebhooks, standardProof},
 }
 
-// secretHeaders are not passed on with a webhook.
-var secretHeaders = []string{"Authorization", "Proxy-Authorization", "Cookie", "X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}
+var (
+	// credentialHeaders are never passed on with a webhook.
+	credentialHeaders = []string{"Authorization", "Proxy-Authorization", "Cookie"}
+	// secretHeaders are those and the proofs of senders.
+	secretHeaders = append([]string{"X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}, credentialHeaders...)
+)
 
 // webhookOf returns the credentials of a webhook, or why they are not well-formed.
 func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
@@ -157,10 +161,13 @@ func (q *request) webhook(body []byte) (*input, error) {
 
 // webhookKeywords returns the keyword arguments of a webhook: its headers without credentials.
 func (q *request) webhookKeywords() map[string]any {
-	headers := map[string]any{}
+	headers, withheld := map[string]any{}, secretHeaders
+	if q.subscribersVerify() {
+		withheld = credentialHeaders
+	}
 	for name, values := range q.r.Header {
 		// Proxies copy the query into headers such as X-Original-URI.
-		if value := strings.Join(values, ", "); !slices.Contains(secretHeaders, name) && !strings.Contains(value, tokenParameter+"=") {
+		if value := strings.Join(values, ", "); !slices.Contains(withheld, name) && !strings.Contains(value, tokenParameter+"=") {
 			headers[strings.ToLower(name)] = strings.ToValidUTF8(decodeAttribute(name, value), "?")
 		}
 	}

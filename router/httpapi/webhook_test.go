@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"net/url"
 	"testing"
 	"time"
 )
@@ -39,6 +40,17 @@ func TestWebhookProofs(t *testing.T) {
 		}
 		if _, why := webhookOf(r, "sender", at.Add(time.Hour)); (why != "") != (c.name == "Stripe" || c.name == "Standard Webhooks") {
 			t.Errorf("%s: after an hour: %q", c.name, why)
+		}
+	}
+}
+
+// Crossbar.io reads the nonce as an integer of any size.
+func TestNonceOfSignedRequests(t *testing.T) {
+	at := time.Unix(1614265330, 0).UTC()
+	for nonce, valid := range map[string]bool{"340282366920938463463374607431768211455": true, "-5": true, "1.5": false, "1\n": false, "x": false} {
+		query := url.Values{"key": {"k"}, "timestamp": {at.Format(time.RFC3339)}, "seq": {"1"}, "nonce": {nonce}, "signature": {"AA"}}
+		if _, why := signatureOf(query, "", at); (why == "") != valid {
+			t.Errorf("the nonce %q: %q", nonce, why)
 		}
 	}
 }

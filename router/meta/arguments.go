@@ -93,11 +93,12 @@ func (a *arguments) str(place int, name string, required bool) (s string, ok boo
 	return s, true, nil
 }
 
-// uri returns the URI of a topic or procedure, which is always the first argument.
+// uri returns the URI of a topic or procedure, which is always the first argument. Crossbar.io looks up
+// any text.
 func (a *arguments) uri(name string, match wamp.Match) (string, error) {
 	uri, _, err := a.str(0, name, true)
-	if err != nil {
-		return "", err
+	if err != nil || a.caller.Crossbar() && a.caller.URIFits(uri) == nil {
+		return uri, err
 	}
 	return uri, a.checkURI(name, uri, match)
 }

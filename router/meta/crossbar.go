@@ -88,3 +88,12 @@ func (m *Meta) crossbarSession(a *arguments) (wamp.ID, error) {
 	}
 	return id, nil
 }
+
+// notAMember returns the error URI for a session that is not on a registration or subscription. Crossbar.io has
+// another one if the session exists.
+func (m *Meta) notAMember(id wamp.ID, ofCrossbar string) string {
+	if _, exists := m.realm.Session(id); exists && m.crossbar() {
+		return ofCrossbar
+	}
+	return wamp.ErrNoSuchSession
+}

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,14 +19,18 @@ func (a *arguments) killCommand(place int) (command, error) {
 		o.Reason = session.CloseNormal
 	}
 	if v, ok := a.get(place, "reason"); ok {
-		reason, _ := v.Str()
-		if err := a.checkURI("reason", reason, wamp.Exact); err != nil {
+		reason, isText := v.Str()
+		switch err := a.checkURI("reason", reason, wamp.Exact); {
+		case err == nil:
+			o.Reason = reason
+		case isText && a.caller.Crossbar() && a.caller.URIFits(reason) == nil:
+			o.Message = reason // Crossbar.io ends the session with any text
+		default:
 			return o, err
 		}
-		o.Reason = reason
 	}
-	var err error
-	o.Message, _, err = a.str(after(place), "message", false)
+	message, _, err := a.str(after(place), "message", false)
+	o.Message = cmp.Or(message, o.Message)
 	return o, err
 }
 

@@ -121,7 +121,7 @@ func (m *Meta) removeCallee(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if !slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) || !m.remove(p.Registration, callee, reason) {
-		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
+		return result{}, &cluster.Error{URI: m.notAMember(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
 	}
 	m.awaitRemoval(p.Registration, callee)
 	return result{}, nil

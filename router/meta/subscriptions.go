@@ -107,7 +107,7 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	}
 	o := command{Do: doUnsubscribe, ID: s.ID, Reason: reason}
 	if !slices.Contains(s.Sessions, subscriber) || !m.evictStream(subscriber) && !m.realm.SendToSession(subscriber, o.encode()) {
-		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
+		return result{}, &cluster.Error{URI: m.notAMember(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}
 	return result{}, nil
 }

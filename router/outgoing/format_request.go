@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"mime"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -24,7 +27,10 @@ var (
 )
 
 // requestFormat implements v1alpha1.FormatRequest.
-type requestFormat struct{}
+type requestFormat struct {
+	// crossbar is set for a realm with the dialect Crossbar.
+	crossbar bool
+}
 
 // described is a request as its caller describes it.
 type described struct {
@@ -57,7 +63,10 @@ func (requestFormat) request(t *target, call *message) (*request, error) {
 	return r, err
 }
 
-func (requestFormat) answer(a *attempt, body []byte) answer {
+func (f requestFormat) answer(a *attempt, body []byte) answer {
+	if f.crossbar {
+		body = inUTF8(body, a.header.Get("Content-Type"))
+	}
 	var content any = body
 	if utf8.Valid(body) {
 		content = string(body)
@@ -73,6 +82,27 @@ func (requestFormat) answer(a *attempt, body []byte) answer {
 		return failure(wamp.ErrRuntime, "the response of the HTTP service cannot be encoded: %v", err)
 	}
 	return answer{payload: payload}
+}
+
+// inUTF8 converts a body from its declared character set. Without a known one it returns the body as it is.
+func inUTF8(body []byte, contentType string) []byte {
+	_, parameters, _ := mime.ParseMediaType(contentType)
+	var from *charmap.Charmap
+	switch strings.ToLower(parameters["charset"]) {
+	case "iso-8859-1", "latin1", "latin-1":
+		from = charmap.ISO8859_1
+	case "iso-8859-15":
+		from = charmap.ISO8859_15
+	case "windows-1252":
+		from = charmap.Windows1252
+	default:
+		return body
+	}
+	text, err := from.NewDecoder().Bytes(body)
+	if err != nil {
+		return body
+	}
+	return text
 }
 
 func (d *described) read(p wamp.Payload) error {

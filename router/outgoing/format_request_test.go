@@ -1,6 +1,8 @@
 package outgoing
 
 import (
+	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -31,6 +33,25 @@ func TestDescribedRequests(t *testing.T) {
 		r, err := requestFormat{}.request(to, &message{payload: wamp.Payload{Format: wamp.JSON, Kwargs: []byte(kwargs)}})
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && r.method+" "+r.url != want {
 			t.Errorf("%s: %+v, %v; want %s", kwargs, r, err, want)
+		}
+	}
+}
+
+// RESTCallee of Crossbar.io 26.1 returns text in the declared character set.
+func TestResponseCharset(t *testing.T) {
+	for _, c := range []struct {
+		crossbar          bool
+		contentType, want string
+	}{
+		{true, "text/plain; charset=ISO-8859-1", "ä"},
+		{true, "text/xml; charset=windows-1252", "ä"},
+		{true, "application/octet-stream", "[228]"},
+		{false, "text/plain; charset=ISO-8859-1", "[228]"},
+	} {
+		got := requestFormat{crossbar: c.crossbar}.answer(&attempt{header: http.Header{"Content-Type": {c.contentType}}}, []byte{0xe4})
+		args, _, err := got.payload.Decode()
+		if err != nil || fmt.Sprint(args[0].(map[string]any)["content"]) != c.want {
+			t.Errorf("%+v: %v, %v", c, args, err)
 		}
 	}
 }

@@ -52,16 +52,16 @@ type target struct {
 // service with a problem is left out.
 func Compile(docs *config.Documents) *Plan {
 	p := &Plan{webhooks: map[webhookKey]*webhookSpec{}, services: map[cluster.ProcedureKey]*serviceSpec{}}
-	served := map[string]bool{}
+	served := map[string]*v1alpha1.WampRealm{}
 	for _, realm := range docs.Realms {
-		served[realm.Spec.Realm] = true
+		served[realm.Spec.Realm] = realm
 		for i := range realm.Spec.Webhooks {
 			p.addWebhook(docs, realm, &realm.Spec.Webhooks[i])
 		}
 	}
 	for _, procedure := range docs.Procedures {
-		if procedure.Spec.HTTP != nil && served[procedure.Spec.Realm] {
-			p.addService(docs, procedure.Namespace, &procedure.Spec)
+		if realm := served[procedure.Spec.Realm]; procedure.Spec.HTTP != nil && realm != nil {
+			p.addService(docs, procedure.Namespace, &procedure.Spec, realm.Spec.Dialect)
 		}
 	}
 	return p
@@ -76,14 +76,14 @@ func (p *Plan) addWebhook(docs *config.Documents, realm *v1alpha1.WampRealm, fro
 	p.webhooks[webhookKey{realm.Spec.Realm, from.Name}] = spec
 }
 
-func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alpha1.WampProcedureSpec) {
+func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alpha1.WampProcedureSpec, dialect v1alpha1.Dialect) {
 	spec := &serviceSpec{format: jsonFormat{}, idempotent: from.Idempotent, retries: int(*from.HTTP.Retries), maxResponse: int(*from.HTTP.MaxResponseBytes)}
 	if err := spec.compile(docs, namespace, &from.HTTP.HTTPTarget); err != nil {
 		p.Problems = append(p.Problems, fmt.Sprintf("procedure %s of realm %s cannot call its HTTP service: %v", from.URI, from.Realm, err))
 		return
 	}
 	if from.HTTP.Format == v1alpha1.FormatRequest {
-		spec.format = requestFormat{}
+		spec.format = requestFormat{crossbar: dialect == v1alpha1.DialectCrossbar}
 	}
 	spec.invoke, _ = cluster.ParsePolicy(string(from.Invoke))
 	match, _ := cluster.ParseMatch(string(from.Match))

@@ -178,3 +178,43 @@ func TestCrossbarBridgeBodies(t *testing.T) {
 		t.Errorf("a body that is not UTF-8 gets %d", got.Status)
 	}
 }
+
+func TestCrossbarMetaArguments(t *testing.T) {
+	t.Parallel()
+	dev := suite.Start(t, 1, suite.Documents(t, bridgedRealm))
+	c, victim := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
+	call := func(procedure string, args ...any) *wamptest.Message {
+		return wamptest.Receive(t, c.StartCall("wamp."+procedure, args...))
+	}
+	registration, err := c.Register("app..work", map[string]any{"match": "wildcard"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	subscription := wamptest.Receive(t, c.StartSubscribe("app..news", map[string]any{"match": "wildcard"}, nil)).ID
+	for _, procedure := range []string{"registration.lookup", "registration.match", "subscription.lookup", "subscription.match"} {
+		for _, text := range []string{"a b", "app.", ""} {
+			wantFields(t, call(procedure, text).Args, `[null]`)
+		}
+	}
+	wantFields(t, call("registration.remove_callee", registration, victim.ID).URI, `"wamp.error.no_such_registration"`)
+	wantFields(t, call("subscription.remove_subscriber", subscription, victim.ID).URI, `"wamp.error.no_such_subscription"`)
+	wantFields(t, call("subscription.remove_subscriber", subscription, 12345).URI, `"wamp.error.no_such_session"`)
+	wantFields(t, call("session.kill", victim.ID, "go away").Args, `[null]`)
+	// Crossbar.io sends the sentence as the reason, which is a protocol error.
+	wantFields(t, wamptest.Details(victim.End()), `{"message": "go away"}`)
+}
+
+// Subscribers verify the webhooks that Crossbar.io cannot, and need their signatures for that.
+func TestCrossbarWebhookSignatures(t *testing.T) {
+	t.Parallel()
+	dev := suite.Start(t, 1, suite.Documents(t, bridgedRealm))
+	events, w := suite.Join(t, dev, 0).Listen("app.news", nil), suite.NewWeb(t, dev.Routers[0], "realm1")
+	headers := []string{"X-Gitlab-Token: proof", "Stripe-Signature: proof", "X-Hub-Signature: proof", "Cookie: id=private"}
+	w.Post("publish/app.news?webhook&format=crossbar", "{}", headers...)
+	event := wamptest.Receive(t, events)
+	wantFields(t, event.Args, `[{"headers": {"X-Gitlab-Token": ["proof"], "Stripe-Signature": ["proof"], "X-Hub-Signature": ["proof"]}}]`)
+	w.Post("publish/app.news?webhook", "{}", headers...)
+	if other := wamptest.Receive(t, events); strings.Contains(fmt.Sprint(other.Kwargs), "proof") || strings.Contains(fmt.Sprint(event.Args), "private") {
+		t.Errorf("secrets are passed on: %v, %v", event.Args, other.Kwargs)
+	}
+}

@@ -58,7 +58,7 @@ func newLobby(realms []*Realm) *Realm {
 	if _, dynamic := lobby.authenticators[Cryptosign]; !dynamic {
 		lobby.keyRealms = slices.DeleteFunc(slices.Clone(realms), func(r *Realm) bool { return !r.crossbar || len(r.byKey) == 0 })
 	}
-	lobby.crossbar = lobby.crossbar || len(lobby.authenticators) == 0
+	lobby.crossbar = lobby.crossbar || len(lobby.authenticators) == 0 // only keys are left, which need the dialect
 	return lobby
 }
 

@@ -194,11 +194,14 @@ func (c *call) Answer(a *cluster.Answer) {
 }
 
 // finish sends RESULT or ERROR.
-func (c *call) finish(a *cluster.Answer) {
+func (c *call) finish(a *cluster.Answer) { c.finishAs(a.Error, a) }
+
+// finishAs is finish with the error URI that the client gets. The figures have that of the answer.
+func (c *call) finishAs(uri string, a *cluster.Answer) {
 	cl := c.client
 	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details}
 	if a.Error != "" {
-		m.Type, m.Of, m.URI = wamp.Error, wamp.Call, a.Error
+		m.Type, m.Of, m.URI = wamp.Error, wamp.Call, uri
 	}
 	err := c.send(a.Via, m, a.Payload)
 	switch {

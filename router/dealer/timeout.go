@@ -76,7 +76,7 @@ func (c *call) expire() {
 		if c.extras.declared {
 			text += ", the declared timeout of the procedure"
 		}
-		c.finish(failure(wamp.ErrTimeout, text))
+		c.finishAs(c.client.session.TimeoutURI(), failure(wamp.ErrTimeout, text))
 		c.client.callEnded()
 	}
 	c.extras.mu.Unlock()

@@ -21,12 +21,14 @@ func (cl *Client) TimeoutOf(m *wamp.Message) time.Duration {
 // RefuseCall answers a CALL with an error in place of Call, and counts it.
 func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 	c := call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
+	a := failure(uri, text)
 	switch uri {
 	case wamp.ErrCanceled:
 		c.killed.Store(true)
 		cl.dealer.counts.canceled.Add(1)
 	case wamp.ErrTimeout:
 		cl.dealer.counts.timedOut.Add(1)
+		uri = cl.session.TimeoutURI()
 	}
-	c.finish(failure(uri, text))
+	c.finishAs(uri, a)
 }

@@ -23,6 +23,14 @@ func (s *Session) farewellReason() string {
 	return wamp.CloseGoodbyeAndOut
 }
 
+// TimeoutURI returns the error of a call whose time is over. HTTP requests keep the one for the status 504.
+func (s *Session) TimeoutURI() string {
+	if s.Crossbar() && s.Info().Protocol != transport.HTTP {
+		return wamp.ErrCanceled
+	}
+	return wamp.ErrTimeout
+}
+
 // CrossbarTransport is Transport with the fields of Crossbar.io. The headers become its
 // http_headers_received.
 func (s *Session) CrossbarTransport(headers http.Header) map[string]any {

@@ -218,3 +218,18 @@ func TestCrossbarWebhookSignatures(t *testing.T) {
 		t.Errorf("secrets are passed on: %v, %v", event.Args, other.Kwargs)
 	}
 }
+
+func TestCrossbarTimeout(t *testing.T) {
+	t.Parallel()
+	dev := suite.Start(t, 1, suite.Documents(t, bridgedRealm))
+	c := suite.Join(t, dev, 0)
+	if _, err := suite.Join(t, dev, 0).Register("app.slow", nil, func(*wamptest.Message) {}); err != nil {
+		t.Fatal(err)
+	}
+	_, reply := c.StartOptions("app.slow", map[string]any{"timeout": 1}, nil)
+	if got := suite.NewWeb(t, dev.Routers[0], "realm1").Post("call/app.slow", `{"options": {"timeout": 1}}`); got.Status != http.StatusGatewayTimeout {
+		t.Errorf("an HTTP request gets %d %s", got.Status, got.Text)
+	}
+	_, err := c.Await(reply)
+	wantFields(t, wamptest.URI(err), `"wamp.error.canceled"`)
+}

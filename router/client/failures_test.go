@@ -57,6 +57,10 @@ func TestEndedContextSendsNothing(t *testing.T) {
 	}
 }
 
+type panickingValue struct{}
+
+func (panickingValue) MarshalJSON() ([]byte, error) { panic("expected by the test") }
+
 func TestBadCallFailsAlone(t *testing.T) {
 	t.Parallel()
 	r := start(t, 1).Routers[0]
@@ -73,6 +77,10 @@ func TestBadCallFailsAlone(t *testing.T) {
 			switch how {
 			case "panic":
 				panic("expected by the test")
+			case "nil error":
+				return nil, (*client.Error)(nil)
+			case "panic in the result":
+				return panickingValue{}, nil
 			case "huge result":
 				return huge, nil
 			case "huge error":
@@ -89,7 +97,7 @@ func TestBadCallFailsAlone(t *testing.T) {
 		})
 		for want, calls := range map[string][][]any{
 			wamp.ErrInvalidArgument:     {{}, {nil}, {1}, {"x", client.Kwargs{"N": "one"}}},
-			"wamp.error.runtime_error":  {{"panic"}, {"bad result of a nested call"}},
+			"wamp.error.runtime_error":  {{"panic"}, {"nil error"}, {"panic in the result"}, {"bad result of a nested call"}},
 			wamp.ErrPayloadSizeExceeded: {{"huge result"}},
 			"app.error":                 {{"huge error"}},
 			wamp.ErrTimeout:             {{"slow", client.Options{"timeout": time.Millisecond}}},

@@ -162,16 +162,7 @@ func (i *Invocation) answer(reads bool) {
 	if !reads {
 		_ = s.conn.WaitRoom(context.Background())
 	}
-	err := i.err
-	if err == nil {
-		var what content
-		if what, err = results(i.value); err == nil {
-			err = s.yield(i.id, &what, reads)
-		}
-	}
-	if err != nil {
-		s.fail(i.id, err, canceled)
-	}
+	i.reply(reads, canceled)
 	s.mu.Lock()
 	s.serving.take(i.id)
 	if s.serving.n == 0 && s.idle != nil {
@@ -179,6 +170,27 @@ func (i *Invocation) answer(reads bool) {
 		s.idle = nil
 	}
 	s.mu.Unlock()
+}
+
+// reply sends the result or the error. Encoding them runs methods of the application, which can panic as a
+// handler can: MarshalJSON of a result, or Error of a nil pointer.
+func (i *Invocation) reply(reads bool, canceled error) {
+	defer func() {
+		if value := recover(); value != nil {
+			logPanic(i.Procedure, value)
+			i.s.fail(i.id, errPanic, nil)
+		}
+	}()
+	err := i.err
+	if err == nil {
+		var what content
+		if what, err = results(i.value); err == nil {
+			err = i.s.yield(i.id, &what, reads)
+		}
+	}
+	if err != nil {
+		i.s.fail(i.id, err, canceled)
+	}
 }
 
 // results sorts what a handler returned.

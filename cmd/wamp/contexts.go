@@ -92,12 +92,12 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 func contextCommand(p *chooser) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "context",
-		Short: "List the saved places to connect to, or change them",
-		Long: `Lists the contexts: an address, a realm and a log-in under a name. The current one, which has a
-star, holds where neither --context nor WAMP_CONTEXT names another, and flags go before it.
+		Short: "List or change saved addresses and log-ins",
+		Long: `Lists the contexts: an address, a realm and a log-in under a name. The current one has a star. It
+applies unless --context or WAMP_CONTEXT names another. Flags take precedence over it.
 
-They are in contexts.yaml in the folder wamp of your configuration, or in the file that WAMP_CONFIG
-names.`,
+Contexts are stored in wamp/contexts.yaml in your configuration folder, or in the file that
+WAMP_CONFIG names.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			saved, err := load()
@@ -121,7 +121,7 @@ names.`,
 func setCommand(p *chooser) *cobra.Command {
 	return &cobra.Command{
 		Use:   "set NAME",
-		Short: "Save what the flags say under a name, and make it the current context",
+		Short: "Save the connection flags as a context, and make it the current one",
 		Long: `Saves the address, realm and log-in of the flags. What they leave out stays as it was. Without
 --secret-file the secret is asked for, or read from standard input, and kept in a file that only
 you may read.`,
@@ -203,7 +203,7 @@ func useCommand() *cobra.Command {
 
 func removeCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Forget a context, and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: completeContexts,
+		Use: "remove NAME", Short: "Delete a context and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: completeContexts,
 		RunE: func(_ *cobra.Command, args []string) error {
 			return change(args[0], func(saved *contexts) error {
 				if saved.Current == args[0] {

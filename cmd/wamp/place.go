@@ -20,7 +20,7 @@ type chooser struct {
 }
 
 func (p *chooser) flags(root *cobra.Command) {
-	root.PersistentFlags().StringVar(&p.context, "context", os.Getenv("WAMP_CONTEXT"), "saved place to connect to, see wamp context")
+	root.PersistentFlags().StringVar(&p.context, "context", os.Getenv("WAMP_CONTEXT"), "name of the context to use; see wamp context")
 	if err := root.RegisterFlagCompletionFunc("context", completeContexts); err != nil {
 		panic(err) // the flag has just been added
 	}

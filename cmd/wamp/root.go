@@ -26,8 +26,8 @@ By default it connects to ws://localhost:8080/ws and joins realm1 anonymously. W
 WAMP_REALM change that, and "wamp context set" saves an address and a log-in under a name.
 WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
 
-Exit codes: 1 a callee or the router answered with an error, 2 the command makes no sense, 3 the
-router cannot be reached or does not admit the client, 4 no answer came in time.`,
+Exit codes: 1 a callee or the router answered with an error, 2 invalid command or another error,
+3 the router is unreachable or refuses the client, 4 timeout.`,
 		Example: `  wamp register com.example.add -- jq '.args | add'
   wamp call com.example.add 2 3
   wamp context set shop --address wss://shop.example/ws --realm shop --method ticket --authid alice`,

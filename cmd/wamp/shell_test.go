@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
@@ -55,6 +56,7 @@ func TestCommandLines(t *testing.T) {
 		{line: "call echo 1 --address http://" + host, out: "1"},
 		{line: "sub com.* --count 1 --timeout 50ms", code: 4, stderr: `"com." --match prefix`},
 		{line: "sub com.*.x --count 1 --timeout 50ms", code: 4, stderr: `"com..x" --match wildcard`},
+		{line: "sub t --count 2 --timeout 50ms", code: 4, stderr: "timed out after 50ms with 0 of 2 events"},
 		{line: "sub t --option a=-", code: 2, stderr: "standard input"},
 		{line: "register x -- no-such-program", code: 2, stderr: "no-such-program"},
 		{line: "--version", out: versionString()},
@@ -88,6 +90,23 @@ func TestPublishFromStandardInput(t *testing.T) {
 	_ = feed.Close()
 	if first, second := <-ended, <-ended; first != 0 || second != 0 {
 		t.Errorf("codes %d and %d: %s", first, second, stderr.String())
+	}
+}
+
+// nats pub reads a pipe by itself, so its users expect that here.
+func TestPublishWarnsOfUnreadPipe(t *testing.T) {
+	startEcho(t)
+	in, feed, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = feed.Close()
+	defer func() { _ = in.Close() }()
+	for line, want := range map[string]bool{"pub t": true, "pub t 1": false, "pub t -k a=1": false, "pub t --lines": false} {
+		var stderr output
+		if code := run(strings.Fields(line), in, io.Discard, &stderr); code != 0 || strings.Contains(stderr.String(), "add - or --lines") != want {
+			t.Errorf("wamp %s: code %d, %q", line, code, stderr.String())
+		}
 	}
 }
 

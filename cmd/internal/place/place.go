@@ -48,8 +48,8 @@ func (p *Place) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; may be repeated (default "+DefaultAddress+")")
 	f.StringVar(&p.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
-	f.StringVar(&p.CAFile, "ca-file", "", "certificates of authorities to trust, in place of the system's")
-	f.StringVar(&p.ServerName, "server-name", "", "name that the certificate of the router has, where that is not the one in the address")
+	f.StringVar(&p.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
+	f.StringVar(&p.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
 	f.StringVar(&p.Serialization, "serialization", "", "json, msgpack or cbor (default msgpack)")
 	verbs.CompleteFlag(cmd, "serialization", "json", "msgpack", "cbor")
 	p.LoginFlags(cmd)
@@ -58,9 +58,9 @@ func (p *Place) Flags(cmd *cobra.Command) {
 // LoginFlags adds those that choose who logs in.
 func (p *Place) LoginFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringVar(&p.Method, "method", "", "how to log in: anonymous, ticket, wampcra, scram, cryptosign or tls")
-	f.StringVar(&p.AuthID, "authid", "", "who to log in as")
-	f.StringVar(&p.SecretFile, "secret-file", "", "file with the ticket, secret, password or private key; asked for when absent")
+	f.StringVar(&p.Method, "method", "", "authentication method: anonymous, ticket, wampcra, scram, cryptosign or tls")
+	f.StringVar(&p.AuthID, "authid", "", "identity to log in as")
+	f.StringVar(&p.SecretFile, "secret-file", "", "file with the ticket, secret, password or private key; if unset, the terminal prompts for it")
 	f.StringVar(&p.CertFile, "cert-file", "", "client certificate")
 	f.StringVar(&p.KeyFile, "key-file", "", "private key of the client certificate")
 	verbs.CompleteFlag(cmd, "method", Methods...)

@@ -58,9 +58,9 @@ Start it with --duration 0 before a rolling update to see what clients notice of
 	}
 	f := cmd.Flags()
 	f.IntVar(&b.callers, "callers", 1, "connections that call")
-	f.IntVar(&b.inFlight, "in-flight", 1, "calls that each of them has in flight")
+	f.IntVar(&b.inFlight, "in-flight", 1, "calls in flight for each caller")
 	f.IntVar(&b.callees, "callees", 1, "connections that answer, without PROCEDURE")
-	f.StringVar(&b.uri, "uri", "", "URI that they register, without PROCEDURE (default com.wamp-bench.SESSION)")
+	f.StringVar(&b.uri, "uri", "", "URI that the callees register, without PROCEDURE (default com.wamp-bench.SESSION)")
 	f.IntVar(&b.size, "size", 16, "bytes of the argument, without PROCEDURE")
 	f.DurationVar(&b.duration, "duration", 10*time.Second, "how long to measure; 0: until it is interrupted")
 	f.DurationVar(&b.every, "every", time.Second, "how often to print a line")

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -87,7 +88,7 @@ func (a *arguments) parse(cmd *cobra.Command, texts []string) (*message, error) 
 		for _, pair := range flag.texts {
 			name, text, ok := strings.Cut(pair, "=")
 			if !ok || name == "" {
-				return nil, fmt.Errorf("--%s %q: write NAME=VALUE", flag.name, pair)
+				return nil, fmt.Errorf("--%s %q: must be NAME=VALUE", flag.name, pair)
 			}
 			add(text, func(v any) { flag.into[name] = v })
 		}
@@ -112,7 +113,7 @@ func (a *arguments) bindingOptions(cmd *cobra.Command, uri, match string) (clien
 	case match == "prefix" || match == "wildcard":
 		m.options["match"] = match
 	case match != "exact":
-		return nil, errors.New("--match " + match + ": write exact, prefix or wildcard")
+		return nil, errors.New("--match " + match + ": must be exact, prefix or wildcard")
 	}
 	if at := strings.IndexAny(uri, "*>"); at >= 0 {
 		meant := fmt.Sprintf("%q --match prefix", uri[:at])
@@ -179,6 +180,16 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 			return fmt.Errorf("line %d: %w", n, err)
 		}
 	}
+}
+
+// piped reports whether in is the output of another program.
+func piped(in io.Reader) bool {
+	file, ok := in.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeNamedPipe != 0
 }
 
 // jsonLines reports whether text is several JSON values, one on each line.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,6 +34,9 @@ value on each line is one event for each line.
 			if err != nil {
 				return err
 			}
+			if len(m.args)+len(m.kwargs) == 0 && m.fill == nil && piped(cmd.InOrStdin()) {
+				warn(cmd, "the event has no arguments; add - or --lines to publish standard input")
+			}
 			m.options["acknowledge"] = true
 			c, err := t.quiet(cmd)
 			if err != nil {
@@ -57,6 +61,19 @@ type event struct {
 	Publication uint64 `json:"publication"`
 	content
 }
+
+// missingEventsError means that --timeout ended before --count events had arrived.
+type missingEventsError struct {
+	got   int64
+	want  int
+	after time.Duration
+}
+
+func (e *missingEventsError) Error() string {
+	return fmt.Sprintf("timed out after %s with %d of %d events", e.after, e.got, e.want)
+}
+
+func (e *missingEventsError) Unwrap() error { return context.DeadlineExceeded }
 
 func subscribeCommand(t *tool, name string) *cobra.Command {
 	var with arguments
@@ -86,17 +103,17 @@ and otherwise reports a gap on standard error.`,
 			done := make(chan error, 1)
 			var once sync.Once
 			end := func(err error) { once.Do(func() { done <- err }) }
-			seen := 0
+			var seen atomic.Int64
 			ctx, cancel := t.within(cmd)
 			defer cancel()
 			sub, err := c.Follow(ctx, args[0], func(e *client.Event) {
-				if most > 0 && seen >= most {
+				if most > 0 && seen.Load() >= int64(most) {
 					return
 				}
 				if err := t.event(cmd, e); err != nil {
 					end(err)
 				}
-				if seen++; seen == most {
+				if seen.Add(1) == int64(most) {
 					end(nil)
 				}
 			}, func() { fmt.Fprintln(cmd.ErrOrStderr(), "gap: events may be missing") }, asked)
@@ -110,7 +127,7 @@ and otherwise reports a gap on standard error.`,
 			}
 			select {
 			case <-late:
-				return context.DeadlineExceeded
+				return &missingEventsError{got: seen.Load(), want: most, after: t.timeout}
 			case err := <-done:
 				return err
 			case <-sub.Done():
@@ -122,7 +139,7 @@ and otherwise reports a gap on standard error.`,
 	}
 	matchFlag(cmd, &match)
 	with.optionFlag(cmd)
-	cmd.Flags().IntVar(&most, "count", 0, "end after so many events")
+	cmd.Flags().IntVar(&most, "count", 0, "exit after this many events")
 	t.timeoutFlag(cmd)
 	cmd.Flag("timeout").Usage = "how long to wait for the subscription and, if given with --count, for the events"
 	return cmd

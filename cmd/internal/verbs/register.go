@@ -54,21 +54,19 @@ func registerCommand(t *tool, name string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "register PROCEDURE [-- PROGRAM ARGUMENT…]",
 		Short: "Answer the calls of a procedure: with a fixed value, or by running a program",
-		Long: `Registers a procedure and answers its calls, until it is interrupted. Then it answers those
-that have come, and ends; a second interrupt cancels them. When the connection is lost it
-connects and registers again.
+		Long: `Registers a procedure and answers its calls until it is interrupted. It then finishes the running
+calls and exits; a second interrupt cancels them. It reconnects when the connection is lost.
 
 A program gets {"procedure": …, "args": […], "kwargs": {…}} on its standard input, and what it
-prints is the result: a JSON value where it can be read as one, else text. Nothing of a call is on
-its command line. When it fails the call ends in wamp.error.runtime_error, with the end of what it
-wrote to standard error.`,
+prints is the result: a JSON value if it is valid JSON, else text. No part of a call is put on its
+command line. If it fails, the caller gets wamp.error.runtime_error with the end of its standard error.`,
 		Example: `  ` + name + ` register com.example.add -- jq '.args | add'
   ` + name + ` register com.example.open --value true
   ` + name + ` register com.example.echo --echo --invoke roundrobin`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			dash := cmd.ArgsLenAtDash() - t.behind
 			if len(args) == 0 || dash == 0 || dash < 0 && len(args) > 1 || dash > 1 {
-				return errors.New("write one procedure, and a program behind --")
+				return errors.New("expected one procedure, optionally followed by -- PROGRAM")
 			}
 			ways := 0
 			for _, chosen := range []bool{len(args) > 1, len(values) > 0, a.echo} {
@@ -107,10 +105,10 @@ wrote to standard error.`,
 	f := cmd.Flags()
 	f.StringArrayVar(&values, "value", nil, "answer with this value; may be repeated for several results")
 	f.BoolVar(&a.echo, "echo", false, "answer with the arguments of the call")
-	f.StringVar(&invoke, "invoke", "", "who gets the calls when there are several callees: single, roundrobin, random, first or last")
+	f.StringVar(&invoke, "invoke", "", "invocation policy: single, roundrobin, random, first or last")
 	CompleteFlag(cmd, "invoke", "single", "roundrobin", "random", "first", "last")
-	f.IntVar(&parallel, "parallel", runtime.NumCPU(), "run so many programs at once; further calls wait")
-	f.IntVar(&a.most, "count", 0, "end after so many calls")
+	f.IntVar(&parallel, "parallel", runtime.NumCPU(), "maximum number of programs that run at once; further calls wait")
+	f.IntVar(&a.most, "count", 0, "exit after this many calls")
 	f.BoolVarP(&a.quiet, "quiet", "q", false, "print no line for each call")
 	f.StringVar(&t.instance, "instance", "", "name of this callee, for switchover and spec.failover of a WampProcedure")
 	t.timeoutFlag(cmd)

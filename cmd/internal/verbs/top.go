@@ -51,9 +51,8 @@ func topCommand(t *tool, name string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top",
 		Short: "Watch a realm: its sessions, the busiest topics, procedures and their callees",
-		Long: `Shows how many sessions there are, how fast the router answers, the topics with the most events a
-second, and the procedures with the fewest callees, again and again. It subscribes to all topics for
-that: each event of the realm comes to this machine.`,
+		Long: `Shows the number of sessions, the router's response time, the busiest topics and the procedures with
+the fewest callees. It subscribes to all topics, so every event of the realm is sent to this machine.`,
 		Example: `  ` + name + ` top
   ` + name + ` top --count 1 -o json`,
 		Args: cobra.NoArgs,
@@ -96,8 +95,8 @@ that: each event of the realm comes to this machine.`,
 			return nil
 		},
 	}
-	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "how often to look")
-	cmd.Flags().IntVar(&looks, "count", 0, "end after so many looks")
+	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "refresh interval")
+	cmd.Flags().IntVar(&looks, "count", 0, "exit after this many refreshes")
 	t.timeoutFlag(cmd)
 	return cmd
 }

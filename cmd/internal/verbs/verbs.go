@@ -89,7 +89,7 @@ func (t *tool) commands(name string) []*cobra.Command {
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if t.output != "text" && t.output != "json" {
-				return fmt.Errorf("-o %q: write text or json", t.output)
+				return fmt.Errorf("-o %q: must be text or json", t.output)
 			}
 			return check(cmd, args)
 		}
@@ -212,8 +212,8 @@ func ExitCode(err error) int {
 
 // Explained returns the text of an error for people.
 func Explained(err error) string {
-	if ExitCode(err) == Late {
-		return "no answer came in time: --timeout sets how long to wait"
+	if ExitCode(err) == Late && !errors.As(err, new(*missingEventsError)) {
+		return "timed out waiting for an answer; see --timeout"
 	}
 	return clean(err.Error())
 }

@@ -30,10 +30,6 @@ class Session(ApplicationSession):
     def onJoin(self, details):
         self.joined.set_result(None)
 
-    def onLeave(self, details):
-        log("session ended:", details.reason, details.message or "")
-        return super().onLeave(details)
-
 
 async def run_session(main, stopping):
     session = Session()

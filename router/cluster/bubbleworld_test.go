@@ -148,7 +148,7 @@ func (b *bubble) live() []*bubbleNode {
 	return slices.DeleteFunc(slices.Clone(b.nodes), func(n *bubbleNode) bool { return n.dead })
 }
 
-// kill ends a replica without a word. Of a dark one the network tells nothing either.
+// kill stops a replica abruptly. If dark, peers get no reset.
 func (b *bubble) kill(n *bubbleNode, dark bool) {
 	b.load.crash(n)
 	n.host.Kill(dark)

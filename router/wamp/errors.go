@@ -27,4 +27,4 @@ func (e *DecodeError) Error() string {
 
 // ErrUnrepresentable is wrapped by every error of In: the value is not well-formed. Values from
 // Decode always are.
-var ErrUnrepresentable = errors.New("value has no equal in the other serialization")
+var ErrUnrepresentable = errors.New("value cannot be represented in the other serialization")

@@ -45,7 +45,7 @@ func Convert(in Input) (*Result, error) {
 	}
 	router, convert := recognize(root)
 	if convert == nil {
-		return nil, fmt.Errorf("%s: this is no configuration that can be converted: expected config.json or config.yaml of Crossbar.io (with workers), nexus.json (with router.realms), or security_config.json of Bondy (a list of realms)", in.Name)
+		return nil, fmt.Errorf("%s: unrecognized configuration format: expected config.json or config.yaml of Crossbar.io (with workers), nexus.json (with router.realms), or security_config.json of Bondy (a list of realms)", in.Name)
 	}
 	if in.LookupEnv == nil {
 		in.LookupEnv = func(string) (string, bool) { return "", false }

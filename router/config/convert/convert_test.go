@@ -210,7 +210,7 @@ func TestErrors(t *testing.T) {
 		{"{\"workers\": [\n\"hunter2\" 1]}", "config.json:2: this is not JSON"},
 		{"workers: *hunter2", "write values that begin with '*' in quotes"},
 		{"caf\xe9: 1", "line 1 is not UTF-8"},
-		{`{"a": 1}`, "no configuration that can be converted"},
+		{`{"a": 1}`, "unrecognized configuration format"},
 		{`{"workers": [{"type": "container"}]}`, "no worker of type router"},
 		{"{\"workers\": [{\"type\": \"router\",\n \"realms\": {\"hunter2\": {}}}]}", "config.json:2: workers[0].realms has to be a list"},
 		{`{"workers": [{"type": "router", "realms": [{"roles": []}]}]}`, "workers[0].realms[0] has no name"},

@@ -1,7 +1,7 @@
 {{- if (.Values.scaler).enabled }}
 {{- $name := include "wamp-operator.name" . }}
 {{- if and .Values.scaler.clientCertificates (not .Values.scaler.tlsSecret) }}
-{{- fail "scaler.clientCertificates needs scaler.tlsSecret: a client shows its certificate over TLS alone" }}
+{{- fail "scaler.clientCertificates needs scaler.tlsSecret: client certificates require TLS" }}
 {{- end }}
 # Without a selector: the replica of the operator that leads writes the EndpointSlice, with itself in it.
 apiVersion: v1

@@ -49,6 +49,8 @@ type waitingRoom struct {
 	lines   map[wamp.ID]*line
 	touched []*line
 	chains  map[chainKey]waiting.Chain[*routing]
+	// gathered is the latest line.gathered that needed a search. It saves the next line of that pattern one.
+	gathered *registry.CalleeList
 }
 
 // line contains the waiting calls of a procedure, or those of a URI without callees.
@@ -66,6 +68,7 @@ type line struct {
 	reach   uint64
 	served  time.Time // since when a callee can be reached; zero if none can
 
+	gathered   *registry.CalleeList // see gather
 	tickets    []*ticket
 	recall     *recall
 	notOwner   *registry.Member // has answered that it does not act as the owner
@@ -161,7 +164,7 @@ func (x *calls) othersWait(r *routing) bool {
 		return false
 	}
 	_, ok := x.lines.byID.Get(r.procedure)
-	return ok
+	return ok || r.order != nil && r.order.waiting.Load() > 0 // see line.gather
 }
 
 // wait puts a call into its line. If there is no memory for it, it returns what to wait for. That is
@@ -186,6 +189,9 @@ func (w *waitingRoom) enter(r *routing) {
 	}
 	r.place.Value, r.place.Size = r, r.size()
 	r.order, r.number, r.behind, r.role, r.lacks = r.place.order, 0, "", nil, nil
+	if r.order != nil {
+		r.order.waiting.Add(1)
+	}
 	if held := w.lines[registry.RegistrationID(r.realm, registry.Exact, r.uri)]; held != nil {
 		held.touch() // its calls may have to move to a pattern first
 	}
@@ -219,6 +225,9 @@ func (w *waitingRoom) keep(r *routing) Waiter {
 func (w *waitingRoom) leave(r *routing) {
 	at := r.place
 	w.chain(r, nil)
+	if at.order != nil {
+		at.order.waiting.Add(-1)
+	}
 	at.line.Remove(&at.Call, w.now)
 	if at.line.Empty() || at.line.Len(waiting.ForCallee) > 0 {
 		at.line.touch()
@@ -290,6 +299,9 @@ func (w *waitingRoom) advance() {
 			l.lookAfter(lookInterval)
 			continue
 		}
+		if l.gather() {
+			continue
+		}
 		l.sort()
 		l.useTickets()
 		switch {
@@ -302,6 +314,25 @@ func (w *waitingRoom) advance() {
 			w.x.lines.n.Add(-1)
 		}
 	}
+}
+
+// gather reports whether the line of a pattern has to advance behind other lines, and schedules that.
+// Without callees, each URI of a pattern has its own line. All of them have to hand over their calls before
+// the first is sent.
+func (l *line) gather() bool {
+	w := l.room
+	known := l.gathered == l.callees || w.gathered == l.callees
+	if l.gathered = l.callees; known || l.p == nil || l.key.Match == registry.Exact {
+		return false
+	}
+	w.gathered = l.callees
+	for _, held := range w.lines {
+		if held.p == nil && held.key.Match == registry.Exact && pattern.Matches(l.key.Match, l.key.URI, held.key.URI) {
+			held.touch()
+		}
+	}
+	l.touch()
+	return true
 }
 
 // look resets the lanes if the choice of callees may have changed.

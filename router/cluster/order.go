@@ -25,6 +25,7 @@ import (
 // Order preserves the order of the calls of one session. The zero value is ready to use.
 type Order struct {
 	chained atomic.Int32 // number of its calls in chains; see chains.go
+	waiting atomic.Int32 // number of its calls in lines
 	remote  atomic.Bool  // a call was sent to another replica
 
 	mu         sync.Mutex

@@ -396,3 +396,21 @@ func TestBacklogDoesNotTravelToEachNewCallee(t *testing.T) {
 		}
 	})
 }
+
+func TestHeldCallsOfAPatternKeepTheirOrder(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Procedure("a.item", "match: prefix, invoke: single, hold: 5s")
+	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		const calls = 60
+		caller, w := c.Join(0), &lineWorker{Client: c.Join(1)}
+		for i := range calls {
+			caller.StartCall(fmt.Sprint("a.item.", i%7), i)
+		}
+		time.Sleep(time.Second)
+		if _, err := w.Register("a.item", map[string]any{"match": "prefix"}, func(m *wamptest.Message) { w.invoked(m, 0) }); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		w.gotInOrder(t, calls)
+	})
+}

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
@@ -17,12 +19,17 @@ const (
 	barrierFlag = 1 << 62
 	// relayFlag also delays it until the calls that the receiver has passed on have arrived.
 	relayFlag = 1 << 61
+	// subscribedFlag also delays it until the receiver has answered the SUBSCRIBEs so far. The events of a
+	// subscription wait for that answer, and later events of other subscriptions pass them.
+	subscribedFlag = 1 << 60
 	// barrierWait is how long a replica may take to answer.
 	barrierWait = time.Second
 )
 
 // barriers are those that this replica waits for.
 type barriers struct {
+	subscribing atomic.Int64 // subscriptions here that are not confirmed yet
+
 	mu      sync.Mutex
 	last    uint64
 	pending fences
@@ -50,19 +57,35 @@ func (r *Realm) AfterMetaEvents(topic string, done func()) {
 	})
 }
 
-// AwaitDelivery waits until what this replica has sent so far has arrived at the replicas with
+// AwaitDelivery waits until what this replica has sent so far was delivered at the replicas with
 // subscribers of a topic. With calls, that includes calls on their way through another replica.
 func (r *Realm) AwaitDelivery(topic string, calls bool) {
-	n, done := r.node, make(chan struct{})
-	to, flags := n.table.Topics.Receivers(r.name, topic), uint64(0)
+	n := r.node
+	to, flags := n.table.Topics.Receivers(r.name, topic), uint64(subscribedFlag)
 	if calls {
-		to, flags = n.table.AllMembers(), relayFlag
+		to, flags = n.table.AllMembers(), subscribedFlag|relayFlag
 	}
-	n.barrier(to, flags, func() { close(done) })
-	select {
-	case <-done:
-	case <-n.ctx.Done():
+	there, here := make(chan struct{}), make(chan struct{})
+	n.barrier(to, flags, func() { close(there) })
+	n.afterSubscribed(func() { close(here) })
+	ctx, cancel := context.WithTimeout(n.ctx, barrierWait)
+	defer cancel()
+	for _, done := range []chan struct{}{there, here} {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
 	}
+}
+
+// afterSubscribed calls done when the subscriptions that are being announced now are confirmed. It does
+// not block.
+func (n *Node) afterSubscribed(done func()) {
+	if n.barriers.subscribing.Load() == 0 {
+		done()
+		return
+	}
+	go n.intake.add(n.ctx, request{do: func(m *control.Machine) { m.Confirm(done) }})
 }
 
 func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {
@@ -102,6 +125,9 @@ func isBarrier(f *frame) bool {
 func (n *Node) onBarrier(from *registry.Member, f *frame) {
 	b, number := &n.barriers, f.call
 	answer := func() { sendTo(from, &frame{kind: frameFenced, call: number}) }
+	if send := answer; number&subscribedFlag != 0 {
+		answer = func() { n.afterSubscribed(send) }
+	}
 	switch {
 	case f.kind == frameFenced:
 		b.mu.Lock()

@@ -10,12 +10,16 @@ import (
 // forwards events here. Like Register, it blocks while too many requests are waiting.
 func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
 	id := registry.SubscriptionID(r.name, s.Match, s.Topic)
+	r.node.barriers.subscribing.Add(1)
 	r.node.intake.add(r.node.ctx, request{s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
 		if _, ok := m.OwnRecord(k); !ok {
 			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro())}, nil)
 		}
-		m.Confirm(func() { done(id) })
+		m.Confirm(func() {
+			done(id)
+			r.node.barriers.subscribing.Add(-1)
+		})
 	}})
 }
 

@@ -255,3 +255,28 @@ func TestMessagesArriveBetweenJoinAndLeave(t *testing.T) {
 		}
 	})
 }
+
+// The events of a subscription are kept until its SUBSCRIBED, which waits for a paused replica here.
+func TestOnLeaveStaysBehindEventsThatWaitForSubscribed(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		service, seen := c.Join(0), make(chan string, 10)
+		if _, err := service.Subscribe("wamp.session.on_leave", func(*wamptest.Message) { seen <- "on_leave" }); err != nil {
+			t.Fatal(err)
+		}
+		for replica := range 2 {
+			leaver, topic := c.Join(replica), fmt.Sprint("a.last", replica)
+			c.Settle()
+			c.Pause(2)
+			time.AfterFunc(300*time.Millisecond, func() { c.Resume(2) })
+			go func() { _, _ = service.Subscribe(topic, func(*wamptest.Message) { seen <- "event" }) }()
+			time.Sleep(50 * time.Millisecond)
+			_ = leaver.Tell(topic)
+			_ = leaver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
+			c.Eventually("both events arrive", func() bool { return len(seen) == 2 })
+			if first, second := <-seen, <-seen; first != "event" {
+				t.Errorf("from replica %d: %s arrived before %s", replica, first, second)
+			}
+		}
+	})
+}

@@ -12,6 +12,8 @@ const (
 	// Outcomes beside the errors of the router.
 	succeeded = "ok"
 	failed    = "app.error"
+	// declined is the answer of a callee that leaves the call to another.
+	declined = "declined"
 
 	pieceEvery = 50 * ms
 )
@@ -41,6 +43,9 @@ type invocation struct {
 
 // ended returns when the caller stopped waiting.
 func (c *call) ended() time.Duration { return min(c.life.to, c.from.life.to) }
+
+// wasDeclined reports whether a callee has declined the call.
+func (c *call) wasDeclined() bool { return c.declines > 0 && len(c.invocations) > 0 }
 
 func (c *call) String() string {
 	text := fmt.Sprintf("call %d of %v to %s, sent %v", c.id, c.from, c.procedure.uri, c.life.from)
@@ -73,7 +78,7 @@ func (s *session) call(j *job, then func()) {
 	r := s.run
 	c := &call{job: j, id: len(r.calls), from: s, life: span{r.now(), forever}, canceled: forever}
 	r.calls, r.lastEvent = append(r.calls, c), r.now()
-	m := &wamp.Message{Type: wamp.Call, URI: j.procedure.uri, Dict: s.dict(j.options()), Payload: s.payload(uint64(c.id), 0, j.size)}
+	m := &wamp.Message{Type: wamp.Call, URI: j.uri(), Dict: s.dict(j.options()), Payload: s.payload(uint64(c.id), 0, j.size)}
 	s.ask(m, func(m *wamp.Message, args []any) {
 		if c.receive(m, args); c.outcome != "" && then != nil {
 			then()
@@ -83,7 +88,7 @@ func (s *session) call(j *job, then func()) {
 	for piece := 1; piece <= j.pieces; piece++ {
 		r.after(time.Duration(piece)*pieceEvery, func() {
 			s.send(&wamp.Message{
-				Type: wamp.Call, Request: request, URI: j.procedure.uri,
+				Type: wamp.Call, Request: request, URI: j.uri(),
 				Dict: s.dict(map[string]any{"progress": piece < j.pieces}), Payload: s.payload(uint64(c.id), piece, j.size),
 			})
 		})
@@ -140,6 +145,7 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 			return
 		}
 		inv = &invocation{registration: reg, call: c, request: m.Request, life: span{r.now(), forever}}
+		inv.checkDetails(m.Dict)
 		inv.begin()
 	}
 	more, _ := m.Dict.Bool("progress")
@@ -148,6 +154,16 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 	}
 	if inv.pieces++; !more {
 		inv.work()
+	}
+}
+
+func (inv *invocation) checkDetails(details wamp.Dict) {
+	c, r := inv.call, inv.callee.run
+	if uri, _ := details.Str("procedure"); c.procedure.prefix && uri != c.uri() {
+		r.failf("details", "the procedure is %q: %v", uri, c)
+	}
+	if caller, _ := details.Uint("caller"); c.procedure.discloses && wamp.ID(caller) != c.from.id {
+		r.failf("details", "the caller is %d: %v", caller, c)
 	}
 }
 
@@ -169,6 +185,12 @@ func (inv *invocation) begin() {
 
 func (inv *invocation) work() {
 	s, c := inv.callee, inv.call
+	if len(c.invocations) <= c.declines {
+		inv.end()
+		inv.answer = declined
+		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: wamp.ErrUnavailable})
+		return
+	}
 	if c.stream > 0 {
 		inv.progress()
 	}

@@ -50,6 +50,7 @@ func generate(seed uint64) *plan {
 	if g.oneIn(2) {
 		g.misbehave()
 	}
+	g.vary()
 	return g.plan
 }
 
@@ -107,6 +108,22 @@ func (g *generator) job(caller *program, p *procedure, at, work time.Duration) *
 	}
 	g.jobs = append(g.jobs, j)
 	return j
+}
+
+// vary adds the options that no workload depends on.
+func (g *generator) vary() {
+	declining := map[*procedure]bool{}
+	for _, p := range g.procedures {
+		p.uri += "x" // no URI is a prefix of another
+		p.prefix, p.discloses = g.oneIn(4), g.oneIn(3)
+		p.failover = (p.invoke == "first" || p.invoke == "single") && g.oneIn(2)
+		declining[p] = !p.outliers && g.oneIn(4)
+	}
+	for _, j := range g.jobs {
+		if declining[j.procedure] && j.pieces == 0 && g.oneIn(8) {
+			j.declines = pick(g, 1, 1, 2)
+		}
+	}
 }
 
 // misbehave makes services leave, stall, register late and unregister.

@@ -55,10 +55,21 @@ func (r *run) checkOutcome(c *call) {
 		explained = r.withoutCallee(c) > c.procedure.hold
 	case wamp.ErrUnavailable:
 		explained = r.sentAway(c)
+	case wamp.ErrNoAvailableCallee:
+		explained = c.wasDeclined() && (c.procedure.failover || !r.hasOtherCallee(c))
 	}
 	if !explained {
 		r.failf(rule, "%v", c)
 	}
+}
+
+// hasOtherCallee reports whether a callee that never got a call could be reached when the call ended.
+func (r *run) hasOtherCallee(c *call) bool {
+	when := around(c.life.to, slack)
+	return !r.delayed(when, c.from) && slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
+		return reg.life.from < when.from && reg.life.to > when.to &&
+			!slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.registration == reg })
+	})
 }
 
 // sentAway reports whether a call was not executed because a drain was about to end its session.
@@ -148,7 +159,7 @@ func (r *run) checkPromptness(c *call) {
 func (r *run) checkInvocations(c *call) {
 	for i, inv := range c.invocations {
 		lost := inv.callee.left || inv.callee.expired || r.broken(c.life)
-		if i < len(c.invocations)-1 && (!c.procedure.idempotent || !lost) {
+		if i < len(c.invocations)-1 && inv.answer != declined && (!c.procedure.idempotent || !lost) {
 			r.failf("twice", "%v", c)
 		}
 		skipped := c.mode == "skip" && c.canceled != forever
@@ -171,7 +182,7 @@ func (r *run) checkOrder() {
 		switch {
 		case later == nil || later.id <= c.id:
 			latest[between] = c
-		case c.procedure.idempotent && r.mayBeLost(c):
+		case c.procedure.idempotent && r.mayBeLost(c), c.wasDeclined() && inv != c.invocations[0]: // it is sent again
 		case c.procedure.selection == "Key" && c.key != later.key: // a key that waits holds up no other
 		case c.procedure.shared() && len(c.procedure.callees) > 1 && r.crossed(c, later):
 		case !r.during(span{c.life.from, inv.life.from}, pause, split):
@@ -207,10 +218,10 @@ func (r *run) checkSelection() {
 			if c.procedure != p {
 				continue
 			}
-			if len(c.invocations) == 0 || c.size > 10_000 {
+			if len(c.invocations) == 0 || c.size > 10_000 || c.declines > 0 {
 				exact = false // it may have used a turn, or passed over a full connection
 			}
-			for _, inv := range c.invocations {
+			for _, inv := range c.invocations[:min(1, len(c.invocations))] {
 				at := slices.Index(callees, inv.registration)
 				if p.invoke == "first" && at != 0 || p.invoke == "last" && at != len(callees)-1 {
 					r.failf("policy", "%v", c)

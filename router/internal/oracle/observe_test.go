@@ -128,7 +128,7 @@ func (r *run) waitingCalls(p *procedure, when span) (least, most int) {
 			continue
 		}
 		waited := span{c.life.from, c.ended()}
-		if len(c.invocations) > 0 && (!p.idempotent || p.stable()) {
+		if len(c.invocations) > 0 && c.declines == 0 && (!p.idempotent || p.stable()) {
 			waited.to = c.invocations[0].life.from
 		}
 		if waited.overlaps(when) {

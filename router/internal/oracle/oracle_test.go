@@ -56,7 +56,7 @@ func (r *run) compare(oracle *run) {
 		}
 		if c.outcome != want.outcome {
 			r.failf("differs", "%v; on one replica: %v", c, want)
-		} else if p := c.procedure; c.outcome == succeeded && c.caller != nil && (!p.shared() || len(p.callees) == 1) {
+		} else if p := c.procedure; c.outcome == succeeded && c.caller != nil && c.declines == 0 && (!p.shared() || len(p.callees) == 1) {
 			compared[c.job] = true
 		}
 	}

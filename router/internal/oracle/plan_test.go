@@ -60,6 +60,9 @@ type procedure struct {
 	idempotent, outliers   bool
 	localRotation          bool
 	keyWaits               bool
+	prefix                 bool // it is a pattern, and calls use several URIs
+	discloses              bool // its callees ask for the caller
+	failover               bool
 	callees                []*program
 }
 
@@ -80,6 +83,8 @@ type job struct {
 	stream int  // size of the progressive results during the work; 0 is none
 	nested *job // called after the work, and awaited
 	fails  bool
+	// declines is how many callees answer wamp.error.unavailable before one accepts it.
+	declines int
 }
 
 type faultKind string
@@ -118,6 +123,13 @@ func (j *job) deadline() time.Duration {
 	return min(orForever(j.timeout), orForever(j.procedure.timeout))
 }
 
+func (j *job) uri() string {
+	if j.procedure.prefix {
+		return fmt.Sprintf("%s.%d", j.procedure.uri, j.number%3)
+	}
+	return j.procedure.uri
+}
+
 func orForever(d time.Duration) time.Duration {
 	if d == 0 {
 		return forever
@@ -143,6 +155,8 @@ func (p *procedure) fields() string {
 	add(p.idempotent, "idempotent: true")
 	add(p.outliers, "outlierDetection: {}")
 	add(p.localRotation, "rotation: Replica")
+	add(p.prefix, "match: prefix")
+	add(p.failover, "failover: {}")
 	return strings.Join(fields, ", ")
 }
 

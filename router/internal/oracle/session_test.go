@@ -190,6 +190,12 @@ func (s *session) register(o offer) {
 		return
 	}
 	options := map[string]any{"invoke": p.invoke}
+	if p.prefix {
+		options["match"] = "prefix"
+	}
+	if p.discloses {
+		options["disclose_caller"] = true
+	}
 	if p.calleeLimits && p.concurrency > 0 {
 		options["concurrency"] = p.concurrency
 	}

@@ -155,6 +155,7 @@ type Call struct {
 	Order *Order
 
 	since     time.Time // when it first had to wait for memory
+	absent    time.Time // since when that wait has found no callee; zero while there is one
 	described bool
 }
 

@@ -175,9 +175,7 @@ func (r *Realm) Call(c *Call) Waiter {
 	}
 	waited, room := now.Sub(c.since), route.lacks
 	if room == nil {
-		if waited > 0 && x.resolve(&route) == nil {
-			route.held = waited
-		}
+		route.held = c.noteAbsence(x.resolve(&route) == nil, now)
 		room = x.wait(route)
 	}
 	if room != nil && waited > routeWait+time.Second { // the dealer ends the wait before, and names the limit
@@ -185,6 +183,18 @@ func (r *Realm) Call(c *Call) Waiter {
 		return nil
 	}
 	return room
+}
+
+// noteAbsence returns for how long a call that waits for memory has had no callee.
+func (c *Call) noteAbsence(absent bool, now time.Time) time.Duration {
+	if !absent {
+		c.absent = time.Time{}
+		return 0
+	}
+	if c.absent.IsZero() {
+		c.absent = now
+	}
+	return now.Sub(c.absent)
 }
 
 func (r *Realm) routing(c *Call) routing {

@@ -1,6 +1,7 @@
 package calls_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -146,6 +147,29 @@ func TestCallOfAFullCalleeDelaysNoneOfItsAnswers(t *testing.T) {
 		own := w.StartCall(suite.URI, 0)
 		promptly(t, "an answer behind a call", func() { allEndIn(t, "", first) })
 		allEndIn(t, "", append(others, own)...)
+	})
+}
+
+func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
+	withSmallLimits(t, smallMemory, "match: prefix, invoke: first, concurrency: 1, hold: 1s", func(t *testing.T, c *routertest.Cluster) {
+		register := func(takes time.Duration) *lineWorker {
+			w := &lineWorker{Client: c.Join(0)}
+			if _, err := w.Register(suite.URI, map[string]any{"match": "prefix"}, func(m *wamptest.Message) { w.invoked(m, takes) }); err != nil {
+				t.Fatal(err)
+			}
+			return w
+		}
+		uris := make([]string, 200) // without a callee, no call waits behind one to another URI
+		for i := range uris {
+			uris[i] = fmt.Sprint(suite.URI, ".", i)
+		}
+		busy, caller, flood := register(neverAnswers), c.Join(0), make(chan []<-chan *wamptest.Message, 1)
+		go func() { flood <- numberedCalls(caller, len(uris), 25_000, uris...) }()
+		time.Sleep(3 * time.Second)
+		busy.Kill()
+		time.Sleep(500 * time.Millisecond)
+		register(0)
+		allEndIn(t, "", (<-flood)[1:]...) // the first was lost with its callee
 	})
 }
 

@@ -48,12 +48,11 @@ type Workload struct {
 
 // Departure is the state of one session. It is not safe for concurrent use.
 type Departure struct {
-	session     Session
-	began, last time.Time
-	repeats     bool
+	session Session
+	last    time.Time
+	repeats bool
 
 	registrations map[wamp.ID]*registration
-	seen          map[wamp.ID]time.Time // when each open invocation was first seen
 
 	failed         int       // attempts
 	attempt, until time.Time // zero outside of an attempt
@@ -61,19 +60,10 @@ type Departure struct {
 	review         time.Time // see serve
 }
 
-type registration struct {
-	paused      bool
-	endedBefore uint32 // Workload.Ended when all invocations from before the departure have ended
-	open        int
-	oldest      time.Duration
-	// slow means that further calls would probably be long too, and outlast the deadline.
-	slow bool
-}
-
 // New begins a departure. repeats is whether the client is known to repeat the calls that were held. For
 // other clients the first attempt holds none.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
-	return &Departure{session: s, began: now, last: deadline.Add(-min(lastAttempt, deadline.Sub(now)/2)), repeats: repeats}
+	return &Departure{session: s, last: deadline.Add(-min(lastAttempt, deadline.Sub(now)/2)), repeats: repeats}
 }
 
 // Step is called every few milliseconds until it reports true. Then the session has no open call, all
@@ -100,33 +90,16 @@ func (d *Departure) Step(now time.Time) bool {
 
 // observe updates the registrations, and reports whether an invocation is long.
 func (d *Departure) observe(now time.Time) (anyLong bool) {
-	known, seen := d.registrations, d.seen
-	d.registrations, d.seen = map[wamp.ID]*registration{}, map[wamp.ID]time.Time{}
+	known := d.registrations
+	d.registrations = map[wamp.ID]*registration{}
 	for id, w := range d.session.Workloads() {
 		r := known[id]
 		if r == nil {
-			r = &registration{endedBefore: w.Ended + uint32(len(w.Open))}
+			r = &registration{}
+			r.begin(w, now)
 		}
-		d.registrations[id], r.open, r.oldest = r, len(w.Open), 0
-		var long, longSince, before int
-		for _, invocation := range w.Open {
-			at, ok := seen[invocation]
-			if !ok {
-				at = now
-			}
-			d.seen[invocation], r.oldest = at, max(r.oldest, now.Sub(at))
-			if now.Sub(at) >= longCall {
-				long++
-			}
-			if at.Equal(d.began) {
-				before++
-			} else if now.Sub(at) >= longCall {
-				longSince++
-			}
-		}
-		endedSince := int(int32(w.Ended-r.endedBefore)) + before
-		r.slow = long > 0 && (r.slow || long == w.Limit || longSince > endedSince)
-		anyLong = anyLong || long > 0
+		r.observe(w, now, d.last)
+		d.registrations[id], anyLong = r, anyLong || r.oldest >= longCall
 	}
 	return anyLong
 }
@@ -142,7 +115,7 @@ func (d *Departure) serve(now time.Time) {
 	}
 	d.review = now.Add(longCall)
 	for id, r := range d.registrations {
-		d.pause(id, r.slow || r.paused && r.open > 0 && r.oldest < maxPause && !now.Before(d.next))
+		d.pause(id, r.slow || r.paused && len(r.seen) > 0 && r.oldest < maxPause && !now.Before(d.next))
 	}
 }
 
@@ -161,7 +134,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 	// Open invocations may need the registrations that are idle, so these are paused later.
 	all := invocations == 0 || now.Sub(d.attempt) >= longCall/2
 	for id, r := range d.registrations {
-		d.pause(id, r.paused || r.open > 0 || all)
+		d.pause(id, r.paused || len(r.seen) > 0 || all)
 	}
 	// They may also need further calls. But a session that keeps calling itself always has invocations.
 	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)

@@ -130,6 +130,16 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 			r.once(r.caller, "a.front", long)
 			r.steadily(r.caller, "a.front", short)
 		}},
+		"a long call and slow ones of the same procedure": {11, 2, func(r *rollout) {
+			r.service(0, map[string]string{"a.front": ""})
+			r.once(r.caller, "a.front", long)
+			r.steadily(r.caller, "a.front", 700*time.Millisecond)
+		}},
+		"a long call beside calls that would outlast the drain": {19, 12, func(r *rollout) {
+			r.service(0, map[string]string{"a.front": "", "a.other": ""})
+			r.once(r.caller, "a.other", 17*time.Second)
+			r.steadily(r.caller, "a.front", 7*time.Second)
+		}},
 		"a long call of its own": {13, 3, func(r *rollout) {
 			r.service(1, map[string]string{"a.back": ""})
 			r.once(r.service(0, map[string]string{"a.front": ""}), "a.back", long)

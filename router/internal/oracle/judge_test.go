@@ -50,17 +50,22 @@ func (r *run) checkOutcome(c *call) {
 		explained = c.life.to-c.life.from >= c.deadline()
 	case wamp.ErrCanceled:
 		resent := c.procedure.idempotent && c.pieces == 0 && c.results == 0
-		explained = c.canceled != forever || r.mayBeLost(c) && (!resent || r.withoutCallee(c) > resendWait)
+		explained = c.canceled != forever || r.mayBeLost(c) && (!resent || r.withoutCallee(c) > resendWait || r.declinedByAll(c))
 	case wamp.ErrNoSuchProcedure:
 		explained = r.withoutCallee(c) > c.procedure.hold
 	case wamp.ErrUnavailable:
-		explained = r.sentAway(c)
+		explained = r.sentAway(c) || c.wasDeclined() && c.canceled != forever && c.mode == "kill" // the answer of its callee
 	case wamp.ErrNoAvailableCallee:
-		explained = c.wasDeclined() && (c.procedure.failover || !r.hasOtherCallee(c))
+		explained = r.declinedByAll(c)
 	}
 	if !explained {
 		r.failf(rule, "%v", c)
 	}
+}
+
+// declinedByAll reports whether each callee that may get a call has declined it.
+func (r *run) declinedByAll(c *call) bool {
+	return c.wasDeclined() && (c.procedure.failover || !r.hasOtherCallee(c))
 }
 
 // hasOtherCallee reports whether a callee that never got a call could be reached when the call ended.

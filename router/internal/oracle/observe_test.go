@@ -46,7 +46,7 @@ func (r *run) checkIdleCallees() {
 		if draining || r.draining(c.from, lately) {
 			lately.from = r.now() - drainPause
 		}
-		if c.life.from > lately.from || r.delayed(lately, c.from) || r.calleeStalled(p, lately) {
+		if c.life.from > lately.from || r.delayed(lately, c.from) || r.calleeStalled(p, lately) || r.handsOver(p, lately) {
 			continue
 		}
 		checked[p] = true
@@ -58,6 +58,14 @@ func (r *run) checkIdleCallees() {
 			r.failf("idle", "at %v %v has had room since %v for %v", r.now(), idle[0].callee, idle[0].roomSince, c)
 		}
 	}
+}
+
+// handsOver reports whether a callee of a procedure with failover has unregistered and finishes its calls.
+// The next one becomes active after that.
+func (r *run) handsOver(p *procedure, when span) bool {
+	return p.failover && slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
+		return inv.procedure == p && inv.life.overlaps(when) && inv.registration.life.to <= when.to
+	})
 }
 
 // finishesLongCalls reports whether a callee got a call during its drain that turned out to be long. Further

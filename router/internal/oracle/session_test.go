@@ -148,7 +148,7 @@ func (s *session) dict(options map[string]any) wamp.Dict { return wamp.MustDict(
 
 // payload encodes the number of a call or session, the number of a piece, and padding.
 func (s *session) payload(of uint64, piece, size int) wamp.Payload {
-	s.run.payloadBytes += size + 100
+	s.run.payloadBytes += size + 200 // with the headers of a frame and a TLS record
 	return wamp.MustPayload(s.format, []any{of, piece, strings.Repeat("x", size)}, nil)
 }
 

@@ -70,6 +70,7 @@ func TestPageShowsSwitchover(t *testing.T) {
 		return `(e => { if (!e) return false; const r = new Range(); r.selectNodeContents(e); return r.getClientRects().length === 1 })(document.querySelector("` + selector + `"))`
 	}
 	b.await(time.Now(), "a time in one line", oneLine(".events time"))
+	b.await(time.Now(), "a callee's name in one line", oneLine("tr.active .who strong"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/realm"`))
 	b.await(time.Now(), "an authid in one line", oneLine("td.uri"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedures"`))

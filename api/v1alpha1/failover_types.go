@@ -9,8 +9,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // The instance of a callee is the pod of its ServiceAccount token, else authextra.instance of its HELLO,
 // else the parameter instance of its URL.
 type Failover struct {
-	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
-	// TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
+	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
+	// long. A callee that is merely busy is not affected. A duration from 2s to 1h.
 	// +optional
 	// +kubebuilder:default="3s"
 	// +kubebuilder:validation:Type=string
@@ -25,7 +25,7 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="must be a duration between 1s and 1h, for example 10s"
 	UnresponsiveAfter *metav1.Duration `json:"unresponsiveAfter,omitempty"`
-	// maxAttempts is how often a call of an idempotent procedure is delivered at most, including the first time. From
+	// maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
 	// 1 to 16. Defaults to 16.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16",message="must be between 1 and 16"
@@ -39,8 +39,8 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('5m')",message="must be a duration between 0s and 5m, for example 5s"
 	ReturnWithin *metav1.Duration `json:"returnWithin,omitempty"`
-	// prefer lists instances in the order in which they should be active; other callees come after them.
-	// An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
+	// prefer lists instances in the order in which they should be active; other callees come after them. An entry of
+	// the form instance@authid applies to that principal only. Requires invoke first or last.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
@@ -55,19 +55,18 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is how long the active callee must finish its calls in a planned change, while new calls wait.
-	// After that a switchover or a failback is given up; in other changes the next callee begins. A duration from
-	// 100ms to 5m.
+	// finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
+	// wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
+	// duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="must be a duration between 100ms and 5m, for example 20s"
 	FinishWithin *metav1.Duration `json:"finishWithin,omitempty"`
-	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
-	// activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router
-	// takes one to two seconds. It needs invoke single, first or last, and partitionPolicy Majority in the
-	// WampCluster.
+	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
+	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
+	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
 	// +optional
 	Exclusive bool `json:"exclusive,omitempty"`
 }
@@ -102,10 +101,10 @@ const (
 type ActiveChange struct {
 	// time is when a router noticed the change.
 	Time metav1.Time `json:"time"`
-	// from names the previous callee as activeInstance does; absent if there was none.
+	// from is the previous active callee, in the format of activeInstance. Unset if there was none.
 	// +optional
 	From string `json:"from,omitempty"`
-	// to names the new callee; absent if there is none.
+	// to is the new active callee. Unset if there is none.
 	// +optional
 	To string `json:"to,omitempty"`
 	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,

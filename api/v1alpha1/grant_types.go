@@ -3,12 +3,13 @@ package v1alpha1
 // AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
 // authorizer. Routers call it without a permission, with arguments from the clients of those realms.
 type AuthGrant struct {
-	// procedure is the exact URI.
+	// procedure is the exact URI of the granted procedure.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
 	Procedure string `json:"procedure"`
-	// namespaces of those WampRealms. "*" is every namespace that the WampCluster allows.
+	// namespaces lists the namespaces whose WampRealms may use the procedure. "*" matches every namespace that the
+	// WampCluster allows.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256

@@ -31,7 +31,7 @@ type Listener struct {
 
 // ListenerTLS names the certificate of the client port.
 // +kubebuilder:validation:XValidation:rule="has(self.secretName) != has(self.certificate)",message="exactly one of secretName and certificate must be set"
-// +kubebuilder:validation:XValidation:rule="!has(self.clientAuth) || self.clientAuth == 'None' || has(self.clientCA)",message="clientAuth: Request and clientAuth: Require need a clientCA"
+// +kubebuilder:validation:XValidation:rule="!has(self.clientAuth) || self.clientAuth == 'None' || has(self.clientCA)",message="clientCA is required when clientAuth is Request or Require"
 type ListenerTLS struct {
 	// secretName names a Secret of type kubernetes.io/tls in the WampCluster's namespace. A renewed certificate is
 	// loaded without a restart. Exactly one of secretName and certificate must be set.
@@ -65,7 +65,7 @@ const (
 )
 
 // ListenerCertificate is a Certificate of cert-manager.
-// +kubebuilder:validation:XValidation:rule="self.serviceNames != 'Omit' || (has(self.dnsNames) && self.dnsNames.size() > 0)",message="serviceNames: Omit needs dnsNames: write the names that clients connect by"
+// +kubebuilder:validation:XValidation:rule="self.serviceNames != 'Omit' || (has(self.dnsNames) && self.dnsNames.size() > 0)",message="dnsNames is required when serviceNames is Omit"
 type ListenerCertificate struct {
 	// issuerRef references the cert-manager issuer.
 	// +required
@@ -77,8 +77,8 @@ type ListenerCertificate struct {
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
 	DNSNames []string `json:"dnsNames,omitempty"`
-	// serviceNames: Omit leaves the names of the client Service out of the certificate. Public
-	// authorities (Let's Encrypt among them) sign no certificate with such names.
+	// serviceNames controls whether the certificate includes the DNS names of the client Service. Use Omit with public
+	// CAs such as Let's Encrypt, which do not sign these names.
 	// +optional
 	// +kubebuilder:default=Include
 	ServiceNames ServiceNames `json:"serviceNames,omitempty"`
@@ -123,7 +123,7 @@ type ClientCA struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	ConfigMapName string `json:"configMapName,omitempty"`
-	// key that has the certificates.
+	// key is the data key that holds the certificates.
 	// +optional
 	// +kubebuilder:default=ca.crt
 	// +kubebuilder:validation:MinLength=1

@@ -5,15 +5,15 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // HTTPTarget describes the requests of a webhook or a procedure.
 // +kubebuilder:validation:XValidation:rule="has(self.url) != has(self.urlSecretRef)",message="exactly one of url and urlSecretRef must be set"
 type HTTPTarget struct {
-	// url of the requests. spec.egress of the WampCluster must allow its host.
+	// url is the request URL. spec.egress of the WampCluster must allow its host.
 	// +optional
 	// +kubebuilder:validation:MaxLength=2048
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/:][^\\\\s?#@/]*([/?][^\\\\s#]*)?$') && isURL(self)",message="must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
 	URL string `json:"url,omitempty"`
-	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
+	// urlSecretRef references a Secret key that holds the URL. Use it for URLs that contain a token.
 	// +optional
 	URLSecretRef *SecretKeyReference `json:"urlSecretRef,omitempty"`
-	// method of the requests.
+	// method is the HTTP method.
 	// +optional
 	// +kubebuilder:default=POST
 	// +kubebuilder:validation:Enum=POST;PUT;PATCH
@@ -23,12 +23,11 @@ type HTTPTarget struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Headers []HTTPHeader `json:"headers,omitempty"`
-	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
-	// in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
-	// signed.
+	// signingSecretRef references the Standard Webhooks signing secret: whsec_ followed by a base64 key. Multiple
+	// secrets, separated by whitespace, produce one signature each. If unset, requests are not signed.
 	// +optional
 	SigningSecretRef *SecretKeyReference `json:"signingSecretRef,omitempty"`
-	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
+	// timeout is the maximum duration of one attempt, including the response body. A duration from 1ms to 24h.
 	// +optional
 	// +kubebuilder:default="30s"
 	// +kubebuilder:validation:Type=string
@@ -44,7 +43,7 @@ type HTTPHeader struct {
 	// +required
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
-	// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$')",message="the router controls this header: remove it"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$')",message="must not be a header that the router controls"
 	Name string `json:"name"`
 	// value of the header.
 	// +optional
@@ -52,7 +51,7 @@ type HTTPHeader struct {
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:XValidation:rule="!self.matches('[[:cntrl:]]')",message="must be one line without control characters"
 	Value string `json:"value,omitempty"`
-	// secretRef names a value in a Secret that is the whole value of the header.
+	// secretRef references a Secret key that holds the complete header value.
 	// +optional
 	SecretRef *SecretKeyReference `json:"secretRef,omitempty"`
 }
@@ -71,7 +70,7 @@ type Webhook struct {
 	// uri or pattern of the topics.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="meta events are not sent to webhooks: write a topic that clients publish to"
+	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not be a meta topic: meta events are not sent to webhooks"
 	URI string `json:"uri"`
 	// match specifies how uri is compared.
 	// +optional
@@ -87,13 +86,13 @@ type Webhook struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 30s"
 	MaxAge *metav1.Duration `json:"maxAge,omitempty"`
-	// queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
+	// queueLength is the maximum number of undelivered events per router. Further events are dropped. From 1 to
 	// 1000000.
 	// +optional
 	// +kubebuilder:default=10000
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	QueueLength *int32 `json:"queueLength,omitempty"`
-	// concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
+	// concurrency is the maximum number of concurrent requests per router. With 1, the events of a publisher arrive in
 	// order. From 1 to 64.
 	// +optional
 	// +kubebuilder:default=1
@@ -116,20 +115,19 @@ const (
 type HTTPService struct {
 	HTTPTarget `json:",inline"`
 
-	// format: with JSON the body has procedure, args and kwargs, and the JSON of the response is the result.
-	// With Request the caller passes method, url (below the declared one), body, headers and params, and gets
-	// code, content and headers, as from the RESTCallee of Crossbar.io.
+	// format selects how a call maps to a request. With JSON, the body has procedure, args and kwargs, and the JSON
+	// response is the result. With Request, the caller passes method, url (below the declared one), body, headers and
+	// params, and gets code, content and headers, as from the RESTCallee of Crossbar.io.
 	// +optional
 	// +kubebuilder:default=JSON
 	Format HTTPFormat `json:"format,omitempty"`
-	// retries is how often a request is repeated that could not be sent, or got the status 429 or 503. Those
-	// of an idempotent procedure are also repeated after a timeout, a broken connection, 502 and 504. From 0
-	// to 10.
+	// retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
+	// idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
 	// +optional
 	// +kubebuilder:default=2
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10",message="must be between 0 and 10"
 	Retries *int32 `json:"retries,omitempty"`
-	// maxResponseBytes bounds the body of a response, after decompression. From 1 to 16777216.
+	// maxResponseBytes is the maximum size of a response body, after decompression. From 1 to 16777216.
 	// +optional
 	// +kubebuilder:default=1048576
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16777216",message="must be between 1 and 16777216"

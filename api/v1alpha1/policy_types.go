@@ -57,7 +57,7 @@ const (
 	SelectLeastBusy SelectionRule = "LeastBusy"
 )
 
-// BusyKeyPolicy is what happens to a call whose key belongs to a callee without room.
+// BusyKeyPolicy is what happens to a call whose key belongs to a callee at its concurrency limit.
 // +kubebuilder:validation:Enum=Spill;Wait
 type BusyKeyPolicy string
 

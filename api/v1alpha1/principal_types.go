@@ -46,29 +46,28 @@ type Principal struct {
 	// Use it only over TLS.
 	// +optional
 	Ticket *TicketCredential `json:"ticket,omitempty"`
-	// wampcra: the client signs a challenge with a shared secret (WAMP advanced profile,
-	// "Challenge Response Authentication").
+	// wampcra authenticates by signing a challenge with a shared secret (WAMP advanced profile, "Challenge Response
+	// Authentication").
 	// +optional
 	WampCRA *CRACredential `json:"wampcra,omitempty"`
-	// scram: the client proves that it knows a password that the router does not have (WAMP
-	// advanced profile, "Salted Challenge Response Authentication").
+	// scram authenticates with a password that the router does not store (WAMP advanced profile, "Salted Challenge
+	// Response Authentication").
 	// +optional
 	SCRAM *SCRAMCredential `json:"scram,omitempty"`
-	// cryptosign: the client signs a challenge with an Ed25519 key (WAMP advanced profile,
-	// "Cryptosign-based Authentication").
+	// cryptosign authenticates by signing a challenge with an Ed25519 key (WAMP advanced profile, "Cryptosign-based
+	// Authentication").
 	// +optional
 	Cryptosign *CryptosignCredential `json:"cryptosign,omitempty"`
 	// certificate authenticates with a TLS client certificate (method "tls"). The listener's clientCA must verify it;
 	// a self-signed certificate can be its own CA.
 	// +optional
 	Certificate *CertificateCredential `json:"certificate,omitempty"`
-	// serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the header
-	// Authorization of its WebSocket request. The audience of the token must be CLUSTER.NAMESPACE.svc of the
-	// WampCluster, and no other.
+	// serviceAccount authenticates with a Kubernetes ServiceAccount token, sent as the ticket or in the Authorization
+	// header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
 	// +optional
 	ServiceAccount *ServiceAccountCredential `json:"serviceAccount,omitempty"`
-	// http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
-	// With them, wampcra of this principal is valid for sessions only.
+	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
+	// this principal's wampcra is valid only for sessions.
 	// +optional
 	HTTP *HTTPCredentials `json:"http,omitempty"`
 }
@@ -80,7 +79,7 @@ type TicketCredential struct {
 	SecretRef SecretKeyReference `json:"secretRef"`
 }
 
-// CRACredential is a secret with which the client signs.
+// CRACredential is a shared secret for WAMP-CRA.
 type CRACredential struct {
 	// secretRef references the shared secret or, if salted is set, the key derived from it (PBKDF2 with SHA-256, in
 	// base64).
@@ -98,12 +97,11 @@ type CRASalt struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.size() >= 1",message="must be a salt of 1 to 255 characters, unique to each principal"
 	Salt string `json:"salt"`
-	// iterations of PBKDF2. From 100 to 10000000.
+	// iterations is the PBKDF2 iteration count. From 100 to 10000000.
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self >= 100 && self <= 10000000",message="must be between 100 and 10000000"
 	Iterations int32 `json:"iterations"`
-	// keyLength is how long the key is before it is written in base64, in bytes. From 16 to
-	// 64.
+	// keyLength is the length of the key in bytes, before base64 encoding. From 16 to 64.
 	// +optional
 	// +kubebuilder:default=32
 	// +kubebuilder:validation:XValidation:rule="self >= 16 && self <= 64",message="must be between 16 and 64 bytes"
@@ -129,15 +127,15 @@ type SCRAMCredential struct {
 	// +optional
 	// +kubebuilder:default=argon2id13
 	KDF KDF `json:"kdf,omitempty"`
-	// salt, in base64. From 8 to 64 bytes.
+	// salt is the base64-encoded salt, 8 to 64 bytes.
 	// +required
 	// +kubebuilder:validation:MaxLength=88
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$') && self.size() >= 12",message="must be a salt of 8 to 64 bytes in base64, unique to each principal"
 	Salt string `json:"salt"`
-	// iterations of kdf. From 4096 to 10000000 for pbkdf2, from 1 to 100000 for argon2id13.
+	// iterations is the iteration count of kdf. From 4096 to 10000000 for pbkdf2, from 1 to 100000 for argon2id13.
 	// +required
 	Iterations int32 `json:"iterations"`
-	// memory that argon2id13 takes, in KiB. From 8 to 4194304; only with argon2id13.
+	// memory is the Argon2 memory cost in KiB. From 8 to 4194304; only with argon2id13.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 8 && self <= 4194304",message="must be between 8 and 4194304 KiB"
 	Memory int32 `json:"memory,omitempty"`
@@ -149,7 +147,7 @@ type SCRAMCredential struct {
 	ServerKeyRef SecretKeyReference `json:"serverKeyRef"`
 }
 
-// CryptosignCredential is the keys with which the client may sign.
+// CryptosignCredential lists the public keys of a principal.
 type CryptosignCredential struct {
 	// publicKeys lists 1 to 16 Ed25519 public keys, each 32 bytes in hex. List both the old and the new key during a
 	// rotation.
@@ -202,7 +200,7 @@ type Authenticator struct {
 	// +kubebuilder:validation:MaxItems=4
 	// +kubebuilder:validation:XValidation:rule="self.size() > 0",message="must contain at least one of anonymous, ticket, wampcra, cryptosign"
 	Methods []AuthMethod `json:"methods"`
-	// procedure to call.
+	// procedure is the URI to call.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
@@ -226,7 +224,7 @@ type AuthenticatorCRA struct {
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self >= 100 && self <= 10000000",message="must be between 100 and 10000000"
 	Iterations int32 `json:"iterations"`
-	// keyLength is how long a key is before it is written in base64, in bytes. From 16 to 64.
+	// keyLength is the length of a key in bytes, before base64 encoding. From 16 to 64.
 	// +optional
 	// +kubebuilder:default=32
 	// +kubebuilder:validation:XValidation:rule="self >= 16 && self <= 64",message="must be between 16 and 64 bytes"

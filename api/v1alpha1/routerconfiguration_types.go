@@ -62,7 +62,7 @@ type RouterTLS struct {
 	ClientAuth RouterClientAuth `json:"clientAuth,omitempty"`
 }
 
-// RouterClientAuth says whether clients show a certificate.
+// RouterClientAuth is the policy for client certificates.
 type RouterClientAuth string
 
 const (

@@ -2,8 +2,8 @@ package v1alpha1
 
 // HTTPCredentials are valid for HTTP requests only.
 type HTTPCredentials struct {
-	// signatures are the kinds of signed requests that the principal sends. List one twice while its
-	// secret is being replaced. From 1 to 4.
+	// signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
+	// kind with both secrets.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -30,8 +30,8 @@ const (
 
 // SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
 // allow the request as well.
-// +kubebuilder:validation:XValidation:rule="self.scheme == 'Crossbar' || has(self.uri)",message="the signature of a webhook does not cover its URL: write the procedure or topic as uri"
-// +kubebuilder:validation:XValidation:rule="self.action == 'call' || self.action == 'publish'",message="write call or publish as the action"
+// +kubebuilder:validation:XValidation:rule="self.scheme == 'Crossbar' || has(self.uri)",message="uri is required unless scheme is Crossbar: the signature of a webhook does not cover its URL"
+// +kubebuilder:validation:XValidation:rule="self.action == 'call' || self.action == 'publish'",message="action must be call or publish"
 type SignatureCredential struct {
 	// scheme of the signature.
 	// +required
@@ -39,7 +39,7 @@ type SignatureCredential struct {
 	// secretRef names the secret.
 	// +required
 	SecretRef SecretKeyReference `json:"secretRef"`
-	// action of the requests: call or publish.
+	// action is the action that the requests may perform. Must be call or publish.
 	// +required
 	Action Action `json:"action"`
 	// uri is the only procedure or topic for which the secret is valid. It is optional with the scheme

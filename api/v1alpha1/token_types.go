@@ -1,19 +1,18 @@
 package v1alpha1
 
-// TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
-// ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
-// in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-// every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
-// +kubebuilder:validation:XValidation:rule="has(self.role) || has(self.roleClaim)",message="add role, roleClaim, or both: a client needs a role"
+// TokenIssuer admits clients that present a JSON Web Token of an issuer, either as a ticket or in the
+// Authorization header or a cookie of the WebSocket request. Routers verify tokens with the public keys of the
+// issuer, which the operator reads every minute and after a token with an unknown key. Log-ins keep working while
+// the issuer or the operator is down.
+// +kubebuilder:validation:XValidation:rule="has(self.role) || has(self.roleClaim)",message="must set at least one of role, roleClaim"
 type TokenIssuer struct {
-	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
+	// issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
 	// (/.well-known/openid-configuration) must name it too.
 	// +required
 	// +kubebuilder:validation:MaxLength=512
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
 	Issuer string `json:"issuer"`
-	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
-	// Azure AD B2C.
+	// discoveryURL is the full URL of the discovery document, if it is not below issuer, as with Azure AD B2C.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+/[^\\\\s#]*$')",message="must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
@@ -24,8 +23,8 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	Audience string `json:"audience"`
-	// audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
-	// of Amazon Cognito.
+	// audienceClaim is the claim that holds the audience in tokens without aud, such as client_id in Amazon Cognito
+	// access tokens.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
@@ -36,31 +35,30 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	AuthIDClaim string `json:"authidClaim,omitempty"`
-	// roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
-	// separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
-	// one that comes first in roles. A claim inside another one is written with a dot, for example
-	// realm_access.roles.
+	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
+	// spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
+	// roles. Use dots for a nested claim, for example realm_access.roles.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	RoleClaim string `json:"roleClaim,omitempty"`
-	// role of clients whose token names no role of this realm. If unset, they are refused.
+	// role is the role of clients whose token names no role of this realm. If unset, they are refused.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:MinLength=1
 	Role string `json:"role,omitempty"`
-	// cookie is the name of a cookie that may have the token, for browsers. Pages of foreign sites cannot
-	// use it, even where the listener allows every origin.
+	// cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
+	// the cookie is accepted only from pages of the router's own host.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be the name of a cookie, for example session"
 	Cookie string `json:"cookie,omitempty"`
-	// keysRef names a value in a Secret with the issuer's public keys as a JSON Web Key Set. With it the
-	// operator does not ask the issuer. Routers outside Kubernetes need it.
+	// keysRef references a Secret key that holds the issuer's public keys as a JSON Web Key Set. If set, the operator
+	// does not contact the issuer. Required for routers outside Kubernetes.
 	// +optional
 	KeysRef *SecretKeyReference `json:"keysRef,omitempty"`
-	// certificateAuthority has certificates in PEM that the operator trusts when it reads the keys, besides
-	// those of the system.
+	// certificateAuthority holds PEM-encoded CA certificates that the operator trusts when it fetches the keys, in
+	// addition to the system roots.
 	// +optional
 	// +kubebuilder:validation:MaxLength=65536
 	CertificateAuthority string `json:"certificateAuthority,omitempty"`

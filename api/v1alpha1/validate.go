@@ -14,9 +14,9 @@ import (
 const (
 	sayClusterName   = "must be the name of a WampCluster (a router outside Kubernetes takes any)"
 	sayRoleName      = "must be a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
-	sayRoleTwice     = "two roles have the same name: give each role a name of its own and put all its permissions into one list"
+	sayRoleTwice     = "role names must be unique"
 	sayAnonymousRole = "anonymous.role must be listed in roles"
-	sayNoAllow       = "list what is allowed: call, register, publish, subscribe, disclose; [] for nothing"
+	sayNoAllow       = "must list the allowed actions (call, register, publish, subscribe, disclose), or be [] to allow none"
 	sayActionTwice   = "must not contain duplicates"
 	sayNoDisclose    = "disclose: Always requires call or publish in allow"
 	sayTrustLevel    = "must be between 0 and 1000000"

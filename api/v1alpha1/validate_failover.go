@@ -44,11 +44,11 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	}
 	ordered := s.Invoke == InvokeFirst || s.Invoke == InvokeLast
 	if f.Exclusive && !ordered && s.Invoke != InvokeSingle {
-		errs = append(errs, field.Invalid(path.Child("exclusive"), true, "exclusive needs invoke: single, first or last, which have one active callee"))
+		errs = append(errs, field.Invalid(path.Child("exclusive"), true, "exclusive may only be set when invoke is single, first or last"))
 	}
 	prefer := path.Child("prefer")
 	if len(f.Prefer) > 0 && !ordered {
-		errs = append(errs, field.Invalid(prefer, f.Prefer, "prefer needs invoke: first or last, which have standbys"))
+		errs = append(errs, field.Invalid(prefer, f.Prefer, "prefer may only be set when invoke is first or last"))
 	}
 	if len(f.Prefer) > maxPreferred {
 		errs = append(errs, field.TooMany(prefer, len(f.Prefer), maxPreferred))

@@ -17,13 +17,13 @@ const (
 	sayTargetURL      = "must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
 	sayURLSource      = "exactly one of url and urlSecretRef must be set"
 	sayHeaderName     = "must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
-	sayHeaderReserved = "the router controls this header: remove it"
+	sayHeaderReserved = "must not be a header that the router controls"
 	sayHeaderSource   = "exactly one of value and secretRef must be set"
 	sayHeaderValue    = "must be one line without control characters"
 	sayWebhookName    = "must be a name of lower-case letters, digits and '-', for example orders"
-	sayWebhookTwice   = "two webhooks have the same name: rename one"
-	sayWebhookMeta    = "meta events are not sent to webhooks: write a topic that clients publish to"
-	sayServiceInvoke  = "http needs invoke: random or roundrobin, since every router is a callee"
+	sayWebhookTwice   = "webhook names must be unique"
+	sayWebhookMeta    = "must not be a meta topic: meta events are not sent to webhooks"
+	sayServiceInvoke  = "http may only be set when invoke is random or roundrobin"
 )
 
 // MaxWebhooks is how many webhooks a realm can have.

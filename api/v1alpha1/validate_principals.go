@@ -27,7 +27,7 @@ const (
 	saySubject           = "must be a subject, for example CN=sensor-7,O=Example"
 	sayAlternativeName   = "must be a name, for example sensor-7.example.com"
 	sayNoMethod          = "must contain at least one of anonymous, ticket, wampcra, cryptosign"
-	sayMethodTwice       = "two authenticators have the same method: list each method once"
+	sayMethodTwice       = "each method must be listed in at most one authenticator"
 	sayAnonymousDeclared = "anonymous and an authenticator for the method anonymous are mutually exclusive"
 )
 
@@ -65,7 +65,7 @@ func validatePrincipals(spec *field.Path, realm *WampRealmSpec) (errs field.Erro
 			errs = append(errs, field.Invalid(at.Child("authid"), p.AuthID, sayAuthID))
 		}
 		if seen[p.AuthID] {
-			errs = append(errs, field.Invalid(at.Child("authid"), p.AuthID, "another principal has this authid: keep one of the two"))
+			errs = append(errs, field.Invalid(at.Child("authid"), p.AuthID, "authids must be unique"))
 		}
 		seen[p.AuthID] = true
 		if !slices.ContainsFunc(realm.Roles, func(role Role) bool { return role.Name == p.Role }) {

@@ -24,12 +24,12 @@ func validateSignatures(list *field.Path, signatures []SignatureCredential) (err
 		}
 		errs = append(errs, validateSecretKey(at.Child("secretRef"), s.SecretRef)...)
 		if s.Action != ActionCall && s.Action != ActionPublish {
-			errs = append(errs, field.Invalid(at, s.Action, "write call or publish as the action"))
+			errs = append(errs, field.Invalid(at, s.Action, "action must be call or publish"))
 		}
 		errs = append(errs, validateLength(at.Child("uri"), s.URI, MaxURILength)...)
 		switch {
 		case s.URI == "" && s.Scheme != SchemeCrossbar:
-			errs = append(errs, field.Invalid(at, s.Scheme, "the signature of a webhook does not cover its URL: write the procedure or topic as uri"))
+			errs = append(errs, field.Invalid(at, s.Scheme, "uri is required unless scheme is Crossbar: the signature of a webhook does not cover its URL"))
 		case s.URI != "" && !validURI(s.URI):
 			errs = append(errs, field.Invalid(at.Child("uri"), s.URI, "must be a URI of dot-separated components, without white space and '#'"))
 		}

@@ -10,8 +10,8 @@ import (
 // The sentences are those of the rules in the schema.
 const (
 	sayTokenRole    = "the role of each entry of tokens must be listed in roles"
-	sayNoTokenRole  = "add role, roleClaim, or both: a client needs a role"
-	sayIssuerTwice  = "two entries of tokens have the same issuer and audience: keep one of the two"
+	sayNoTokenRole  = "must set at least one of role, roleClaim"
+	sayIssuerTwice  = "each combination of issuer and audience must be unique"
 	sayIssuer       = "must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
 	sayDiscoveryURL = "must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
 	sayAudience     = "must be the audience that the tokens have in aud"

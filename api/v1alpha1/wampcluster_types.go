@@ -17,24 +17,24 @@ const (
 )
 
 // AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
-// +kubebuilder:validation:XValidation:rule="self.from != 'Selector' || has(self.selector)",message="from: Selector needs a selector: add one, or write from: Same or from: All"
+// +kubebuilder:validation:XValidation:rule="self.from != 'Selector' || has(self.selector)",message="selector is required when from is Selector"
 // +kubebuilder:validation:XValidation:rule="self.from == 'Selector' || !has(self.selector)",message="selector requires from: Selector"
 type AllowedNamespaces struct {
-	// from: Same is the namespace of the WampCluster, All every namespace, Selector those whose
-	// labels match selector and the namespace of the WampCluster itself.
+	// from selects the allowed namespaces. Same allows only the WampCluster's namespace. All allows every namespace.
+	// Selector allows the WampCluster's namespace and those that match selector.
 	// +optional
 	// +kubebuilder:default=Same
 	From NamespacesFrom `json:"from,omitempty"`
-	// selector over the labels of namespaces; only with from: Selector.
+	// selector is a label query over namespaces. It may only be set when from is Selector.
 	// +optional
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
 }
 
 // ServiceShape customizes the client Service.
-// +kubebuilder:validation:XValidation:rule="!has(self.nodePort) || self.type != 'ClusterIP'",message="a nodePort needs type: NodePort or type: LoadBalancer"
-// +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type != 'ClusterIP'",message="externalTrafficPolicy needs type: NodePort or type: LoadBalancer"
-// +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerClass) || self.type == 'LoadBalancer'",message="loadBalancerClass needs type: LoadBalancer"
-// +kubebuilder:validation:XValidation:rule="!has(self.ipFamilies) || self.ipFamilies.size() < 2 || (has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')",message="two ipFamilies need ipFamilyPolicy: PreferDualStack or RequireDualStack"
+// +kubebuilder:validation:XValidation:rule="!has(self.nodePort) || self.type != 'ClusterIP'",message="nodePort may only be set when type is NodePort or LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type != 'ClusterIP'",message="externalTrafficPolicy may only be set when type is NodePort or LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerClass) || self.type == 'LoadBalancer'",message="loadBalancerClass may only be set when type is LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.ipFamilies) || self.ipFamilies.size() < 2 || (has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')",message="ipFamilyPolicy must be PreferDualStack or RequireDualStack when two ipFamilies are set"
 type ServiceShape struct {
 	// type of the Service.
 	// +optional
@@ -105,8 +105,8 @@ type PodShape struct {
 	// +optional
 	// +listType=atomic
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
-	// topologySpreadConstraints replace the default, which spreads the pods over nodes where it
-	// can. One without labelSelector gets that of the routers.
+	// topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+	// labelSelector selects the router pods.
 	// +optional
 	// +listType=atomic
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
@@ -146,8 +146,8 @@ const (
 
 // NetworkPolicyShape restricts access to the router ports. Requires a CNI plugin that enforces NetworkPolicy.
 type NetworkPolicyShape struct {
-	// mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
-	// WampCluster.
+	// mode controls whether a NetworkPolicy is created. Managed creates a NetworkPolicy that restricts gossip and
+	// links to routers of the same WampCluster.
 	// +optional
 	// +kubebuilder:default=Managed
 	Mode NetworkPolicyMode `json:"mode,omitempty"`
@@ -177,7 +177,8 @@ const (
 
 // Monitoring specifies how the routers' metrics are collected.
 type Monitoring struct {
-	// podMonitor is Auto or None. Auto creates a PodMonitor if the Prometheus Operator's CRD is installed.
+	// podMonitor controls whether a PodMonitor is created. Auto creates a PodMonitor if the Prometheus Operator's CRD
+	// is installed.
 	// +optional
 	// +kubebuilder:default=Auto
 	PodMonitor PodMonitorMode `json:"podMonitor,omitempty"`
@@ -217,21 +218,21 @@ type WampClusterSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Image string `json:"image,omitempty"`
-	// imagePullPolicy of the router's image.
+	// imagePullPolicy is the pull policy of the router image.
 	// +optional
 	// +kubebuilder:validation:Enum=Always;IfNotPresent;Never
 	ImagePullPolicy corev1.PullPolicy `json:"imagePullPolicy,omitempty"`
-	// imagePullSecrets for the router's image.
+	// imagePullSecrets references the Secrets used to pull the router image.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
-	// listener is the port for clients.
+	// listener configures the client port.
 	// +optional
 	// +kubebuilder:default={port: 8080}
 	Listener Listener `json:"listener,omitempty,omitzero"`
-	// limits bound what one client, and all of them together, may use of each router. A change
-	// restarts the routers, one at a time.
+	// limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
+	// time.
 	// +optional
 	Limits Limits `json:"limits,omitempty,omitzero"`
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
@@ -273,8 +274,8 @@ type WampClusterSpec struct {
 	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a time.
 	// +optional
 	Tracing *Tracing `json:"tracing,omitempty"`
-	// egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
-	// restarts no router.
+	// egress lists the hosts that webhooks and procedures with http may send requests to. If unset, all requests are
+	// denied. Changes apply without a restart.
 	// +optional
 	Egress *Egress `json:"egress,omitempty"`
 	// pod customizes the router pods.
@@ -288,8 +289,7 @@ const AnnotationRotateGossipKey = "wamp-operator.io/rotate-gossip-key"
 
 // GossipKeyStatus reports the state of the gossip encryption key.
 type GossipKeyStatus struct {
-	// rotated is the value of the annotation wamp-operator.io/rotate-gossip-key for which the key was
-	// replaced last.
+	// rotated is the value of the wamp-operator.io/rotate-gossip-key annotation at the last key rotation.
 	// +optional
 	Rotated string `json:"rotated,omitempty"`
 }
@@ -334,8 +334,8 @@ type WampClusterStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// WampCluster is a set of WAMP router pods that act as one dealer: one list of callees, one
-// rotation, one answer, whichever router a client is connected to.
+// WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
+// across all of them, whichever router a client is connected to.
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wampc,categories=wamp
 // +kubebuilder:subresource:status
@@ -355,9 +355,11 @@ type WampCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// spec is the desired state of the WampCluster.
 	// +optional
 	// +kubebuilder:default={}
 	Spec WampClusterSpec `json:"spec,omitempty,omitzero"`
+	// status is the most recently observed state of the WampCluster.
 	// +optional
 	// +kubebuilder:default={"observedGeneration":-1}
 	Status WampClusterStatus `json:"status,omitempty,omitzero"`

@@ -6,10 +6,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
-// +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection needs invoke: random or roundrobin, which leave the choice of the callee open",fieldPath=".selection"
-// +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http needs invoke: random or roundrobin, since every router is a callee",fieldPath=".http"
-// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer needs invoke: first or last, which have standbys",fieldPath=".failover.prefer"
-// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive needs invoke: single, first or last, which have one active callee",fieldPath=".failover.exclusive"
+// +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection may only be set when invoke is random or roundrobin",fieldPath=".selection"
+// +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http may only be set when invoke is random or roundrobin",fieldPath=".http"
+// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer may only be set when invoke is first or last",fieldPath=".failover.prefer"
+// +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive may only be set when invoke is single, first or last",fieldPath=".failover.exclusive"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
@@ -19,19 +19,19 @@ type WampProcedureSpec struct {
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
-	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: choose another realm, for example realm1"
+	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	Realm string `json:"realm"`
 	// uri is the URI of the procedure, or a pattern, depending on match. At most 255 characters.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: begin with a domain of your own, for example com.example.add"
+	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not begin with 'wamp.', which is reserved; use a domain of your own, for example com.example.add"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	URI string `json:"uri"`
-	// match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
-	// "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
-	// component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
-	// longest prefix, else to a wildcard. The same uri with another match is another procedure.
+	// match specifies how uri is compared with the URI of a call. prefix compares by character: "com.example" also
+	// matches com.examples.add, and "com.example." does not. With wildcard, an empty component matches any value, as
+	// in "com..add". A call goes to the exact procedure if there is one, else to the longest prefix, else to a
+	// wildcard. The same uri with another match is another procedure.
 	// +optional
 	// +kubebuilder:default=exact
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
@@ -54,11 +54,11 @@ type WampProcedureSpec struct {
 	// If unset, invoke alone decides.
 	// +optional
 	Selection *CalleeSelection `json:"selection,omitempty"`
-	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
-	// policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
+	// outlierDetection temporarily ejects callees that fail consecutive calls, with any policy and selection. An empty
+	// object enables it with the defaults. If unset, no callee is ejected.
 	// +optional
 	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
-	// failover configures how a standby takes over. failover: {} has the defaults.
+	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
 	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
@@ -66,9 +66,9 @@ type WampProcedureSpec struct {
 	// a progressive result, are not sent again.
 	// +optional
 	Idempotent bool `json:"idempotent,omitempty"`
-	// hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
-	// call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
-	// 0s, calls do not wait.
+	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
+	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
+	// wait.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -82,9 +82,9 @@ type WampProcedureSpec struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="must be a duration between 1ms and 24h, for example 30s"
 	Timeout *metav1.Duration `json:"timeout,omitempty"`
-	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
-	// the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
-	// unset, there is no such alert.
+	// latencyTarget is the time within which 99% of calls should be answered. It does not affect routing: routers
+	// count slower calls, and the WampProcedureSlow alert fires when they exceed 1%. A duration from 1ms to 24h. If
+	// unset, the alert is disabled.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -109,15 +109,13 @@ type WampProcedureSpec struct {
 }
 
 // CalleeSelection is a rule by which the callee of a call is chosen.
-// +kubebuilder:validation:XValidation:rule="!has(self.key) || self.by == 'Key'",message="key needs by: Key",fieldPath=".key"
-// +kubebuilder:validation:XValidation:rule="!has(self.whenBusy) || self.by == 'Key'",message="whenBusy needs by: Key",fieldPath=".whenBusy"
+// +kubebuilder:validation:XValidation:rule="!has(self.key) || self.by == 'Key'",message="key may only be set when by is Key",fieldPath=".key"
+// +kubebuilder:validation:XValidation:rule="!has(self.whenBusy) || self.by == 'Key'",message="whenBusy may only be set when by is Key",fieldPath=".whenBusy"
 type CalleeSelection struct {
-	// by names the rule. Key: calls with the same key go to the same callee, whichever router the caller
-	// is connected to. LocalFirst: a callee that is connected to the caller's router gets the call, and
-	// others when there is none with room; that saves a hop. LeastBusy:
-	// the callee with the fewest open calls for its concurrency, counted over the callers of all routers.
-	// When each callee has as many as its concurrency allows, calls wait in one queue for the whole
-	// cluster, and the first callee with room gets the next.
+	// by is the selection rule. Key sends calls with the same key to the same callee, from every router. LocalFirst
+	// prefers callees at the caller's router that are below their concurrency, which saves a network hop. LeastBusy
+	// chooses the callee with the fewest open calls relative to its concurrency, across all routers. If all callees
+	// are at their concurrency, calls wait for the first one that becomes free.
 	// +required
 	By SelectionRule `json:"by"`
 	// key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
@@ -154,7 +152,7 @@ type CalleeStatus struct {
 	Replica string `json:"replica"`
 	// session is the id of the callee's WAMP session.
 	Session int64 `json:"session"`
-	// stamp orders the callees: about the microseconds since 1970 at which it registered.
+	// stamp orders the callees. It is the approximate registration time, in microseconds since the Unix epoch.
 	Stamp int64 `json:"stamp"`
 	// ejectedUntil is when the callee's ejection by outlierDetection ends.
 	// +optional
@@ -162,10 +160,10 @@ type CalleeStatus struct {
 	// instance is the name of the callee, if it has one; see failover.
 	// +optional
 	Instance string `json:"instance,omitempty"`
-	// authid is that of the callee's session.
+	// authid is the authid of the callee's session.
 	// +optional
 	AuthID string `json:"authid,omitempty"`
-	// address is where the callee connected from.
+	// address is the remote address of the callee's connection.
 	// +optional
 	Address string `json:"address,omitempty"`
 	// unreachable is true while the callee's host does not acknowledge TCP.
@@ -193,13 +191,12 @@ type WampProcedureStatus struct {
 	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
 	// +optional
 	UnreachableCallees int32 `json:"unreachableCallees,omitempty"`
-	// activeCallee is the callee that gets the calls, as replica/session, where the policy
-	// chooses one (single, first, last); "all" where it shares them (roundrobin, random);
-	// "none" when there is no callee.
+	// activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
+	// roundrobin and random, and "none" if there is no callee.
 	// +optional
 	ActiveCallee string `json:"activeCallee,omitempty"`
-	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
-	// where activeCallee is.
+	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
+	// cases as activeCallee.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
 	// term identifies the activation of the active callee of a procedure with failover. With
@@ -209,7 +206,7 @@ type WampProcedureStatus struct {
 	// lastActiveChange is the latest change of the active callee.
 	// +optional
 	LastActiveChange *ActiveChange `json:"lastActiveChange,omitempty"`
-	// calleeList has the first 20 callees in the order of the list.
+	// calleeList lists the first 20 callees, in policy order.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
@@ -245,8 +242,10 @@ type WampProcedure struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// spec is the desired state of the WampProcedure.
 	// +required
 	Spec WampProcedureSpec `json:"spec"`
+	// status is the most recently observed state of the WampProcedure.
 	// +optional
 	// +kubebuilder:default={"observedGeneration":-1}
 	Status WampProcedureStatus `json:"status,omitempty,omitzero"`

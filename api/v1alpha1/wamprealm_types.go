@@ -88,7 +88,7 @@ type Role struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000000",message="must be between 0 and 1000000"
 	TrustLevel *int32 `json:"trustLevel,omitempty"`
-	// permissions of the role; a role without any may join and do nothing.
+	// permissions lists the permissions of the role. A role without any can only join.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
@@ -111,8 +111,8 @@ type AnonymousAccess struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || (has(self.roles) && self.roles.exists(r, r.name == self.anonymous.role))",message="anonymous.role must be listed in roles"
 // +kubebuilder:validation:XValidation:rule="!has(self.principals) || self.principals.all(p, has(self.roles) && self.roles.exists(r, r.name == p.role))",message="the role of each principal must be listed in roles"
 // +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles) && self.roles.exists(r, r.name == t.role)))",message="the role of each entry of tokens must be listed in roles"
-// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u, u.issuer == t.issuer && u.audience == t.audience))",message="two entries of tokens have the same issuer and audience: keep one of the two"
-// +kubebuilder:validation:XValidation:rule="!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m, self.authenticators.exists_one(b, m in b.methods)))",message="two authenticators have the same method: list each method once"
+// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u, u.issuer == t.issuer && u.audience == t.audience))",message="each combination of issuer and audience must be unique"
+// +kubebuilder:validation:XValidation:rule="!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m, self.authenticators.exists_one(b, m in b.methods)))",message="each method must be listed in at most one authenticator"
 // +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a, 'anonymous' in a.methods)",message="anonymous and an authenticator for the method anonymous are mutually exclusive"
 type WampRealmSpec struct {
 	// clusterRef names the WampCluster that serves the realm.
@@ -123,7 +123,7 @@ type WampRealmSpec struct {
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
-	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="URIs that begin with 'wamp.' belong to the protocol: choose another realm, for example realm1"
+	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampRealm"
 	Realm string `json:"realm"`
 	// dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
@@ -156,7 +156,7 @@ type WampRealmSpec struct {
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
-	// +kubebuilder:validation:XValidation:rule="self.all(r, self.exists_one(s, s.name == r.name))",message="two roles have the same name: give each role a name of its own and put all its permissions into one list"
+	// +kubebuilder:validation:XValidation:rule="self.all(r, self.exists_one(s, s.name == r.name))",message="role names must be unique"
 	Roles []Role `json:"roles,omitempty"`
 	// eventHistory selects the topics whose events are stored. Clients that may subscribe to them can read them with
 	// wamp.subscription.get_events. At most 64 entries.
@@ -168,21 +168,21 @@ type WampRealmSpec struct {
 	// authentication and permissions of this realm.
 	// +optional
 	HTTP *HTTPAccess `json:"http,omitempty"`
-	// webhooks send events to URLs. At most 64.
+	// webhooks lists the URLs that events are sent to. At most 64.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=64
 	Webhooks []Webhook `json:"webhooks,omitempty"`
-	// authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
-	// authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+	// authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
+	// authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	AuthGrants []AuthGrant `json:"authGrants,omitempty"`
-	// procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
-	// own namespace always may: list only that one to exclude all others. When absent, every namespace that
-	// the WampCluster allows.
+	// procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
+	// WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
+	// that the WampCluster allows is allowed.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
@@ -219,8 +219,10 @@ type WampRealm struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// spec is the desired state of the WampRealm.
 	// +required
 	Spec WampRealmSpec `json:"spec"`
+	// status is the most recently observed state of the WampRealm.
 	// +optional
 	// +kubebuilder:default={"observedGeneration":-1}
 	Status WampRealmStatus `json:"status,omitempty,omitzero"`

@@ -53,8 +53,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          WampCluster is a set of WAMP router pods that act as one dealer: one list of callees, one
-          rotation, one answer, whichever router a client is connected to.
+          WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
+          across all of them, whichever router a client is connected to.
         properties:
           apiVersion:
             description: |-
@@ -75,8 +75,7 @@ spec:
             type: object
           spec:
             default: {}
-            description: WampClusterSpec describes a set of routers that act as one
-              dealer.
+            description: spec is the desired state of the WampCluster.
             properties:
               allowedNamespaces:
                 default:
@@ -87,16 +86,16 @@ spec:
                   from:
                     default: Same
                     description: |-
-                      from: Same is the namespace of the WampCluster, All every namespace, Selector those whose
-                      labels match selector and the namespace of the WampCluster itself.
+                      from selects the allowed namespaces. Same allows only the WampCluster's namespace. All allows every namespace.
+                      Selector allows the WampCluster's namespace and those that match selector.
                     enum:
                     - Same
                     - All
                     - Selector
                     type: string
                   selector:
-                    description: 'selector over the labels of namespaces; only with
-                      from: Selector.'
+                    description: selector is a label query over namespaces. It may
+                      only be set when from is Selector.
                     properties:
                       matchExpressions:
                         description: matchExpressions is a list of label selector
@@ -143,8 +142,7 @@ spec:
                     x-kubernetes-map-type: atomic
                 type: object
                 x-kubernetes-validations:
-                - message: 'from: Selector needs a selector: add one, or write from:
-                    Same or from: All'
+                - message: selector is required when from is Selector
                   rule: self.from != 'Selector' || has(self.selector)
                 - message: 'selector requires from: Selector'
                   rule: self.from == 'Selector' || !has(self.selector)
@@ -172,13 +170,13 @@ spec:
                     <= duration('1h')
               egress:
                 description: |-
-                  egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
-                  restarts no router.
+                  egress lists the hosts that webhooks and procedures with http may send requests to. If unset, all requests are
+                  denied. Changes apply without a restart.
                 properties:
                   allow:
                     description: |-
-                      allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API
-                      need an entry of their own, whichever name or redirect leads to them.
+                      allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API must be
+                      listed explicitly, even if an allowed name or a redirect leads to them.
                     items:
                       description: EgressRule allows requests to a host.
                       properties:
@@ -214,8 +212,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   certificateAuthority:
                     description: |-
-                      certificateAuthority has certificates in PEM that routers trust for these requests, besides the
-                      public authorities.
+                      certificateAuthority holds PEM-encoded CA certificates that routers trust for these requests, in addition to the
+                      system roots.
                     maxLength: 65536
                     type: string
                 type: object
@@ -235,14 +233,15 @@ spec:
                 maxLength: 512
                 type: string
               imagePullPolicy:
-                description: imagePullPolicy of the router's image.
+                description: imagePullPolicy is the pull policy of the router image.
                 enum:
                 - Always
                 - IfNotPresent
                 - Never
                 type: string
               imagePullSecrets:
-                description: imagePullSecrets for the router's image.
+                description: imagePullSecrets references the Secrets used to pull
+                  the router image.
                 items:
                   description: |-
                     LocalObjectReference contains enough information to let you locate the
@@ -264,8 +263,8 @@ spec:
                 x-kubernetes-list-type: atomic
               limits:
                 description: |-
-                  limits bound what one client, and all of them together, may use of each router. A change
-                  restarts the routers, one at a time.
+                  limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
+                  time.
                 properties:
                   callMemory:
                     anyOf:
@@ -487,7 +486,7 @@ spec:
               listener:
                 default:
                   port: 8080
-                description: listener is the port for clients.
+                description: listener configures the client port.
                 properties:
                   longPoll:
                     description: |-
@@ -621,8 +620,8 @@ spec:
                           serviceNames:
                             default: Include
                             description: |-
-                              serviceNames: Omit leaves the names of the client Service out of the certificate. Public
-                              authorities (Let's Encrypt among them) sign no certificate with such names.
+                              serviceNames controls whether the certificate includes the DNS names of the client Service. Use Omit with public
+                              CAs such as Let's Encrypt, which do not sign these names.
                             enum:
                             - Include
                             - Omit
@@ -631,8 +630,7 @@ spec:
                         - issuerRef
                         type: object
                         x-kubernetes-validations:
-                        - message: 'serviceNames: Omit needs dnsNames: write the names
-                            that clients connect by'
+                        - message: dnsNames is required when serviceNames is Omit
                           rule: self.serviceNames != 'Omit' || (has(self.dnsNames)
                             && self.dnsNames.size() > 0)
                       clientAuth:
@@ -656,7 +654,7 @@ spec:
                             type: string
                           key:
                             default: ca.crt
-                            description: key that has the certificates.
+                            description: key is the data key that holds the certificates.
                             maxLength: 253
                             minLength: 1
                             type: string
@@ -683,8 +681,8 @@ spec:
                     x-kubernetes-validations:
                     - message: exactly one of secretName and certificate must be set
                       rule: has(self.secretName) != has(self.certificate)
-                    - message: 'clientAuth: Request and clientAuth: Require need a
-                        clientCA'
+                    - message: clientCA is required when clientAuth is Request or
+                        Require
                       rule: '!has(self.clientAuth) || self.clientAuth == ''None''
                         || has(self.clientCA)'
                   webSocket:
@@ -768,8 +766,9 @@ spec:
                       rule: self.all(k, !k.startsWith('wamp-operator.io/') && !k.startsWith('app.kubernetes.io/'))
                   podMonitor:
                     default: Auto
-                    description: podMonitor is Auto or None. Auto creates a PodMonitor
-                      if the Prometheus Operator's CRD is installed.
+                    description: |-
+                      podMonitor controls whether a PodMonitor is created. Auto creates a PodMonitor if the Prometheus Operator's CRD
+                      is installed.
                     enum:
                     - Auto
                     - None
@@ -921,8 +920,8 @@ spec:
                   mode:
                     default: Managed
                     description: |-
-                      mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
-                      WampCluster.
+                      mode controls whether a NetworkPolicy is created. Managed creates a NetworkPolicy that restricts gossip and
+                      links to routers of the same WampCluster.
                     enum:
                     - Managed
                     - None
@@ -2302,8 +2301,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   topologySpreadConstraints:
                     description: |-
-                      topologySpreadConstraints replace the default, which spreads the pods over nodes where it
-                      can. One without labelSelector gets that of the routers.
+                      topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+                      labelSelector selects the router pods.
                     items:
                       description: TopologySpreadConstraint specifies how to spread
                         matching pods among the given topology.
@@ -2583,14 +2582,15 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'a nodePort needs type: NodePort or type: LoadBalancer'
+                - message: nodePort may only be set when type is NodePort or LoadBalancer
                   rule: '!has(self.nodePort) || self.type != ''ClusterIP'''
-                - message: 'externalTrafficPolicy needs type: NodePort or type: LoadBalancer'
+                - message: externalTrafficPolicy may only be set when type is NodePort
+                    or LoadBalancer
                   rule: '!has(self.externalTrafficPolicy) || self.type != ''ClusterIP'''
-                - message: 'loadBalancerClass needs type: LoadBalancer'
+                - message: loadBalancerClass may only be set when type is LoadBalancer
                   rule: '!has(self.loadBalancerClass) || self.type == ''LoadBalancer'''
-                - message: 'two ipFamilies need ipFamilyPolicy: PreferDualStack or
-                    RequireDualStack'
+                - message: ipFamilyPolicy must be PreferDualStack or RequireDualStack
+                    when two ipFamilies are set
                   rule: '!has(self.ipFamilies) || self.ipFamilies.size() < 2 || (has(self.ipFamilyPolicy)
                     && self.ipFamilyPolicy != ''SingleStack'')'
               tracing:
@@ -2622,7 +2622,7 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: WampClusterStatus is the observed state of a WampCluster.
+            description: status is the most recently observed state of the WampCluster.
             properties:
               conditions:
                 description: conditions are Available, Progressing, Programmed, Consistent,
@@ -2691,9 +2691,8 @@ spec:
                   key.
                 properties:
                   rotated:
-                    description: |-
-                      rotated is the value of the annotation wamp-operator.io/rotate-gossip-key for which the key was
-                      replaced last.
+                    description: rotated is the value of the wamp-operator.io/rotate-gossip-key
+                      annotation at the last key rotation.
                     type: string
                 type: object
               observedGeneration:

@@ -84,8 +84,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: WampProcedureSpec declares how a procedure is shared between
-              its callees.
+            description: spec is the desired state of the WampProcedure.
             properties:
               clusterRef:
                 description: clusterRef names the WampCluster that serves the procedure.
@@ -130,15 +129,14 @@ spec:
                 - Override
                 type: string
               failover:
-                description: 'failover configures how a standby takes over. failover:
-                  {} has the defaults.'
+                description: failover configures how a standby takes over. An empty
+                  object enables it with the defaults.
                 properties:
                   exclusive:
                     description: |-
-                      exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
-                      activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router
-                      takes one to two seconds. It needs invoke single, first or last, and partitionPolicy Majority in the
-                      WampCluster.
+                      exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
+                      has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
+                      seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
                     type: boolean
                   failbackAfter:
                     default: 30s
@@ -155,9 +153,9 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is how long the active callee must finish its calls in a planned change, while new calls wait.
-                      After that a switchover or a failback is given up; in other changes the next callee begins. A duration from
-                      100ms to 5m.
+                      finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
+                      wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
+                      duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -167,7 +165,7 @@ spec:
                         >= duration('100ms') && duration(self) <= duration('5m')
                   maxAttempts:
                     description: |-
-                      maxAttempts is how often a call of an idempotent procedure is delivered at most, including the first time. From
+                      maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
                       1 to 16. Defaults to 16.
                     format: int32
                     type: integer
@@ -176,8 +174,8 @@ spec:
                       rule: self >= 1 && self <= 16
                   prefer:
                     description: |-
-                      prefer lists instances in the order in which they should be active; other callees come after them.
-                      An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
+                      prefer lists instances in the order in which they should be active; other callees come after them. An entry of
+                      the form instance@authid applies to that principal only. Requires invoke first or last.
                     items:
                       maxLength: 512
                       minLength: 1
@@ -200,8 +198,8 @@ spec:
                   unreachableAfter:
                     default: 3s
                     description: |-
-                      unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
-                      TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
+                      unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
+                      long. A callee that is merely busy is not affected. A duration from 2s to 1h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -222,9 +220,9 @@ spec:
                 type: object
               hold:
                 description: |-
-                  hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
-                  call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
-                  0s, calls do not wait.
+                  hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
+                  that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
+                  wait.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -240,9 +238,9 @@ spec:
                   format:
                     default: JSON
                     description: |-
-                      format: with JSON the body has procedure, args and kwargs, and the JSON of the response is the result.
-                      With Request the caller passes method, url (below the declared one), body, headers and params, and gets
-                      code, content and headers, as from the RESTCallee of Crossbar.io.
+                      format selects how a call maps to a request. With JSON, the body has procedure, args and kwargs, and the JSON
+                      response is the result. With Request, the caller passes method, url (below the declared one), body, headers and
+                      params, and gets code, content and headers, as from the RESTCallee of Crossbar.io.
                     enum:
                     - JSON
                     - Request
@@ -260,11 +258,11 @@ spec:
                           - message: must be a header name of letters, digits, '-',
                               '_' and '.', for example Authorization
                             rule: self.matches('^[A-Za-z0-9_.-]+$')
-                          - message: 'the router controls this header: remove it'
+                          - message: must not be a header that the router controls
                             rule: '!self.matches(''^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$'')'
                         secretRef:
-                          description: secretRef names a value in a Secret that is
-                            the whole value of the header.
+                          description: secretRef references a Secret key that holds
+                            the complete header value.
                           properties:
                             key:
                               description: key in the Secret's data.
@@ -304,8 +302,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   maxResponseBytes:
                     default: 1048576
-                    description: maxResponseBytes bounds the body of a response, after
-                      decompression. From 1 to 16777216.
+                    description: maxResponseBytes is the maximum size of a response
+                      body, after decompression. From 1 to 16777216.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -313,7 +311,7 @@ spec:
                       rule: self >= 1 && self <= 16777216
                   method:
                     default: POST
-                    description: method of the requests.
+                    description: method is the HTTP method.
                     enum:
                     - POST
                     - PUT
@@ -322,9 +320,8 @@ spec:
                   retries:
                     default: 2
                     description: |-
-                      retries is how often a request is repeated that could not be sent, or got the status 429 or 503. Those
-                      of an idempotent procedure are also repeated after a timeout, a broken connection, 502 and 504. From 0
-                      to 10.
+                      retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
+                      idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -332,9 +329,8 @@ spec:
                       rule: self >= 0 && self <= 10
                   signingSecretRef:
                     description: |-
-                      signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
-                      in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
-                      signed.
+                      signingSecretRef references the Standard Webhooks signing secret: whsec_ followed by a base64 key. Multiple
+                      secrets, separated by whitespace, produce one signature each. If unset, requests are not signed.
                     properties:
                       key:
                         description: key in the Secret's data.
@@ -357,8 +353,8 @@ spec:
                     x-kubernetes-map-type: atomic
                   timeout:
                     default: 30s
-                    description: timeout of one attempt, until the end of the response.
-                      A duration from 1ms to 24h.
+                    description: timeout is the maximum duration of one attempt, including
+                      the response body. A duration from 1ms to 24h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -367,7 +363,7 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1ms') && duration(self) <= duration('24h')
                   url:
-                    description: url of the requests. spec.egress of the WampCluster
+                    description: url is the request URL. spec.egress of the WampCluster
                       must allow its host.
                     maxLength: 2048
                     type: string
@@ -377,8 +373,8 @@ spec:
                       rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                         && isURL(self)
                   urlSecretRef:
-                    description: urlSecretRef names a value in a Secret that is the
-                      URL, for URLs with a token in them.
+                    description: urlSecretRef references a Secret key that holds the
+                      URL. Use it for URLs that contain a token.
                     properties:
                       key:
                         description: key in the Secret's data.
@@ -422,9 +418,9 @@ spec:
                 type: string
               latencyTarget:
                 description: |-
-                  latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
-                  the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
-                  unset, there is no such alert.
+                  latencyTarget is the time within which 99% of calls should be answered. It does not affect routing: routers
+                  count slower calls, and the WampProcedureSlow alert fires when they exceed 1%. A duration from 1ms to 24h. If
+                  unset, the alert is disabled.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -434,10 +430,10 @@ spec:
               match:
                 default: exact
                 description: |-
-                  match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
-                  "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
-                  component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
-                  longest prefix, else to a wildcard. The same uri with another match is another procedure.
+                  match specifies how uri is compared with the URI of a call. prefix compares by character: "com.example" also
+                  matches com.examples.add, and "com.example." does not. With wildcard, an empty component matches any value, as
+                  in "com..add". A call goes to the exact procedure if there is one, else to the longest prefix, else to a
+                  wildcard. The same uri with another match is another procedure.
                 enum:
                 - exact
                 - prefix
@@ -448,15 +444,14 @@ spec:
                   rule: self == oldSelf
               outlierDetection:
                 description: |-
-                  outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
-                  policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
+                  outlierDetection temporarily ejects callees that fail consecutive calls, with any policy and selection. An empty
+                  object enables it with the defaults. If unset, no callee is ejected.
                 properties:
                   baseEjectionTime:
                     default: 30s
                     description: |-
-                      baseEjectionTime is how long a callee is ejected the first time. If it fails its first call after
-                      that, it is ejected for twice as long. While it works, the time becomes shorter again. A duration
-                      from 1s to 1h.
+                      baseEjectionTime is the duration of the first ejection. The duration doubles if the first call after an ejection
+                      fails, and decreases again while calls succeed. A duration from 1s to 1h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -466,8 +461,8 @@ spec:
                   consecutiveFailures:
                     default: 5
                     description: |-
-                      consecutiveFailures is how many calls in a row a callee must fail to be ejected, counted over the
-                      callers of all routers. From 1 to 1000.
+                      consecutiveFailures is the number of consecutive failed calls, across all routers, after which a callee is
+                      ejected. From 1 to 1000.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -476,8 +471,8 @@ spec:
                   maxEjectionTime:
                     default: 5m
                     description: |-
-                      maxEjectionTime is the longest time that a callee is ejected. If it is shorter than
-                      baseEjectionTime, that applies. A duration from 1s to 24h.
+                      maxEjectionTime is the maximum duration of an ejection. If it is less than baseEjectionTime, baseEjectionTime is
+                      used. A duration from 1s to 24h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -495,8 +490,8 @@ spec:
                 - message: must be a URI of dot-separated components, without white
                     space and '#', for example realm1 or com.example.realm
                   rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                - message: 'URIs that begin with ''wamp.'' belong to the protocol:
-                    choose another realm, for example realm1'
+                - message: must not begin with 'wamp.', which is reserved; use another
+                    realm, for example realm1
                   rule: self != 'wamp' && !self.startsWith('wamp.')
                 - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
@@ -516,12 +511,10 @@ spec:
                 properties:
                   by:
                     description: |-
-                      by names the rule. Key: calls with the same key go to the same callee, whichever router the caller
-                      is connected to. LocalFirst: a callee that is connected to the caller's router gets the call, and
-                      others when there is none with room; that saves a hop. LeastBusy:
-                      the callee with the fewest open calls for its concurrency, counted over the callers of all routers.
-                      When each callee has as many as its concurrency allows, calls wait in one queue for the whole
-                      cluster, and the first callee with room gets the next.
+                      by is the selection rule. Key sends calls with the same key to the same callee, from every router. LocalFirst
+                      prefers callees at the caller's router that are below their concurrency, which saves a network hop. LeastBusy
+                      chooses the callee with the fewest open calls relative to its concurrency, across all routers. If all callees
+                      are at their concurrency, calls wait for the first one that becomes free.
                     enum:
                     - Key
                     - LocalFirst
@@ -562,10 +555,10 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .key
-                  message: 'key needs by: Key'
+                  message: key may only be set when by is Key
                   rule: '!has(self.key) || self.by == ''Key'''
                 - fieldPath: .whenBusy
-                  message: 'whenBusy needs by: Key'
+                  message: whenBusy may only be set when by is Key
                   rule: '!has(self.whenBusy) || self.by == ''Key'''
               standbys:
                 default: 1
@@ -594,8 +587,8 @@ spec:
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
-                - message: 'URIs that begin with ''wamp.'' belong to the protocol:
-                    begin with a domain of your own, for example com.example.add'
+                - message: must not begin with 'wamp.', which is reserved; use a domain
+                    of your own, for example com.example.add
                   rule: self != 'wamp' && !self.startsWith('wamp.')
                 - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
@@ -619,54 +612,48 @@ spec:
                 stands for any, without white space and ''#'', for example com..add'
               rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
             - fieldPath: .selection
-              message: 'selection needs invoke: random or roundrobin, which leave
-                the choice of the callee open'
+              message: selection may only be set when invoke is random or roundrobin
               rule: '!has(self.selection) || self.invoke == ''random'' || self.invoke
                 == ''roundrobin'''
             - fieldPath: .http
-              message: 'http needs invoke: random or roundrobin, since every router
-                is a callee'
+              message: http may only be set when invoke is random or roundrobin
               rule: '!has(self.http) || self.invoke == ''random'' || self.invoke ==
                 ''roundrobin'''
             - fieldPath: .failover.prefer
-              message: 'prefer needs invoke: first or last, which have standbys'
+              message: prefer may only be set when invoke is first or last
               rule: '!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer)
                 == 0 || self.invoke == ''first'' || self.invoke == ''last'''
             - fieldPath: .failover.exclusive
-              message: 'exclusive needs invoke: single, first or last, which have
-                one active callee'
+              message: exclusive may only be set when invoke is single, first or last
               rule: '!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive
                 || self.invoke == ''single'' || self.invoke == ''first'' || self.invoke
                 == ''last'''
           status:
             default:
               observedGeneration: -1
-            description: WampProcedureStatus is the observed state of a WampProcedure.
-              Individual calls do not update it.
+            description: status is the most recently observed state of the WampProcedure.
             properties:
               activeCallee:
                 description: |-
-                  activeCallee is the callee that gets the calls, as replica/session, where the policy
-                  chooses one (single, first, last); "all" where it shares them (roundrobin, random);
-                  "none" when there is no callee.
+                  activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
+                  roundrobin and random, and "none" if there is no callee.
                 type: string
               activeInstance:
                 description: |-
-                  activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
-                  where activeCallee is.
+                  activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
+                  cases as activeCallee.
                 type: string
               calleeList:
-                description: calleeList has the first 20 callees in the order of the
-                  list.
+                description: calleeList lists the first 20 callees, in policy order.
                 items:
                   description: CalleeStatus is one callee, in the order in which the
                     invocation policy sees it.
                   properties:
                     address:
-                      description: address is where the callee connected from.
+                      description: address is the remote address of the callee's connection.
                       type: string
                     authid:
-                      description: authid is that of the callee's session.
+                      description: authid is the authid of the callee's session.
                       type: string
                     away:
                       description: away is true while the callee's place is kept for
@@ -690,8 +677,8 @@ spec:
                       format: int64
                       type: integer
                     stamp:
-                      description: 'stamp orders the callees: about the microseconds
-                        since 1970 at which it registered.'
+                      description: stamp orders the callees. It is the approximate
+                        registration time, in microseconds since the Unix epoch.
                       format: int64
                       type: integer
                     unreachable:
@@ -787,15 +774,15 @@ spec:
                       Switchover or Failback.
                     type: string
                   from:
-                    description: from names the previous callee as activeInstance
-                      does; absent if there was none.
+                    description: from is the previous active callee, in the format
+                      of activeInstance. Unset if there was none.
                     type: string
                   time:
                     description: time is when a router noticed the change.
                     format: date-time
                     type: string
                   to:
-                    description: to names the new callee; absent if there is none.
+                    description: to is the new active callee. Unset if there is none.
                     type: string
                 required:
                 - cause

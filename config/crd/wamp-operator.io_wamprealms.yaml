@@ -62,8 +62,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: WampRealmSpec declares authentication and permissions for
-              a realm. By default no client can join.
+            description: spec is the desired state of the WampRealm.
             properties:
               anonymous:
                 description: anonymous, if set, admits unauthenticated clients.
@@ -78,16 +77,17 @@ spec:
                 type: object
               authGrants:
                 description: |-
-                  authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
-                  authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+                  authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
+                  authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
                 items:
                   description: |-
                     AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
                     authorizer. Routers call it without a permission, with arguments from the clients of those realms.
                   properties:
                     namespaces:
-                      description: namespaces of those WampRealms. "*" is every namespace
-                        that the WampCluster allows.
+                      description: |-
+                        namespaces lists the namespaces whose WampRealms may use the procedure. "*" matches every namespace that the
+                        WampCluster allows.
                       items:
                         maxLength: 63
                         type: string
@@ -99,7 +99,7 @@ spec:
                           '*' for all
                         rule: self.size() > 0 && self.all(n, n.matches('^([*]|[-a-z0-9]+)$'))
                     procedure:
-                      description: procedure is the exact URI.
+                      description: procedure is the exact URI of the granted procedure.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
@@ -145,7 +145,7 @@ spec:
                           cryptosign
                         rule: self.size() > 0
                     procedure:
-                      description: procedure to call.
+                      description: procedure is the URI to call.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
@@ -178,8 +178,8 @@ spec:
                             rule: self >= 100 && self <= 10000000
                         keyLength:
                           default: 32
-                          description: keyLength is how long a key is before it is
-                            written in base64, in bytes. From 16 to 64.
+                          description: keyLength is the length of a key in bytes,
+                            before base64 encoding. From 16 to 64.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
@@ -352,8 +352,8 @@ spec:
                           && self.names.size() > 0
                     cryptosign:
                       description: |-
-                        cryptosign: the client signs a challenge with an Ed25519 key (WAMP advanced profile,
-                        "Cryptosign-based Authentication").
+                        cryptosign authenticates by signing a challenge with an Ed25519 key (WAMP advanced profile, "Cryptosign-based
+                        Authentication").
                       properties:
                         publicKeys:
                           description: |-
@@ -374,20 +374,21 @@ spec:
                       type: object
                     http:
                       description: |-
-                        http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
-                        With them, wampcra of this principal is valid for sessions only.
+                        http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
+                        this principal's wampcra is valid only for sessions.
                       properties:
                         signatures:
                           description: |-
-                            signatures are the kinds of signed requests that the principal sends. List one twice while its
-                            secret is being replaced. From 1 to 4.
+                            signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
+                            kind with both secrets.
                           items:
                             description: |-
                               SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
                               allow the request as well.
                             properties:
                               action:
-                                description: 'action of the requests: call or publish.'
+                                description: action is the action that the requests
+                                  may perform. Must be call or publish.
                                 enum:
                                 - call
                                 - register
@@ -439,10 +440,10 @@ spec:
                             - secretRef
                             type: object
                             x-kubernetes-validations:
-                            - message: 'the signature of a webhook does not cover
-                                its URL: write the procedure or topic as uri'
+                            - message: 'uri is required unless scheme is Crossbar:
+                                the signature of a webhook does not cover its URL'
                               rule: self.scheme == 'Crossbar' || has(self.uri)
-                            - message: write call or publish as the action
+                            - message: action must be call or publish
                               rule: self.action == 'call' || self.action == 'publish'
                           maxItems: 4
                           minItems: 1
@@ -459,12 +460,12 @@ spec:
                       type: string
                     scram:
                       description: |-
-                        scram: the client proves that it knows a password that the router does not have (WAMP
-                        advanced profile, "Salted Challenge Response Authentication").
+                        scram authenticates with a password that the router does not store (WAMP advanced profile, "Salted Challenge
+                        Response Authentication").
                       properties:
                         iterations:
-                          description: iterations of kdf. From 4096 to 10000000 for
-                            pbkdf2, from 1 to 100000 for argon2id13.
+                          description: iterations is the iteration count of kdf. From
+                            4096 to 10000000 for pbkdf2, from 1 to 100000 for argon2id13.
                           format: int32
                           type: integer
                         kdf:
@@ -477,7 +478,7 @@ spec:
                           - argon2id-13
                           type: string
                         memory:
-                          description: memory that argon2id13 takes, in KiB. From
+                          description: memory is the Argon2 memory cost in KiB. From
                             8 to 4194304; only with argon2id13.
                           format: int32
                           type: integer
@@ -485,7 +486,7 @@ spec:
                           - message: must be between 8 and 4194304 KiB
                             rule: self >= 8 && self <= 4194304
                         salt:
-                          description: salt, in base64. From 8 to 64 bytes.
+                          description: salt is the base64-encoded salt, 8 to 64 bytes.
                           maxLength: 88
                           type: string
                           x-kubernetes-validations:
@@ -556,9 +557,8 @@ spec:
                           <= 100000'
                     serviceAccount:
                       description: |-
-                        serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the header
-                        Authorization of its WebSocket request. The audience of the token must be CLUSTER.NAMESPACE.svc of the
-                        WampCluster, and no other.
+                        serviceAccount authenticates with a Kubernetes ServiceAccount token, sent as the ticket or in the Authorization
+                        header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
                       properties:
                         name:
                           description: name of the ServiceAccount.
@@ -605,15 +605,16 @@ spec:
                       type: object
                     wampcra:
                       description: |-
-                        wampcra: the client signs a challenge with a shared secret (WAMP advanced profile,
-                        "Challenge Response Authentication").
+                        wampcra authenticates by signing a challenge with a shared secret (WAMP advanced profile, "Challenge Response
+                        Authentication").
                       properties:
                         salted:
                           description: salted holds the key derivation parameters,
                             which are sent to clients in the challenge.
                           properties:
                             iterations:
-                              description: iterations of PBKDF2. From 100 to 10000000.
+                              description: iterations is the PBKDF2 iteration count.
+                                From 100 to 10000000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
@@ -621,9 +622,8 @@ spec:
                                 rule: self >= 100 && self <= 10000000
                             keyLength:
                               default: 32
-                              description: |-
-                                keyLength is how long the key is before it is written in base64, in bytes. From 16 to
-                                64.
+                              description: keyLength is the length of the key in bytes,
+                                before base64 encoding. From 16 to 64.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
@@ -686,9 +686,9 @@ spec:
                 x-kubernetes-list-type: map
               procedureNamespaces:
                 description: |-
-                  procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
-                  own namespace always may: list only that one to exclude all others. When absent, every namespace that
-                  the WampCluster allows.
+                  procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
+                  WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
+                  that the WampCluster allows is allowed.
                 items:
                   maxLength: 63
                   type: string
@@ -708,8 +708,8 @@ spec:
                 - message: must be a URI of dot-separated components, without white
                     space and '#', for example realm1 or com.example.realm
                   rule: self.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                - message: 'URIs that begin with ''wamp.'' belong to the protocol:
-                    choose another realm, for example realm1'
+                - message: must not begin with 'wamp.', which is reserved; use another
+                    realm, for example realm1
                   rule: self != 'wamp' && !self.startsWith('wamp.')
                 - message: 'field is immutable: delete and recreate the WampRealm'
                   rule: self == oldSelf
@@ -756,8 +756,8 @@ spec:
                           frontend
                         rule: self.matches('^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$')
                     permissions:
-                      description: permissions of the role; a role without any may
-                        join and do nothing.
+                      description: permissions lists the permissions of the role.
+                        A role without any can only join.
                       items:
                         description: Permission allows a role actions on matching
                           URIs.
@@ -845,18 +845,17 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
                 x-kubernetes-validations:
-                - message: 'two roles have the same name: give each role a name of
-                    its own and put all its permissions into one list'
+                - message: role names must be unique
                   rule: self.all(r, self.exists_one(s, s.name == r.name))
               tokens:
                 description: tokens admits clients with JSON Web Tokens of these issuers,
                   such as Keycloak or Microsoft Entra ID.
                 items:
                   description: |-
-                    TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
-                    ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
-                    in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-                    every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
+                    TokenIssuer admits clients that present a JSON Web Token of an issuer, either as a ticket or in the
+                    Authorization header or a cookie of the WebSocket request. Routers verify tokens with the public keys of the
+                    issuer, which the operator reads every minute and after a token with an unknown key. Log-ins keep working while
+                    the issuer or the operator is down.
                   properties:
                     audience:
                       description: |-
@@ -867,8 +866,8 @@ spec:
                       type: string
                     audienceClaim:
                       description: |-
-                        audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
-                        of Amazon Cognito.
+                        audienceClaim is the claim that holds the audience in tokens without aud, such as client_id in Amazon Cognito
+                        access tokens.
                       maxLength: 255
                       minLength: 1
                       type: string
@@ -881,23 +880,22 @@ spec:
                       type: string
                     certificateAuthority:
                       description: |-
-                        certificateAuthority has certificates in PEM that the operator trusts when it reads the keys, besides
-                        those of the system.
+                        certificateAuthority holds PEM-encoded CA certificates that the operator trusts when it fetches the keys, in
+                        addition to the system roots.
                       maxLength: 65536
                       type: string
                     cookie:
                       description: |-
-                        cookie is the name of a cookie that may have the token, for browsers. Pages of foreign sites cannot
-                        use it, even where the listener allows every origin.
+                        cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
+                        the cookie is accepted only from pages of the router's own host.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
                       - message: must be the name of a cookie, for example session
                         rule: self.matches('^[A-Za-z0-9_.-]+$')
                     discoveryURL:
-                      description: |-
-                        discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
-                        Azure AD B2C.
+                      description: discoveryURL is the full URL of the discovery document,
+                        if it is not below issuer, as with Azure AD B2C.
                       maxLength: 1024
                       type: string
                       x-kubernetes-validations:
@@ -905,7 +903,7 @@ spec:
                         rule: self.matches('^https://[^\\s?#@/]+/[^\\s#]*$')
                     issuer:
                       description: |-
-                        issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
+                        issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
                         (/.well-known/openid-configuration) must name it too.
                       maxLength: 512
                       type: string
@@ -915,8 +913,8 @@ spec:
                         rule: self.matches('^https://[^\\s?#@/]+(/[^\\s?#]*)?$')
                     keysRef:
                       description: |-
-                        keysRef names a value in a Secret with the issuer's public keys as a JSON Web Key Set. With it the
-                        operator does not ask the issuer. Routers outside Kubernetes need it.
+                        keysRef references a Secret key that holds the issuer's public keys as a JSON Web Key Set. If set, the operator
+                        does not contact the issuer. Required for routers outside Kubernetes.
                       properties:
                         key:
                           description: key in the Secret's data.
@@ -938,17 +936,16 @@ spec:
                       type: object
                       x-kubernetes-map-type: atomic
                     role:
-                      description: role of clients whose token names no role of this
-                        realm. If unset, they are refused.
+                      description: role is the role of clients whose token names no
+                        role of this realm. If unset, they are refused.
                       maxLength: 63
                       minLength: 1
                       type: string
                     roleClaim:
                       description: |-
-                        roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
-                        separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
-                        one that comes first in roles. A claim inside another one is written with a dot, for example
-                        realm_access.roles.
+                        roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
+                        spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
+                        roles. Use dots for a nested claim, for example realm_access.roles.
                       maxLength: 255
                       minLength: 1
                       type: string
@@ -957,13 +954,14 @@ spec:
                   - issuer
                   type: object
                   x-kubernetes-validations:
-                  - message: 'add role, roleClaim, or both: a client needs a role'
+                  - message: must set at least one of role, roleClaim
                     rule: has(self.role) || has(self.roleClaim)
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic
               webhooks:
-                description: webhooks send events to URLs. At most 64.
+                description: webhooks lists the URLs that events are sent to. At most
+                  64.
                 items:
                   description: |-
                     Webhook sends the events of a topic to a URL. The publisher's router keeps each event in memory and
@@ -972,7 +970,7 @@ spec:
                     concurrency:
                       default: 1
                       description: |-
-                        concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
+                        concurrency is the maximum number of concurrent requests per router. With 1, the events of a publisher arrive in
                         order. From 1 to 64.
                       format: int32
                       type: integer
@@ -992,11 +990,11 @@ spec:
                             - message: must be a header name of letters, digits, '-',
                                 '_' and '.', for example Authorization
                               rule: self.matches('^[A-Za-z0-9_.-]+$')
-                            - message: 'the router controls this header: remove it'
+                            - message: must not be a header that the router controls
                               rule: '!self.matches(''^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$'')'
                           secretRef:
-                            description: secretRef names a value in a Secret that
-                              is the whole value of the header.
+                            description: secretRef references a Secret key that holds
+                              the complete header value.
                             properties:
                               key:
                                 description: key in the Secret's data.
@@ -1055,7 +1053,7 @@ spec:
                           duration(self) >= duration('1ms') && duration(self) <= duration('24h')
                     method:
                       default: POST
-                      description: method of the requests.
+                      description: method is the HTTP method.
                       enum:
                       - POST
                       - PUT
@@ -1073,7 +1071,7 @@ spec:
                     queueLength:
                       default: 10000
                       description: |-
-                        queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
+                        queueLength is the maximum number of undelivered events per router. Further events are dropped. From 1 to
                         1000000.
                       format: int32
                       type: integer
@@ -1082,9 +1080,8 @@ spec:
                         rule: self >= 1 && self <= 1000000
                     signingSecretRef:
                       description: |-
-                        signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
-                        in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
-                        signed.
+                        signingSecretRef references the Standard Webhooks signing secret: whsec_ followed by a base64 key. Multiple
+                        secrets, separated by whitespace, produce one signature each. If unset, requests are not signed.
                       properties:
                         key:
                           description: key in the Secret's data.
@@ -1107,8 +1104,8 @@ spec:
                       x-kubernetes-map-type: atomic
                     timeout:
                       default: 30s
-                      description: timeout of one attempt, until the end of the response.
-                        A duration from 1ms to 24h.
+                      description: timeout is the maximum duration of one attempt,
+                        including the response body. A duration from 1ms to 24h.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
@@ -1121,11 +1118,11 @@ spec:
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
-                      - message: 'meta events are not sent to webhooks: write a topic
-                          that clients publish to'
+                      - message: 'must not be a meta topic: meta events are not sent
+                          to webhooks'
                         rule: self != 'wamp' && !self.startsWith('wamp.')
                     url:
-                      description: url of the requests. spec.egress of the WampCluster
+                      description: url is the request URL. spec.egress of the WampCluster
                         must allow its host.
                       maxLength: 2048
                       type: string
@@ -1135,8 +1132,8 @@ spec:
                         rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
                           && isURL(self)
                     urlSecretRef:
-                      description: urlSecretRef names a value in a Secret that is
-                        the URL, for URLs with a token in them.
+                      description: urlSecretRef references a Secret key that holds
+                        the URL. Use it for URLs that contain a token.
                       properties:
                         key:
                           description: key in the Secret's data.
@@ -1192,12 +1189,10 @@ spec:
             - message: the role of each entry of tokens must be listed in roles
               rule: '!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles)
                 && self.roles.exists(r, r.name == t.role)))'
-            - message: 'two entries of tokens have the same issuer and audience: keep
-                one of the two'
+            - message: each combination of issuer and audience must be unique
               rule: '!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u,
                 u.issuer == t.issuer && u.audience == t.audience))'
-            - message: 'two authenticators have the same method: list each method
-                once'
+            - message: each method must be listed in at most one authenticator
               rule: '!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m,
                 self.authenticators.exists_one(b, m in b.methods)))'
             - message: anonymous and an authenticator for the method anonymous are
@@ -1207,7 +1202,7 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: WampRealmStatus is the observed state of a WampRealm.
+            description: status is the most recently observed state of the WampRealm.
             properties:
               conditions:
                 description: conditions are Accepted, ResolvedRefs, Programmed, Stalled

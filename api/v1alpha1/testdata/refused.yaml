@@ -23,7 +23,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{is
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-without-role, annotations: {says: "spec.tokens[0]|add role, roleClaim, or both: a client needs a role"}}
+metadata: {name: token-without-role, annotations: {says: "spec.tokens[0]|must set at least one of role, roleClaim"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -33,7 +33,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{is
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: token-issuer-twice, annotations: {says: "two entries of tokens have the same issuer and audience"}}
+metadata: {name: token-issuer-twice, annotations: {says: "each combination of issuer and audience must be unique"}}
 spec:
   clusterRef: {name: demo}
   realm: realm1
@@ -74,12 +74,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: ""}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: reserved, annotations: {says: "spec.uri|begin with a domain of your own, for example com.example.add"}}
+metadata: {name: reserved, annotations: {says: "spec.uri|must not begin with 'wamp.', which is reserved"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: wamp.session.count}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: reserved-root, annotations: {says: "spec.uri|URIs that begin with 'wamp.' belong to the protocol"}}
+metadata: {name: reserved-root, annotations: {says: "spec.uri|must not begin with 'wamp.', which is reserved"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: wamp}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -89,7 +89,7 @@ spec: {clusterRef: {name: demo}, realm: "my realm", uri: com.example.add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: procedure-in-reserved-realm, annotations: {says: "spec.realm|belong to the protocol: choose another realm, for example realm1"}}
+metadata: {name: procedure-in-reserved-realm, annotations: {says: "spec.realm|must not begin with 'wamp.', which is reserved"}}
 spec: {clusterRef: {name: demo}, realm: wamp.realm, uri: com.example.add}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -119,7 +119,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com..example, match: prefix
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: prefix-of-the-protocol, annotations: {says: "spec.uri|URIs that begin with 'wamp.' belong to the protocol"}}
+metadata: {name: prefix-of-the-protocol, annotations: {says: "spec.uri|must not begin with 'wamp.', which is reserved"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: wamp., match: prefix}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -214,7 +214,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, policy: fi
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: reserved-realm, annotations: {says: "spec.realm|belong to the protocol: choose another realm, for example realm1"}}
+metadata: {name: reserved-realm, annotations: {says: "spec.realm|must not begin with 'wamp.', which is reserved"}}
 spec: {clusterRef: {name: demo}, realm: wamp.realm}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -244,7 +244,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, anonymous: {role: guest}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: roles-twice, annotations: {says: "spec.roles|give each role a name of its own"}}
+metadata: {name: roles-twice, annotations: {says: "spec.roles|role names must be unique"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}, {name: a}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -309,7 +309,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: 
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: principal-twice, annotations: {says: "spec.principals[1]|Duplicate value", validate: "another principal has this authid"}}
+metadata: {name: principal-twice, annotations: {says: "spec.principals[1]|Duplicate value", validate: "authids must be unique"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: alice, role: a, ticket: {secretRef: {name: s, key: k}}}, {authid: alice, role: a, ticket: {secretRef: {name: s, key: k}}}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -429,7 +429,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticato
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
-metadata: {name: method-twice, annotations: {says: "spec|two authenticators have the same method"}}
+metadata: {name: method-twice, annotations: {says: "spec|each method must be listed in at most one authenticator"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [ticket], procedure: com.a}, {methods: [ticket, wampcra], procedure: com.b}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -499,7 +499,7 @@ spec: {drainTimeout: 20 seconds}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: no-selector, annotations: {only: server, says: "spec.allowedNamespaces|from: Selector needs a selector"}}
+metadata: {name: no-selector, annotations: {only: server, says: "spec.allowedNamespaces|selector is required when from is Selector"}}
 spec: {allowedNamespaces: {from: Selector}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -509,7 +509,7 @@ spec: {allowedNamespaces: {from: All, selector: {matchLabels: {a: b}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: node-port, annotations: {only: server, says: "spec.service|a nodePort needs type: NodePort or type: LoadBalancer"}}
+metadata: {name: node-port, annotations: {only: server, says: "spec.service|nodePort may only be set when type is NodePort or LoadBalancer"}}
 spec: {service: {nodePort: 30080}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -664,7 +664,7 @@ spec: {listener: {proxyProtocol: {trustedSources: [balancer]}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: auth-without-ca, annotations: {says: "spec.listener.tls|need a clientCA"}}
+metadata: {name: auth-without-ca, annotations: {says: "spec.listener.tls|clientCA is required when clientAuth is Request or Require"}}
 spec: {listener: {tls: {secretName: s, clientAuth: Require}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -689,7 +689,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, eventHistory: [{uri: com.example
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: traffic-policy-inside, annotations: {says: "spec.service|externalTrafficPolicy needs type: NodePort or type: LoadBalancer"}}
+metadata: {name: traffic-policy-inside, annotations: {says: "spec.service|externalTrafficPolicy may only be set when type is NodePort or LoadBalancer"}}
 spec: {service: {externalTrafficPolicy: Local}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -699,17 +699,17 @@ spec: {service: {type: NodePort, externalTrafficPolicy: Global}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: class-without-balancer, annotations: {says: "spec.service|loadBalancerClass needs type: LoadBalancer"}}
+metadata: {name: class-without-balancer, annotations: {says: "spec.service|loadBalancerClass may only be set when type is LoadBalancer"}}
 spec: {service: {type: NodePort, loadBalancerClass: example.com/internal}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: families-without-policy, annotations: {says: "spec.service|two ipFamilies need ipFamilyPolicy"}}
+metadata: {name: families-without-policy, annotations: {says: "spec.service|ipFamilyPolicy must be PreferDualStack or RequireDualStack when two ipFamilies are set"}}
 spec: {service: {ipFamilies: [IPv4, IPv6]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: families-of-one-stack, annotations: {says: "spec.service|two ipFamilies need ipFamilyPolicy"}}
+metadata: {name: families-of-one-stack, annotations: {says: "spec.service|ipFamilyPolicy must be PreferDualStack or RequireDualStack when two ipFamilies are set"}}
 spec: {service: {ipFamilyPolicy: SingleStack, ipFamilies: [IPv4, IPv6]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -774,7 +774,7 @@ spec: {monitoring: {labels: {app.kubernetes.io/name: x}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: certificate-for-nobody, annotations: {says: "spec.listener.tls.certificate|serviceNames: Omit needs dnsNames"}}
+metadata: {name: certificate-for-nobody, annotations: {says: "spec.listener.tls.certificate|dnsNames is required when serviceNames is Omit"}}
 spec: {listener: {tls: {certificate: {issuerRef: {name: ours}, serviceNames: Omit}}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -814,17 +814,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-prefer, annotations: {says: "spec.failover.prefer|prefer needs invoke: first or last"}}
+metadata: {name: failover-prefer, annotations: {says: "spec.failover.prefer|prefer may only be set when invoke is first or last"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {prefer: [a]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: failover-exclusive, annotations: {says: "spec.failover.exclusive|exclusive needs invoke: single, first or last"}}
+metadata: {name: failover-exclusive, annotations: {says: "spec.failover.exclusive|exclusive may only be set when invoke is single, first or last"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, failover: {exclusive: true}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: when-busy-without-key, annotations: {says: "spec.selection.whenBusy|whenBusy needs by: Key"}}
+metadata: {name: when-busy-without-key, annotations: {says: "spec.selection.whenBusy|whenBusy may only be set when by is Key"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LeastBusy, whenBusy: Wait}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -839,12 +839,12 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, outlierDet
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: selection-without-choice, annotations: {says: "spec.selection|selection needs invoke: random or roundrobin, which leave the choice of the callee open"}}
+metadata: {name: selection-without-choice, annotations: {says: "spec.selection|selection may only be set when invoke is random or roundrobin"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: first, selection: {by: LocalFirst}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: key-without-selection-by-key, annotations: {says: "spec.selection.key|key needs by: Key"}}
+metadata: {name: key-without-selection-by-key, annotations: {says: "spec.selection.key|key may only be set when by is Key"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, selection: {by: LocalFirst, key: {argument: 0}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -879,7 +879,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-reserved-header, annotations: {says: "spec.http.headers[0].name|the router controls this header"}}
+metadata: {name: http-reserved-header, annotations: {says: "spec.http.headers[0].name|must not be a header that the router controls"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: random, http: {url: "https://a.test", headers: [{name: HOST, value: b}]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -909,7 +909,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: http-single, annotations: {says: "spec.http|http needs invoke: random or roundrobin"}}
+metadata: {name: http-single, annotations: {says: "spec.http|http may only be set when invoke is random or roundrobin"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, http: {url: "https://a.test"}}
 ---
 apiVersion: wamp-operator.io/v1alpha1

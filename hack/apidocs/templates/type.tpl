@@ -22,7 +22,7 @@ In {{ join ", " $in }}.
 | value | |
 |---|---|
 {{ range $type.EnumValues -}}
-| `{{ .Name }}` | {{ markdownRenderFieldDoc .Doc | replace "<br />" " " }} |
+| `{{ .Name }}` | {{ regexReplaceAll "^[A-Za-z]+ " (markdownRenderFieldDoc .Doc | replace "<br />" " " | trim) "" }} |
 {{ end }}
 {{ end -}}
 {{- end -}}

@@ -14,9 +14,9 @@ import (
 type ActiveChangeApplyConfiguration struct {
 	// time is when a router noticed the change.
 	Time *v1.Time `json:"time,omitempty"`
-	// from names the previous callee as activeInstance does; absent if there was none.
+	// from is the previous active callee, in the format of activeInstance. Unset if there was none.
 	From *string `json:"from,omitempty"`
-	// to names the new callee; absent if there is none.
+	// to is the new active callee. Unset if there is none.
 	To *string `json:"to,omitempty"`
 	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
 	// Switchover or Failback.

@@ -12,10 +12,10 @@ import (
 //
 // AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
 type AllowedNamespacesApplyConfiguration struct {
-	// from: Same is the namespace of the WampCluster, All every namespace, Selector those whose
-	// labels match selector and the namespace of the WampCluster itself.
+	// from selects the allowed namespaces. Same allows only the WampCluster's namespace. All allows every namespace.
+	// Selector allows the WampCluster's namespace and those that match selector.
 	From *apiv1alpha1.NamespacesFrom `json:"from,omitempty"`
-	// selector over the labels of namespaces; only with from: Selector.
+	// selector is a label query over namespaces. It may only be set when from is Selector.
 	Selector *v1.LabelSelectorApplyConfiguration `json:"selector,omitempty"`
 }
 

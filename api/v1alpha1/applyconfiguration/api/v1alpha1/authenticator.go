@@ -18,7 +18,7 @@ import (
 type AuthenticatorApplyConfiguration struct {
 	// methods lists the authentication methods that the procedure handles.
 	Methods []apiv1alpha1.AuthMethod `json:"methods,omitempty"`
-	// procedure to call.
+	// procedure is the URI to call.
 	Procedure *string `json:"procedure,omitempty"`
 	// realm is the realm of the same cluster in which the procedure is registered. Defaults to this realm. Any client
 	// that can register the procedure there controls access to this realm.

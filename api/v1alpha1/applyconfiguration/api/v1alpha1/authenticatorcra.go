@@ -9,7 +9,7 @@ package v1alpha1
 type AuthenticatorCRAApplyConfiguration struct {
 	// iterations is the PBKDF2 iteration count for all users, from 100 to 10000000.
 	Iterations *int32 `json:"iterations,omitempty"`
-	// keyLength is how long a key is before it is written in base64, in bytes. From 16 to 64.
+	// keyLength is the length of a key in bytes, before base64 encoding. From 16 to 64.
 	KeyLength *int32 `json:"keyLength,omitempty"`
 }
 

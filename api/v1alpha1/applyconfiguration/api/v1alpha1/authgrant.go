@@ -8,9 +8,10 @@ package v1alpha1
 // AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
 // authorizer. Routers call it without a permission, with arguments from the clients of those realms.
 type AuthGrantApplyConfiguration struct {
-	// procedure is the exact URI.
+	// procedure is the exact URI of the granted procedure.
 	Procedure *string `json:"procedure,omitempty"`
-	// namespaces of those WampRealms. "*" is every namespace that the WampCluster allows.
+	// namespaces lists the namespaces whose WampRealms may use the procedure. "*" matches every namespace that the
+	// WampCluster allows.
 	Namespaces []string `json:"namespaces,omitempty"`
 }
 

@@ -11,12 +11,10 @@ import (
 //
 // CalleeSelection is a rule by which the callee of a call is chosen.
 type CalleeSelectionApplyConfiguration struct {
-	// by names the rule. Key: calls with the same key go to the same callee, whichever router the caller
-	// is connected to. LocalFirst: a callee that is connected to the caller's router gets the call, and
-	// others when there is none with room; that saves a hop. LeastBusy:
-	// the callee with the fewest open calls for its concurrency, counted over the callers of all routers.
-	// When each callee has as many as its concurrency allows, calls wait in one queue for the whole
-	// cluster, and the first callee with room gets the next.
+	// by is the selection rule. Key sends calls with the same key to the same callee, from every router. LocalFirst
+	// prefers callees at the caller's router that are below their concurrency, which saves a network hop. LeastBusy
+	// chooses the callee with the fewest open calls relative to its concurrency, across all routers. If all callees
+	// are at their concurrency, calls wait for the first one that becomes free.
 	By *apiv1alpha1.SelectionRule `json:"by,omitempty"`
 	// key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
 	// a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.

@@ -15,15 +15,15 @@ type CalleeStatusApplyConfiguration struct {
 	Replica *string `json:"replica,omitempty"`
 	// session is the id of the callee's WAMP session.
 	Session *int64 `json:"session,omitempty"`
-	// stamp orders the callees: about the microseconds since 1970 at which it registered.
+	// stamp orders the callees. It is the approximate registration time, in microseconds since the Unix epoch.
 	Stamp *int64 `json:"stamp,omitempty"`
 	// ejectedUntil is when the callee's ejection by outlierDetection ends.
 	EjectedUntil *v1.Time `json:"ejectedUntil,omitempty"`
 	// instance is the name of the callee, if it has one; see failover.
 	Instance *string `json:"instance,omitempty"`
-	// authid is that of the callee's session.
+	// authid is the authid of the callee's session.
 	AuthID *string `json:"authid,omitempty"`
-	// address is where the callee connected from.
+	// address is the remote address of the callee's connection.
 	Address *string `json:"address,omitempty"`
 	// unreachable is true while the callee's host does not acknowledge TCP.
 	Unreachable *bool `json:"unreachable,omitempty"`

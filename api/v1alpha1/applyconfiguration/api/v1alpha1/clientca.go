@@ -12,7 +12,7 @@ type ClientCAApplyConfiguration struct {
 	SecretName *string `json:"secretName,omitempty"`
 	// configMapName is the name of a ConfigMap.
 	ConfigMapName *string `json:"configMapName,omitempty"`
-	// key that has the certificates.
+	// key is the data key that holds the certificates.
 	Key *string `json:"key,omitempty"`
 }
 

@@ -5,7 +5,7 @@ package v1alpha1
 // CRACredentialApplyConfiguration represents a declarative configuration of the CRACredential type for use
 // with apply.
 //
-// CRACredential is a secret with which the client signs.
+// CRACredential is a shared secret for WAMP-CRA.
 type CRACredentialApplyConfiguration struct {
 	// secretRef references the shared secret or, if salted is set, the key derived from it (PBKDF2 with SHA-256, in
 	// base64).

@@ -9,10 +9,9 @@ package v1alpha1
 type CRASaltApplyConfiguration struct {
 	// salt is used verbatim, 1 to 255 characters. For a new key, use 16 random bytes in base64.
 	Salt *string `json:"salt,omitempty"`
-	// iterations of PBKDF2. From 100 to 10000000.
+	// iterations is the PBKDF2 iteration count. From 100 to 10000000.
 	Iterations *int32 `json:"iterations,omitempty"`
-	// keyLength is how long the key is before it is written in base64, in bytes. From 16 to
-	// 64.
+	// keyLength is the length of the key in bytes, before base64 encoding. From 16 to 64.
 	KeyLength *int32 `json:"keyLength,omitempty"`
 }
 

@@ -5,7 +5,7 @@ package v1alpha1
 // CryptosignCredentialApplyConfiguration represents a declarative configuration of the CryptosignCredential type for use
 // with apply.
 //
-// CryptosignCredential is the keys with which the client may sign.
+// CryptosignCredential lists the public keys of a principal.
 type CryptosignCredentialApplyConfiguration struct {
 	// publicKeys lists 1 to 16 Ed25519 public keys, each 32 bytes in hex. List both the old and the new key during a
 	// rotation.

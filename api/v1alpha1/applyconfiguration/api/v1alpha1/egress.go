@@ -7,11 +7,11 @@ package v1alpha1
 //
 // Egress lists where routers may send the HTTP requests of webhooks and procedures.
 type EgressApplyConfiguration struct {
-	// allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API
-	// need an entry of their own, whichever name or redirect leads to them.
+	// allow lists the allowed hosts, at most 128. Loopback and link-local addresses and the Kubernetes API must be
+	// listed explicitly, even if an allowed name or a redirect leads to them.
 	Allow []EgressRuleApplyConfiguration `json:"allow,omitempty"`
-	// certificateAuthority has certificates in PEM that routers trust for these requests, besides the
-	// public authorities.
+	// certificateAuthority holds PEM-encoded CA certificates that routers trust for these requests, in addition to the
+	// system roots.
 	CertificateAuthority *string `json:"certificateAuthority,omitempty"`
 }
 

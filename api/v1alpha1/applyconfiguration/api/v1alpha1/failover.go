@@ -16,14 +16,14 @@ import (
 // The instance of a callee is the pod of its ServiceAccount token, else authextra.instance of its HELLO,
 // else the parameter instance of its URL.
 type FailoverApplyConfiguration struct {
-	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged
-	// TCP for this long. A callee that only computes is not affected. A duration from 2s to 1h.
+	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
+	// long. A callee that is merely busy is not affected. A duration from 2s to 1h.
 	UnreachableAfter *v1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
 	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
 	// duration from 1s to 1h. If unset, only limits.keepAlive applies.
 	UnresponsiveAfter *v1.Duration `json:"unresponsiveAfter,omitempty"`
-	// maxAttempts is how often a call of an idempotent procedure is delivered at most, including the first time. From
+	// maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
 	// 1 to 16. Defaults to 16.
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
 	// returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
@@ -31,20 +31,19 @@ type FailoverApplyConfiguration struct {
 	// over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
 	// unset or 0s, no place is kept.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
-	// prefer lists instances in the order in which they should be active; other callees come after them.
-	// An entry of the form instance@authid applies to that principal only. It needs invoke first or last.
+	// prefer lists instances in the order in which they should be active; other callees come after them. An entry of
+	// the form instance@authid applies to that principal only. Requires invoke first or last.
 	Prefer []string `json:"prefer,omitempty"`
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
 	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is how long the active callee must finish its calls in a planned change, while new calls wait.
-	// After that a switchover or a failback is given up; in other changes the next callee begins. A duration from
-	// 100ms to 5m.
+	// finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
+	// wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
+	// duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
-	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each
-	// activation has a larger term, which the callee can use as a fencing token. Take-over from a lost router
-	// takes one to two seconds. It needs invoke single, first or last, and partitionPolicy Majority in the
-	// WampCluster.
+	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
+	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
+	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
 

@@ -7,8 +7,7 @@ package v1alpha1
 //
 // GossipKeyStatus reports the state of the gossip encryption key.
 type GossipKeyStatusApplyConfiguration struct {
-	// rotated is the value of the annotation wamp-operator.io/rotate-gossip-key for which the key was
-	// replaced last.
+	// rotated is the value of the wamp-operator.io/rotate-gossip-key annotation at the last key rotation.
 	Rotated *string `json:"rotated,omitempty"`
 }
 

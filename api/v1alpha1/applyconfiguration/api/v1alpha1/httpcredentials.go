@@ -7,8 +7,8 @@ package v1alpha1
 //
 // HTTPCredentials are valid for HTTP requests only.
 type HTTPCredentialsApplyConfiguration struct {
-	// signatures are the kinds of signed requests that the principal sends. List one twice while its
-	// secret is being replaced. From 1 to 4.
+	// signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
+	// kind with both secrets.
 	Signatures []SignatureCredentialApplyConfiguration `json:"signatures,omitempty"`
 }
 

@@ -11,7 +11,7 @@ type HTTPHeaderApplyConfiguration struct {
 	Name *string `json:"name,omitempty"`
 	// value of the header.
 	Value *string `json:"value,omitempty"`
-	// secretRef names a value in a Secret that is the whole value of the header.
+	// secretRef references a Secret key that holds the complete header value.
 	SecretRef *SecretKeyReferenceApplyConfiguration `json:"secretRef,omitempty"`
 }
 

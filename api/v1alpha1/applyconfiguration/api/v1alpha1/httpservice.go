@@ -13,15 +13,14 @@ import (
 // HTTPService is an HTTP service that answers the calls of a procedure.
 type HTTPServiceApplyConfiguration struct {
 	HTTPTargetApplyConfiguration `json:""`
-	// format: with JSON the body has procedure, args and kwargs, and the JSON of the response is the result.
-	// With Request the caller passes method, url (below the declared one), body, headers and params, and gets
-	// code, content and headers, as from the RESTCallee of Crossbar.io.
+	// format selects how a call maps to a request. With JSON, the body has procedure, args and kwargs, and the JSON
+	// response is the result. With Request, the caller passes method, url (below the declared one), body, headers and
+	// params, and gets code, content and headers, as from the RESTCallee of Crossbar.io.
 	Format *apiv1alpha1.HTTPFormat `json:"format,omitempty"`
-	// retries is how often a request is repeated that could not be sent, or got the status 429 or 503. Those
-	// of an idempotent procedure are also repeated after a timeout, a broken connection, 502 and 504. From 0
-	// to 10.
+	// retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
+	// idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
 	Retries *int32 `json:"retries,omitempty"`
-	// maxResponseBytes bounds the body of a response, after decompression. From 1 to 16777216.
+	// maxResponseBytes is the maximum size of a response body, after decompression. From 1 to 16777216.
 	MaxResponseBytes *int32 `json:"maxResponseBytes,omitempty"`
 }
 

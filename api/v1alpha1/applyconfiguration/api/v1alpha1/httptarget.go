@@ -11,19 +11,18 @@ import (
 //
 // HTTPTarget describes the requests of a webhook or a procedure.
 type HTTPTargetApplyConfiguration struct {
-	// url of the requests. spec.egress of the WampCluster must allow its host.
+	// url is the request URL. spec.egress of the WampCluster must allow its host.
 	URL *string `json:"url,omitempty"`
-	// urlSecretRef names a value in a Secret that is the URL, for URLs with a token in them.
+	// urlSecretRef references a Secret key that holds the URL. Use it for URLs that contain a token.
 	URLSecretRef *SecretKeyReferenceApplyConfiguration `json:"urlSecretRef,omitempty"`
-	// method of the requests.
+	// method is the HTTP method.
 	Method *string `json:"method,omitempty"`
 	// headers are added to each request. At most 16.
 	Headers []HTTPHeaderApplyConfiguration `json:"headers,omitempty"`
-	// signingSecretRef names the secret that signs requests as Standard Webhooks specifies: whsec_ followed by a key
-	// in base64. Several of them, separated by white space, give one signature each. If unset, requests are not
-	// signed.
+	// signingSecretRef references the Standard Webhooks signing secret: whsec_ followed by a base64 key. Multiple
+	// secrets, separated by whitespace, produce one signature each. If unset, requests are not signed.
 	SigningSecretRef *SecretKeyReferenceApplyConfiguration `json:"signingSecretRef,omitempty"`
-	// timeout of one attempt, until the end of the response. A duration from 1ms to 24h.
+	// timeout is the maximum duration of one attempt, including the response body. A duration from 1ms to 24h.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
 }
 

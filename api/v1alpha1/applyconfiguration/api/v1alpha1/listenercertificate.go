@@ -16,8 +16,8 @@ type ListenerCertificateApplyConfiguration struct {
 	IssuerRef *IssuerReferenceApplyConfiguration `json:"issuerRef,omitempty"`
 	// dnsNames lists names for the certificate in addition to those of the client Service.
 	DNSNames []string `json:"dnsNames,omitempty"`
-	// serviceNames: Omit leaves the names of the client Service out of the certificate. Public
-	// authorities (Let's Encrypt among them) sign no certificate with such names.
+	// serviceNames controls whether the certificate includes the DNS names of the client Service. Use Omit with public
+	// CAs such as Let's Encrypt, which do not sign these names.
 	ServiceNames *apiv1alpha1.ServiceNames `json:"serviceNames,omitempty"`
 	// duration is the lifetime of the certificate, 1h to 87600h (ten years). If unset, cert-manager's default applies.
 	Duration *v1.Duration `json:"duration,omitempty"`

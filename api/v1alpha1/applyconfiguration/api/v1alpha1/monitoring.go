@@ -12,7 +12,8 @@ import (
 //
 // Monitoring specifies how the routers' metrics are collected.
 type MonitoringApplyConfiguration struct {
-	// podMonitor is Auto or None. Auto creates a PodMonitor if the Prometheus Operator's CRD is installed.
+	// podMonitor controls whether a PodMonitor is created. Auto creates a PodMonitor if the Prometheus Operator's CRD
+	// is installed.
 	PodMonitor *apiv1alpha1.PodMonitorMode `json:"podMonitor,omitempty"`
 	// labels of the PodMonitor, by which a Prometheus selects it.
 	Labels map[string]string `json:"labels,omitempty"`

@@ -12,8 +12,8 @@ import (
 //
 // NetworkPolicyShape restricts access to the router ports. Requires a CNI plugin that enforces NetworkPolicy.
 type NetworkPolicyShapeApplyConfiguration struct {
-	// mode is Managed or None. Managed creates a NetworkPolicy that restricts gossip and links to routers of the same
-	// WampCluster.
+	// mode controls whether a NetworkPolicy is created. Managed creates a NetworkPolicy that restricts gossip and
+	// links to routers of the same WampCluster.
 	Mode *apiv1alpha1.NetworkPolicyMode `json:"mode,omitempty"`
 	// clients lists the peers that may reach the client port. If unset, all sources are allowed.
 	Clients []v1.NetworkPolicyPeer `json:"clients,omitempty"`

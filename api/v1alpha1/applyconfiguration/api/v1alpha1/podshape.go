@@ -19,8 +19,8 @@ type PodShapeApplyConfiguration struct {
 	Affinity *v1.Affinity `json:"affinity,omitempty"`
 	// tolerations of the pods.
 	Tolerations []v1.Toleration `json:"tolerations,omitempty"`
-	// topologySpreadConstraints replace the default, which spreads the pods over nodes where it
-	// can. One without labelSelector gets that of the routers.
+	// topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+	// labelSelector selects the router pods.
 	TopologySpreadConstraints []v1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	// priorityClassName of the pods.
 	PriorityClassName *string `json:"priorityClassName,omitempty"`

@@ -16,24 +16,23 @@ type PrincipalApplyConfiguration struct {
 	// ticket authenticates with a secret sent in clear text (WAMP advanced profile, "Ticket-based Authentication").
 	// Use it only over TLS.
 	Ticket *TicketCredentialApplyConfiguration `json:"ticket,omitempty"`
-	// wampcra: the client signs a challenge with a shared secret (WAMP advanced profile,
-	// "Challenge Response Authentication").
+	// wampcra authenticates by signing a challenge with a shared secret (WAMP advanced profile, "Challenge Response
+	// Authentication").
 	WampCRA *CRACredentialApplyConfiguration `json:"wampcra,omitempty"`
-	// scram: the client proves that it knows a password that the router does not have (WAMP
-	// advanced profile, "Salted Challenge Response Authentication").
+	// scram authenticates with a password that the router does not store (WAMP advanced profile, "Salted Challenge
+	// Response Authentication").
 	SCRAM *SCRAMCredentialApplyConfiguration `json:"scram,omitempty"`
-	// cryptosign: the client signs a challenge with an Ed25519 key (WAMP advanced profile,
-	// "Cryptosign-based Authentication").
+	// cryptosign authenticates by signing a challenge with an Ed25519 key (WAMP advanced profile, "Cryptosign-based
+	// Authentication").
 	Cryptosign *CryptosignCredentialApplyConfiguration `json:"cryptosign,omitempty"`
 	// certificate authenticates with a TLS client certificate (method "tls"). The listener's clientCA must verify it;
 	// a self-signed certificate can be its own CA.
 	Certificate *CertificateCredentialApplyConfiguration `json:"certificate,omitempty"`
-	// serviceAccount: the client sends the token of a Kubernetes ServiceAccount as its ticket, or in the header
-	// Authorization of its WebSocket request. The audience of the token must be CLUSTER.NAMESPACE.svc of the
-	// WampCluster, and no other.
+	// serviceAccount authenticates with a Kubernetes ServiceAccount token, sent as the ticket or in the Authorization
+	// header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
 	ServiceAccount *ServiceAccountCredentialApplyConfiguration `json:"serviceAccount,omitempty"`
-	// http: secrets for webhooks and signed HTTP requests. They open no session and no event stream.
-	// With them, wampcra of this principal is valid for sessions only.
+	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
+	// this principal's wampcra is valid only for sessions.
 	HTTP *HTTPCredentialsApplyConfiguration `json:"http,omitempty"`
 }
 

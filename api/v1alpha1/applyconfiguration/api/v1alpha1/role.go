@@ -13,7 +13,7 @@ type RoleApplyConfiguration struct {
 	// trustLevel is an application-defined number from 0 to 1000000, sent as Details.trustlevel with the role's calls
 	// and events. If unset, none is sent.
 	TrustLevel *int32 `json:"trustLevel,omitempty"`
-	// permissions of the role; a role without any may join and do nothing.
+	// permissions lists the permissions of the role. A role without any can only join.
 	Permissions []PermissionApplyConfiguration `json:"permissions,omitempty"`
 	// authorizer is asked about URIs that no permission of this role matches.
 	Authorizer *AuthorizerApplyConfiguration `json:"authorizer,omitempty"`

@@ -13,11 +13,11 @@ import (
 type SCRAMCredentialApplyConfiguration struct {
 	// kdf is the function that derived the keys from the password.
 	KDF *apiv1alpha1.KDF `json:"kdf,omitempty"`
-	// salt, in base64. From 8 to 64 bytes.
+	// salt is the base64-encoded salt, 8 to 64 bytes.
 	Salt *string `json:"salt,omitempty"`
-	// iterations of kdf. From 4096 to 10000000 for pbkdf2, from 1 to 100000 for argon2id13.
+	// iterations is the iteration count of kdf. From 4096 to 10000000 for pbkdf2, from 1 to 100000 for argon2id13.
 	Iterations *int32 `json:"iterations,omitempty"`
-	// memory that argon2id13 takes, in KiB. From 8 to 4194304; only with argon2id13.
+	// memory is the Argon2 memory cost in KiB. From 8 to 4194304; only with argon2id13.
 	Memory *int32 `json:"memory,omitempty"`
 	// storedKeyRef references the StoredKey (RFC 5802, section 3), 32 bytes in base64 or hex.
 	StoredKeyRef *SecretKeyReferenceApplyConfiguration `json:"storedKeyRef,omitempty"`

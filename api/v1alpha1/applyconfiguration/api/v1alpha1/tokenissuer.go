@@ -5,41 +5,39 @@ package v1alpha1
 // TokenIssuerApplyConfiguration represents a declarative configuration of the TokenIssuer type for use
 // with apply.
 //
-// TokenIssuer admits clients that present a JSON Web Token of an issuer: as the ticket of the method
-// ticket, or with the HTTP request that begins a WebSocket connection, in the header Authorization or
-// in a cookie. Routers verify tokens with the public keys of the issuer, which the operator reads
-// every minute and after a token with an unknown key. So log-ins work while issuer and operator are down.
+// TokenIssuer admits clients that present a JSON Web Token of an issuer, either as a ticket or in the
+// Authorization header or a cookie of the WebSocket request. Routers verify tokens with the public keys of the
+// issuer, which the operator reads every minute and after a token with an unknown key. Log-ins keep working while
+// the issuer or the operator is down.
 type TokenIssuerApplyConfiguration struct {
-	// issuer is the claim iss of the tokens: an https URL. Its OpenID Connect discovery document
+	// issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
 	// (/.well-known/openid-configuration) must name it too.
 	Issuer *string `json:"issuer,omitempty"`
-	// discoveryURL is the whole URL of the discovery document, where that is not below issuer, as with
-	// Azure AD B2C.
+	// discoveryURL is the full URL of the discovery document, if it is not below issuer, as with Azure AD B2C.
 	DiscoveryURL *string `json:"discoveryURL,omitempty"`
 	// audience is the required value of the aud claim. Use a dedicated audience, so that these tokens are not valid
 	// for other services.
 	Audience *string `json:"audience,omitempty"`
-	// audienceClaim is the claim that has the audience in tokens without aud: client_id for access tokens
-	// of Amazon Cognito.
+	// audienceClaim is the claim that holds the audience in tokens without aud, such as client_id in Amazon Cognito
+	// access tokens.
 	AudienceClaim *string `json:"audienceClaim,omitempty"`
 	// authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
 	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
-	// roleClaim is the claim with the client's roles: a list, or one text. The scopes in scope and scp are
-	// separated by spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the
-	// one that comes first in roles. A claim inside another one is written with a dot, for example
-	// realm_access.roles.
+	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
+	// spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
+	// roles. Use dots for a nested claim, for example realm_access.roles.
 	RoleClaim *string `json:"roleClaim,omitempty"`
-	// role of clients whose token names no role of this realm. If unset, they are refused.
+	// role is the role of clients whose token names no role of this realm. If unset, they are refused.
 	Role *string `json:"role,omitempty"`
-	// cookie is the name of a cookie that may have the token, for browsers. Pages of foreign sites cannot
-	// use it, even where the listener allows every origin.
+	// cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
+	// the cookie is accepted only from pages of the router's own host.
 	Cookie *string `json:"cookie,omitempty"`
-	// keysRef names a value in a Secret with the issuer's public keys as a JSON Web Key Set. With it the
-	// operator does not ask the issuer. Routers outside Kubernetes need it.
+	// keysRef references a Secret key that holds the issuer's public keys as a JSON Web Key Set. If set, the operator
+	// does not contact the issuer. Required for routers outside Kubernetes.
 	KeysRef *SecretKeyReferenceApplyConfiguration `json:"keysRef,omitempty"`
-	// certificateAuthority has certificates in PEM that the operator trusts when it reads the keys, besides
-	// those of the system.
+	// certificateAuthority holds PEM-encoded CA certificates that the operator trusts when it fetches the keys, in
+	// addition to the system roots.
 	CertificateAuthority *string `json:"certificateAuthority,omitempty"`
 }
 

@@ -14,13 +14,15 @@ import (
 // WampClusterApplyConfiguration represents a declarative configuration of the WampCluster type for use
 // with apply.
 //
-// WampCluster is a set of WAMP router pods that act as one dealer: one list of callees, one
-// rotation, one answer, whichever router a client is connected to.
+// WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
+// across all of them, whichever router a client is connected to.
 type WampClusterApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	Spec                             *WampClusterSpecApplyConfiguration   `json:"spec,omitempty"`
-	Status                           *WampClusterStatusApplyConfiguration `json:"status,omitempty"`
+	// spec is the desired state of the WampCluster.
+	Spec *WampClusterSpecApplyConfiguration `json:"spec,omitempty"`
+	// status is the most recently observed state of the WampCluster.
+	Status *WampClusterStatusApplyConfiguration `json:"status,omitempty"`
 }
 
 // WampCluster constructs a declarative configuration of the WampCluster type for use with

@@ -24,14 +24,14 @@ type WampClusterSpecApplyConfiguration struct {
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`
-	// imagePullPolicy of the router's image.
+	// imagePullPolicy is the pull policy of the router image.
 	ImagePullPolicy *v1.PullPolicy `json:"imagePullPolicy,omitempty"`
-	// imagePullSecrets for the router's image.
+	// imagePullSecrets references the Secrets used to pull the router image.
 	ImagePullSecrets []v1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
-	// listener is the port for clients.
+	// listener configures the client port.
 	Listener *ListenerApplyConfiguration `json:"listener,omitempty"`
-	// limits bound what one client, and all of them together, may use of each router. A change
-	// restarts the routers, one at a time.
+	// limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
+	// time.
 	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	AllowedNamespaces *AllowedNamespacesApplyConfiguration `json:"allowedNamespaces,omitempty"`
@@ -53,8 +53,8 @@ type WampClusterSpecApplyConfiguration struct {
 	Monitoring *MonitoringApplyConfiguration `json:"monitoring,omitempty"`
 	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a time.
 	Tracing *TracingApplyConfiguration `json:"tracing,omitempty"`
-	// egress lists the hosts that webhooks and procedures with http may send requests to. Defaults to none. A change
-	// restarts no router.
+	// egress lists the hosts that webhooks and procedures with http may send requests to. If unset, all requests are
+	// denied. Changes apply without a restart.
 	Egress *EgressApplyConfiguration `json:"egress,omitempty"`
 	// pod customizes the router pods.
 	Pod *PodShapeApplyConfiguration `json:"pod,omitempty"`

@@ -19,8 +19,10 @@ import (
 type WampProcedureApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	Spec                             *WampProcedureSpecApplyConfiguration   `json:"spec,omitempty"`
-	Status                           *WampProcedureStatusApplyConfiguration `json:"status,omitempty"`
+	// spec is the desired state of the WampProcedure.
+	Spec *WampProcedureSpecApplyConfiguration `json:"spec,omitempty"`
+	// status is the most recently observed state of the WampProcedure.
+	Status *WampProcedureStatusApplyConfiguration `json:"status,omitempty"`
 }
 
 // WampProcedure constructs a declarative configuration of the WampProcedure type for use with

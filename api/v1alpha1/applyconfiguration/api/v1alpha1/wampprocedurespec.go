@@ -18,10 +18,10 @@ type WampProcedureSpecApplyConfiguration struct {
 	Realm *string `json:"realm,omitempty"`
 	// uri is the URI of the procedure, or a pattern, depending on match. At most 255 characters.
 	URI *string `json:"uri,omitempty"`
-	// match specifies how the uri is matched with that of a call: exact; prefix, character by character, so that
-	// "com.example" also matches com.examples.add and "com.example." does not; or wildcard, in which an empty
-	// component stands for any one, as in "com..add". A call goes to the exact procedure if there is one, else to the
-	// longest prefix, else to a wildcard. The same uri with another match is another procedure.
+	// match specifies how uri is compared with the URI of a call. prefix compares by character: "com.example" also
+	// matches com.examples.add, and "com.example." does not. With wildcard, an empty component matches any value, as
+	// in "com..add". A call goes to the exact procedure if there is one, else to the longest prefix, else to a
+	// wildcard. The same uri with another match is another procedure.
 	Match *apiv1alpha1.MatchPolicy `json:"match,omitempty"`
 	// invoke is the invocation policy: which callee gets a call.
 	Invoke *apiv1alpha1.InvocationPolicy `json:"invoke,omitempty"`
@@ -34,26 +34,26 @@ type WampProcedureSpecApplyConfiguration struct {
 	// selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
 	// If unset, invoke alone decides.
 	Selection *CalleeSelectionApplyConfiguration `json:"selection,omitempty"`
-	// outlierDetection ejects callees that fail one call after another. Calls go to the other callees then, with every
-	// policy and selection. outlierDetection: {} has the defaults. If unset, no callee is ejected.
+	// outlierDetection temporarily ejects callees that fail consecutive calls, with any policy and selection. An empty
+	// object enables it with the defaults. If unset, no callee is ejected.
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
-	// failover configures how a standby takes over. failover: {} has the defaults.
+	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	Failover *FailoverApplyConfiguration `json:"failover,omitempty"`
 	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
 	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
 	// a progressive result, are not sent again.
 	Idempotent *bool `json:"idempotent,omitempty"`
-	// hold is how long a call waits while the procedure has no callee, so that the restart of the only callee loses no
-	// call; after that the call is answered with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or
-	// 0s, calls do not wait.
+	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
+	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
+	// wait.
 	Hold *v1.Duration `json:"hold,omitempty"`
 	// timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
 	// one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets
 	// it. If unset, only the caller's timeout applies.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
-	// latencyTarget is the time within which 99 % of the calls should be answered. It affects no call: routers count
-	// the calls that take longer, and an alert fires when they are more than 1 %. A duration from 1ms to 24h. If
-	// unset, there is no such alert.
+	// latencyTarget is the time within which 99% of calls should be answered. It does not affect routing: routers
+	// count slower calls, and the WampProcedureSlow alert fires when they exceed 1%. A duration from 1ms to 24h. If
+	// unset, the alert is disabled.
 	LatencyTarget *v1.Duration `json:"latencyTarget,omitempty"`
 	// concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
 	// a lower limit. Further calls wait. If unset, only the callee's own limit applies.

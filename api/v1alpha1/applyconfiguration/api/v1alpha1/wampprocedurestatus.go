@@ -21,19 +21,18 @@ type WampProcedureStatusApplyConfiguration struct {
 	EjectedCallees *int32 `json:"ejectedCallees,omitempty"`
 	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
 	UnreachableCallees *int32 `json:"unreachableCallees,omitempty"`
-	// activeCallee is the callee that gets the calls, as replica/session, where the policy
-	// chooses one (single, first, last); "all" where it shares them (roundrobin, random);
-	// "none" when there is no callee.
+	// activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
+	// roundrobin and random, and "none" if there is no callee.
 	ActiveCallee *string `json:"activeCallee,omitempty"`
-	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none"
-	// where activeCallee is.
+	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
+	// cases as activeCallee.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
 	// term identifies the activation of the active callee of a procedure with failover. With
 	// failover.exclusive it only grows.
 	Term *int64 `json:"term,omitempty"`
 	// lastActiveChange is the latest change of the active callee.
 	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`
-	// calleeList has the first 20 callees in the order of the list.
+	// calleeList lists the first 20 callees, in policy order.
 	CalleeList []CalleeStatusApplyConfiguration `json:"calleeList,omitempty"`
 	// conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
 	// ResolvedRefs.

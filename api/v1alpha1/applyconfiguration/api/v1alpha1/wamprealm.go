@@ -18,8 +18,10 @@ import (
 type WampRealmApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	Spec                             *WampRealmSpecApplyConfiguration   `json:"spec,omitempty"`
-	Status                           *WampRealmStatusApplyConfiguration `json:"status,omitempty"`
+	// spec is the desired state of the WampRealm.
+	Spec *WampRealmSpecApplyConfiguration `json:"spec,omitempty"`
+	// status is the most recently observed state of the WampRealm.
+	Status *WampRealmStatusApplyConfiguration `json:"status,omitempty"`
 }
 
 // WampRealm constructs a declarative configuration of the WampRealm type for use with

@@ -37,14 +37,14 @@ type WampRealmSpecApplyConfiguration struct {
 	// http, if set (even to {}), serves /REALM/call, /REALM/publish and /REALM/events on the listener's port, with the
 	// authentication and permissions of this realm.
 	HTTP *apiv1alpha1.HTTPAccess `json:"http,omitempty"`
-	// webhooks send events to URLs. At most 64.
+	// webhooks lists the URLs that events are sent to. At most 64.
 	Webhooks []WebhookApplyConfiguration `json:"webhooks,omitempty"`
-	// authGrants are the procedures of this realm that WampRealms of other namespaces may name as an
-	// authenticator or authorizer. A WampRealm that names another one is not accepted. At most 16.
+	// authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
+	// authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
 	AuthGrants []AuthGrantApplyConfiguration `json:"authGrants,omitempty"`
-	// procedureNamespaces are the namespaces whose WampProcedures may declare procedures of this realm. Its
-	// own namespace always may: list only that one to exclude all others. When absent, every namespace that
-	// the WampCluster allows.
+	// procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
+	// WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
+	// that the WampCluster allows is allowed.
 	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 

@@ -22,10 +22,10 @@ type WebhookApplyConfiguration struct {
 	HTTPTargetApplyConfiguration `json:""`
 	// maxAge is how long after its publication an event is still sent. A duration from 1ms to 24h.
 	MaxAge *v1.Duration `json:"maxAge,omitempty"`
-	// queueLength is how many undelivered events each router keeps. Further ones are dropped. From 1 to
+	// queueLength is the maximum number of undelivered events per router. Further events are dropped. From 1 to
 	// 1000000.
 	QueueLength *int32 `json:"queueLength,omitempty"`
-	// concurrency is how many events each router sends at once. With 1 the events of a publisher arrive in
+	// concurrency is the maximum number of concurrent requests per router. With 1, the events of a publisher arrive in
 	// order. From 1 to 64.
 	Concurrency *int32 `json:"concurrency,omitempty"`
 }

@@ -168,3 +168,27 @@ func TestClearedAnswersEndNoRegistration(t *testing.T) {
 		s.must(s.backend.Call("a.work"))
 	})
 }
+
+// A realm that is not declared needs no grant, so its callees at a replica that lags must be out of reach.
+func TestAuthorizerOfARemovedRealmIsNotAsked(t *testing.T) {
+	t.Parallel()
+	const lab = `apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: lab}
+spec:
+  clusterRef: {name: dev}
+  realm: lab
+  anonymous: {role: user}
+  roles: [{name: user, authorizer: {procedure: z.ask, realm: realm1}}]
+`
+	runSite(t, mayListen, func(t *testing.T, s *site) {
+		s.Declare(lab+"---"+documents(mayListen), 1)
+		c, err := wamptest.Enter(t, s.Dial(1, wamp.JSON), wamptest.Hello("lab", wamp.JSON), nil)
+		s.must(c, err)
+		s.must(c.Publish("a", nil))
+		s.Declare(lab, 1)
+		if allowed(c.Publish("a", nil)) {
+			t.Error("the callee of the removed realm has answered")
+		}
+	})
+}

@@ -19,7 +19,7 @@ var unreachable = map[string]bool{
 // CallInternal implements auth.Caller: it calls an authenticator or authorizer, on any replica.
 func (r *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
 	found := r.Get(realm)
-	if found == nil {
+	if found == nil || found.Access.Load() == nil { // it needs no grant, and other replicas may still have its callees
 		return nil, nil, fmt.Errorf("%w: the realm is not served", auth.ErrUnreachable)
 	}
 	answer, more, err := found.Dealer.CallInternal(ctx, procedure, args, kwargs)

@@ -145,13 +145,16 @@ func (c *Cluster) Eventually(what string, condition func() bool) {
 	}
 }
 
-// Declare replaces the documents of all replicas.
-func (c *Cluster) Declare(documents string) {
+// Declare replaces the documents of the given replicas, or else of all. Replicas that start later get them too.
+func (c *Cluster) Declare(documents string, replicas ...int) {
 	c.t.Helper()
 	c.mu.Lock()
 	c.documents = documents
 	c.mu.Unlock()
-	for _, i := range c.Running() {
+	if replicas == nil {
+		replicas = c.Running()
+	}
+	for _, i := range replicas {
 		c.replica(i).host.apply(c.parseDocuments(), nil)
 	}
 }

@@ -64,7 +64,7 @@ func routersThere(s *scope) (there int32) {
 }
 
 func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapshot.Snapshot, error) {
-	if err := r.recallCredentials(ctx, s); err != nil {
+	if err := r.recallSnapshot(ctx, s); err != nil {
 		return nil, err
 	}
 	// They are only read: thousands of them are not copied each time that one changed.
@@ -83,7 +83,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	info := snapshot.ClusterInfo{Cluster: s.cluster, Routers: routers, NamespaceLabels: func(name string) (map[string]string, bool) {
 		return r.namespaceLabels(ctx, name)
 	}}
-	info.Unsupported = s.memory.unsupported.all()
+	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
 	compiled := s.memory.compiler.Compile(info, realms.Items, procedures.Items)
 	secrets, err := r.secretsOf(ctx, s, compiled)
 	if err != nil {

@@ -40,9 +40,25 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	r.Watcher.Watch(s.name, targets, string(s.memory.admin.value))
 	s.view = r.Watcher.View(s.name)
 	r.refreshIssuers(s)
-	if r.updateUnsupported(s) {
+	if released := r.snapshots().ReleaseRealms(s.name, runningHashes(s)); r.updateUnsupported(s) || released {
 		s.memory.dirty.Store(true)
 		s.requeueAfter(paceMin)
 	}
 	return nil
+}
+
+// runningHashes returns the hash of the snapshot of each running router that may have one. It is empty for a
+// router whose state cannot be read.
+func runningHashes(s *scope) (hashes []string) {
+	for i := range s.pods {
+		replica := s.view.Replicas[s.pods[i].Name]
+		switch {
+		case !routerRuns(&s.pods[i]):
+		case !replica.Connected || replica.State == nil:
+			hashes = append(hashes, "")
+		case replica.State.Documents.Hash != "":
+			hashes = append(hashes, replica.State.Documents.Hash)
+		}
+	}
+	return hashes
 }

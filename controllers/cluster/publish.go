@@ -32,10 +32,6 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	if left := leftBefore(there); len(left) > 0 {
-		r.snapshots().Recall(s.name, left, s.memory.left)
-		s.memory.left = nil // it is known now, and secrets are kept no longer than they are needed
-	}
 	for part, current := range there {
 		if current == nil {
 			continue
@@ -122,6 +118,25 @@ func (r *Reconciler) published(ctx context.Context, s *scope) ([]*corev1.ConfigM
 		}
 	}
 	return there, nil
+}
+
+// recallSnapshot reads, before the first compilation, what an earlier operator left for the routers.
+func (r *Reconciler) recallSnapshot(ctx context.Context, s *scope) error {
+	if s.memory.compiled != nil {
+		return nil
+	}
+	if err := r.recallCredentials(ctx, s); err != nil {
+		return err
+	}
+	there, err := r.published(ctx, s)
+	if err != nil {
+		return err
+	}
+	if left := leftBefore(there); len(left) > 0 {
+		r.snapshots().Recall(s.name, left, s.memory.left)
+	}
+	s.memory.left = nil // secrets are kept no longer than they are needed
+	return nil
 }
 
 // leftBefore returns the parts of the snapshot that an earlier pass, or an earlier operator, has published.

@@ -60,6 +60,25 @@ func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 	w.Eventually(w.condition(lab, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
+// Routers would pass the sessions and stored events of a realm to the next namespace that has its name.
+func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
+	t.Parallel()
+	other := newNamespace(t, nil)
+	w := newWorld(t, other)
+	cluster, first, second := w.cluster("demo", 1), w.realm("orders", "orders", "demo"), w.realm("orders", "orders", "demo")
+	cluster.Spec.AllowedNamespaces.From = v1alpha1.NamespacesFromAll
+	second.Namespace, second.Spec.ClusterRef.Namespace = other, w.namespace
+	w.create(first, cluster)
+	w.startPods("demo", 1)
+	w.Eventually(w.served("demo", 1, first, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+
+	w.Expect(admin.Delete(w.ctx, first)).To(Succeed())
+	w.create(second)
+	w.Eventually(w.condition(second, v1alpha1.ConditionAccepted)).Should(And(
+		be(metav1.ConditionFalse, "Conflict"), HaveField("Message", ContainSubstring("belonged to the namespace "+w.namespace))))
+	w.Eventually(w.served("demo", 1, second, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+}
+
 func TestQuantitiesThatCannotBeDecoded(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)

@@ -155,13 +155,14 @@ func (s *Snapshot) decide(o *item, decision conditions.State) {
 
 // assemble sets everything that follows from the items without their Secrets.
 func (s *Snapshot) assemble() {
-	s.written = written{documents: make(map[ObjectKey]string, len(s.items)), references: map[ObjectKey][]reference{}}
+	s.written = newWritten(len(s.items))
 	s.Realms, s.PartHashes = 0, nil
 	for _, o := range s.items {
 		s.documents[o.key] = o.hash
 		s.refer(o.key, o.references)
 		if o.key.Kind == v1alpha1.KindWampRealm {
 			s.Realms++
+			s.namespaces[o.realm] = o.key.Namespace
 		}
 	}
 	s.Procedures = len(s.items) - s.Realms
@@ -214,6 +215,8 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) (map[*v1alpha1.
 		}
 		if first := oldest[realm.Spec.Realm]; first != realm {
 			decisions[realm] = conflict(v1alpha1.KindWampRealm, first, fmt.Sprintf("the realm %q", realm.Spec.Realm))
+		} else if former, served := info.RealmNamespaces[realm.Spec.Realm]; served && former != realm.Namespace {
+			decisions[realm] = stillServed(realm.Spec.Realm, former)
 		}
 	}
 	return decisions, oldest

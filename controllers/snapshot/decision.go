@@ -65,6 +65,13 @@ func conflict(kind string, older client.Object, about string) conditions.State {
 		"The older %s %s already declares %s: delete one of the two.", kind, client.ObjectKeyFromObject(older), about))
 }
 
+// stillServed is the decision on a realm whose name routers may serve for another namespace.
+func stillServed(realm, namespace string) conditions.State {
+	return conditions.False(ReasonConflict, fmt.Sprintf(
+		"The realm %q belonged to the namespace %s, and not all running routers have removed it yet: if this persists, see the condition Programmed of the WampCluster.",
+		realm, namespace))
+}
+
 // ClusterInfo is what has to be known of a cluster: which namespaces it lets in, and how large it is.
 type ClusterInfo struct {
 	Cluster *v1alpha1.WampCluster
@@ -76,6 +83,8 @@ type ClusterInfo struct {
 	NamespaceLabels func(namespace string) (map[string]string, bool)
 	// Unsupported is what the running routers refuse.
 	Unsupported []Unsupported
+	// RealmNamespaces has the namespace of each realm that a router may serve; see [Store.RealmNamespaces].
+	RealmNamespaces map[string]string
 }
 
 // Admits decides whether objects of a namespace may be attached.

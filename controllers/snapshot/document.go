@@ -116,6 +116,11 @@ func bodyHash(body []byte) string {
 type written struct {
 	documents  map[ObjectKey]string
 	references map[ObjectKey][]reference
+	namespaces map[string]string // of the realms, by spec.realm
+}
+
+func newWritten(documents int) written {
+	return written{documents: make(map[ObjectKey]string, documents), references: map[ObjectKey][]reference{}, namespaces: map[string]string{}}
 }
 
 // refer records the references of a document.
@@ -148,7 +153,7 @@ func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) str
 // if no router served it.
 func parse(content []byte) written {
 	parts := bytes.Split(append([]byte("\n"), content...), []byte("\n"+separator))
-	out := written{documents: make(map[ObjectKey]string, len(parts)), references: map[ObjectKey][]reference{}}
+	out := newWritten(len(parts))
 	for i, body := range parts[1:] {
 		if i < len(parts)-2 {
 			body = append(body[:len(body):len(body)], '\n') // Split took it
@@ -163,6 +168,7 @@ func parse(content []byte) written {
 		switch {
 		case key.Kind == v1alpha1.KindWampRealm && yaml.Unmarshal(body, realm) == nil:
 			out.refer(key, references(realm))
+			out.namespaces[realm.Spec.Realm] = realm.Namespace
 		case key.Kind == v1alpha1.KindWampProcedure && yaml.Unmarshal(body, procedure) == nil:
 			out.refer(key, targetReferences(procedure.Namespace, serviceTargets(procedure)))
 		}

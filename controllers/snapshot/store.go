@@ -35,6 +35,8 @@ type history struct {
 	published map[string]contents
 	order     []string
 	last      files
+	// namespaces has those of the realms in last, and of earlier ones until ReleaseRealms removes them.
+	namespaces map[string]string
 	// written is how often something else was written for the routers.
 	written uint64
 }
@@ -132,6 +134,7 @@ func (st *Store) record(cluster types.NamespacedName, next files) {
 	}
 	p.add(next)
 	p.last = next
+	maps.Copy(p.namespaces, next.namespaces)
 }
 
 func (p *history) add(next files) {
@@ -249,7 +252,7 @@ func (st *Store) Behind(cluster types.NamespacedName, hash string) []ObjectKey {
 func (st *Store) history(cluster types.NamespacedName) *history {
 	p := st.clusters[cluster]
 	if p == nil {
-		p = &history{published: map[string]contents{}}
+		p = &history{published: map[string]contents{}, namespaces: map[string]string{}}
 		st.clusters[cluster] = p
 	}
 	return p

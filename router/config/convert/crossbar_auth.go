@@ -283,12 +283,15 @@ func (c *crossbar) addAuthenticator(way entrance, r *realm, a v1alpha1.Authentic
 	same := slices.IndexFunc(all, func(other v1alpha1.Authenticator) bool {
 		return other.Procedure == a.Procedure && other.Realm == a.Realm
 	})
-	switch present := r.authenticatorFor(method); {
+	switch present, unrouted := r.authenticatorFor(method), c.unroutedRole(way.scope, r); {
 	case present >= 0 && present == same:
 	case present >= 0:
 		r.warn("spec.authenticators", "%s asked %s for %s, which is left out: a realm has one authenticator for a method.", way.where, a.Procedure, method)
 	case c.listener.exposes(way.endpoint) || method == v1alpha1.AuthAnonymous && way.endpoint != c.listener.chosen():
 		r.warn("spec.authenticators", "Only %s asked %s for %s. Add it to spec.authenticators if all clients may use it.", way.where, a.Procedure, method)
+	case unrouted != "":
+		r.warn("spec.authenticators", "The proxy at %s asked %s for %s, but had no route for the role %s. Add it to spec.authenticators if it may admit clients with every role.",
+			way.where, a.Procedure, method, unrouted)
 	case same >= 0:
 		all[same].Methods = append(all[same].Methods, method)
 	default:

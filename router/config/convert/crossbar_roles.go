@@ -22,7 +22,7 @@ func (c *crossbar) role(r *realm, name string, from *value) {
 	var role v1alpha1.Role
 	switch procedure, open := from.word("authorizer"), from.yes("allow-by-default"); {
 	case from.fields["permissions"] != nil:
-		role.Permissions = r.permissions(r.rules(from))
+		role.Permissions = r.denyNewProcedures(r.permissions(r.rules(from)))
 	case validURI(procedure):
 		role.Authorizer = &v1alpha1.Authorizer{Procedure: procedure}
 	case from.fields["authorizer"] != nil:
@@ -78,6 +78,23 @@ func (r *realm) permissions(rules []rule) (all []v1alpha1.Permission) {
 				p.Allow, p.Disclose = []v1alpha1.Action{}, ""
 			}
 			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// denyNewProcedures denies the meta procedures that Crossbar.io lacks where their counterparts are denied.
+func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permission {
+	mayCall := func(uri string) bool {
+		return allowsAll(all, v1alpha1.Permission{URI: uri, Match: v1alpha1.PatternExact, Allow: []v1alpha1.Action{v1alpha1.ActionCall}})
+	}
+	for _, p := range []struct{ uri, like string }{
+		{"wamp.session.rebalance", "wamp.session.kill"}, {"wamp.registration.switchover", "wamp.registration.remove_callee"},
+	} {
+		if mayCall(p.uri) && !mayCall(p.like) {
+			r.note(r.nextRole()+".permissions", "%s is not in Crossbar.io. It is denied like %s.", p.uri, p.like)
+			all = slices.DeleteFunc(all, func(other v1alpha1.Permission) bool { return other.URI == p.uri && other.Match == v1alpha1.PatternExact })
+			all = append(all, v1alpha1.Permission{URI: p.uri, Match: v1alpha1.PatternExact, Allow: []v1alpha1.Action{}})
 		}
 	}
 	return all

@@ -33,6 +33,16 @@ func (s scope) admits(r *realm, role string) bool {
 	return r.role(role) != nil
 }
 
+// unroutedRole returns a role of a realm that a proxy worker does not forward, or "".
+func (c *crossbar) unroutedRole(s scope, r *realm) string {
+	for _, role := range c.declared[r].realm.objects("roles") {
+		if name := role.word("name"); s.routes != nil && s.routes.object(r.source).at(name) == nil {
+			return name
+		}
+	}
+	return ""
+}
+
 // disabled reports whether a worker may not have been started. That includes one that depends on a variable.
 func disabled(worker *value) bool {
 	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(worker.object("options").word("disabled")))

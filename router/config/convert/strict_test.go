@@ -30,6 +30,10 @@ func TestResultIsTheStricterOne(t *testing.T) {
 		return one(`{type: web, endpoint: {port: 80}, paths: {p: {type: publisher, realm: shop, role: anonymous, options: {key: k, secret: hunter2, ` + options + `}},
   c: {type: caller, realm: shop, role: anonymous, options: {key: k, secret: two}}}}`)
 	}
+	proxy := func(routes string) string {
+		return "workers:" + worker(`{name: shop, roles: [{name: user}, {name: admin}]}`, "", "") + "\n- {type: proxy, routes: {shop: {" + routes +
+			"}}, transports: [" + at("port: 80", "auth: {ticket: {type: dynamic, authenticator: com.login}}") + "]}"
+	}
 	for name, c := range map[string]struct{ text, has, lacks, hint string }{
 		"private port":       {one(at("port: 9000, interface: 10.0.0.5", "") + "," + closed), "port: 8080", open, "port 9000 had the role anonymous"},
 		"second public port": {one(closed + "," + at("port: 9000", "")), "", open, "port 9000 had the role anonymous"},
@@ -45,15 +49,19 @@ func TestResultIsTheStricterOne(t *testing.T) {
 		"one name twice":     {one(closed) + worker(shop, at("port: 81", ann), ""), "realm: shop-2", "", "change the name"},
 		"equal workers":      {one(public) + worker(shop, public, ""), open, "shop-2", ""},
 		"unknown backend":    {one(`{type: web, endpoint: {port: 80}, paths: {ws: {type: websocket-proxy}}}`), "", open, "is left out"},
-		"trusted":            {one(at("port: 80", strings.Replace(ann, "anonymous", "trusted", 1))), "name: trusted", "", ""},
-		"no role":            {one(at("port: 80", strings.Replace(ann, ", role: anonymous", "", 1))), "", "hunter2", "ann is left out"},
-		"renamed role":       {role("name: Shop Client"), "", "", "is called Shop-Client"},
-		"no permissions":     {role("name: a, permissions: [], allow-by-default: true"), "", "call", ""},
-		"same class":         {"workers:" + worker(shop, public, "components: [{classname: a.App, realm: shop}, {classname: b.App, realm: shop}]"), "", "", "as app-2 "},
-		"bridge secrets":     {bridge(""), "{name: shop-people, key: k-call}", "wampcra", "/shop/publish"},
-		"bridge addresses":   {bridge("require_ip: [10.0.0.0/8]"), "", "hunter2", "new secret"},
-		"Bondy, no sources":  {`{uri: shop, users: [{username: ann, password: hunter2}], ` + grants + `}`, "", open, "no client can join"},
-		"nexus, loopback":    {"websocket: {address: '127.0.0.1:8080'}\nrouter: {realms: [{uri: shop}]}", "podSelector", "", "shop-client=true"},
+		"proxy, all roles":   {proxy("user: a, admin: a"), "procedure: com.login", "", ""},
+		"proxy, some roles":  {proxy("user: a"), "", "procedure: com.login", "had no route for the role admin"},
+		"no remove_callee": {role(`name: a, permissions: [{uri: "*", allow: {call: true}}, {uri: wamp.registration.remove_callee}]`),
+			"{uri: wamp.registration.switchover, allow: []}", "rebalance", ""},
+		"trusted":           {one(at("port: 80", strings.Replace(ann, "anonymous", "trusted", 1))), "name: trusted", "", ""},
+		"no role":           {one(at("port: 80", strings.Replace(ann, ", role: anonymous", "", 1))), "", "hunter2", "ann is left out"},
+		"renamed role":      {role("name: Shop Client"), "", "", "is called Shop-Client"},
+		"no permissions":    {role("name: a, permissions: [], allow-by-default: true"), "", "call", ""},
+		"same class":        {"workers:" + worker(shop, public, "components: [{classname: a.App, realm: shop}, {classname: b.App, realm: shop}]"), "", "", "as app-2 "},
+		"bridge secrets":    {bridge(""), "{name: shop-people, key: k-call}", "wampcra", "/shop/publish"},
+		"bridge addresses":  {bridge("require_ip: [10.0.0.0/8]"), "", "hunter2", "new secret"},
+		"Bondy, no sources": {`{uri: shop, users: [{username: ann, password: hunter2}], ` + grants + `}`, "", open, "no client can join"},
+		"nexus, loopback":   {"websocket: {address: '127.0.0.1:8080'}\nrouter: {realms: [{uri: shop}]}", "podSelector", "", "shop-client=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result, _ := converted(t, "---\n"+c.text)

@@ -81,9 +81,6 @@ func (q *request) events(*input) {
 		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
 		return
 	}
-	if expires := q.session.Identity.Expires; !expires.IsZero() {
-		defer time.AfterFunc(time.Until(expires), func() { q.end(errRevoked) }).Stop()
-	}
 	defer func() {
 		q.subscriber.EndSubscriptions()
 		q.server.cfg.Close(q.session.ID)

@@ -48,10 +48,10 @@ func (q *request) recheck() {
 	}
 }
 
-// Evict ends the selected streams.
+// Evict ends the selected streams and batches.
 func (r *Realm) Evict(v broker.Eviction) {
 	for _, q := range r.admitted.all() {
-		if q.stream != nil && v.Selects(q.session) {
+		if q.lasting && v.Selects(q.session) {
 			q.end(errRevoked)
 		}
 	}

@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -28,6 +30,8 @@ type request struct {
 	stream     *stream        // nil unless the request is for events
 	subscriber *broker.Client // likewise
 	session    *session.Session
+	// lasting is set for a stream or a batch, which ends where a session would: when it is killed or its token expires.
+	lasting bool
 
 	// ctx ends when the client leaves, or with the cause that end was given.
 	ctx      context.Context
@@ -81,9 +85,14 @@ func (q *request) serve() {
 	}
 	q.open()
 	defer q.close()
-	if in := q.read(credentials); in != nil {
-		q.operation.run(q, in)
+	in := q.read(credentials)
+	if in == nil {
+		return
 	}
+	if expires := q.session.Identity.Expires; q.lasting && !expires.IsZero() {
+		defer time.AfterFunc(time.Until(expires), func() { q.end(errRevoked) }).Stop()
+	}
+	q.operation.run(q, in)
 }
 
 // open creates the session of the request.
@@ -91,6 +100,7 @@ func (q *request) open() {
 	q.ctx, q.cancel = context.WithCancelCause(q.r.Context())
 	q.unread = account{of: &q.server.unread, stalled: q.output.stalled, drop: q.end}
 	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
+	q.lasting = q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
 	var conn session.Conn = q.exchange
 	if q.operation.stream {
 		q.stream = newStream(q.exchange, q.uri, &q.server.cfg, q.end)

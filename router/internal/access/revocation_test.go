@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -73,6 +75,39 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 				if !c.ends {
 					s.must(s.backend.Publish("a.news", nil, "more"))
 					s.Eventually("the next event arrives", func() bool { return len(in.take()) == 1 })
+				}
+			})
+		})
+	}
+}
+
+// At a limited rate, a batch of CloudEvents takes as long as a session that sends them.
+func TestBatchEndsWithItsAccess(t *testing.T) {
+	t.Parallel()
+	const mayPublish = "permissions: [{uri: a.news, allow: [publish]}]"
+	slow := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.MessagesPerSecond, c.Limits.MessageBurst = new(int32(5)), new(int32(5))
+	}
+	for name, revoke := range map[string]func(*site){
+		"kill_by_authid":     func(s *site) { s.must(s.backend.Call("wamp.session.kill_by_authid", "ann")) },
+		"principal removed":  func(s *site) { s.Declare(strings.Replace(documents(mayPublish), "authid: ann", "authid: bob", 1)) },
+		"permission removed": func(s *site) { s.Declare(documents(mayListen)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents(mayPublish), Configure: slow}, func(t *testing.T, c *routertest.Cluster) {
+				s, status := &site{Cluster: c, t: t, backend: c.Join(0)}, make(chan int, 1)
+				in := subscribe(s.backend, "a.news", nil)
+				go func() {
+					defer close(status)
+					status <- s.status(http.MethodPost, "publish/a.news?webhook", "["+strings.Repeat("{},", 99)+"{}]", asAnn,
+						"Content-Type: application/cloudevents-batch+json")
+				}()
+				s.Eventually("the batch begins", func() bool { return len(in.take()) > 0 })
+				revoke(s)
+				time.Sleep(settle)
+				in.take()
+				if got, late := <-status, in.take(); got < http.StatusBadRequest || late != nil {
+					t.Errorf("status %d, and later the events %v", got, late)
 				}
 			})
 		})

@@ -132,6 +132,7 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 	}
 	c.documents = kept
 	s.fitContent()
+	s.fitSecrets()
 	return s
 }
 

@@ -16,7 +16,7 @@ func (s *Snapshot) fitContent() {
 		return
 	}
 	oldestFirst := slices.SortedStableFunc(slices.Values(s.items), func(a, b *item) int { return a.created.Compare(b.created) })
-	s.shed("realms and procedures", v1alpha1.MaxSnapshotParts*MaxBytes, oldestFirst, func(o *item) int { return len(o.content) }, func(kept []*item) bool {
+	s.shed("bytes of realms and procedures", v1alpha1.MaxSnapshotParts*MaxBytes, oldestFirst, func(o *item) int { return len(o.content) }, func(kept []*item) bool {
 		return v1alpha1.SnapshotFits(v1alpha1.SplitSnapshot(s.contentOf(kept), MaxBytes), MaxBytes)
 	})
 }
@@ -26,19 +26,45 @@ func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
 	if s.Credentials = credentials(salt, s.References(), secrets); len(s.Credentials) <= MaxBytes {
 		return
 	}
-	sizes := map[*item]int{}
-	var smallestFirst []*item
-	for _, o := range s.items {
-		if sizes[o] = credentialBytes(o, secrets, map[place]bool{}); sizes[o] > 0 {
-			smallestFirst = append(smallestFirst, o)
-		}
-	}
-	slices.SortStableFunc(smallestFirst, func(a, b *item) int { return cmp.Or(sizes[a]-sizes[b], a.created.Compare(b.created)) })
-	counted := map[place]bool{}
-	s.shed("values of Secrets and keys of issuers", MaxBytes, smallestFirst, func(o *item) int { return credentialBytes(o, secrets, counted) }, func(kept []*item) bool {
+	size := func(o *item, counted map[place]bool) int { return credentialBytes(o, secrets, counted) }
+	s.shedLargest("bytes of values of Secrets and keys of issuers", MaxBytes, size, func(kept []*item) bool {
 		return len(credentials(salt, secretKeys(kept), secrets)) <= MaxBytes
 	})
 	s.Credentials = credentials(salt, s.References(), secrets)
+}
+
+// maxSecrets bounds the Secrets that the objects of a cluster name. Each has a watch, which takes 35 KiB
+// of the operator's memory even if there is no such Secret.
+const maxSecrets = 5000
+
+// fitSecrets refuses the largest objects of the largest namespaces if all would name too many Secrets.
+func (s *Snapshot) fitSecrets() {
+	fits := func(kept []*item) bool { return len(secretKeys(kept)) <= maxSecrets }
+	if fits(s.items) {
+		return
+	}
+	s.shedLargest("Secrets", maxSecrets, func(o *item, counted map[place]bool) int {
+		before := len(counted)
+		for _, r := range o.references {
+			counted[place{secret: r.secret}] = true
+		}
+		return len(counted) - before
+	}, fits)
+}
+
+// shedLargest is shed for something that objects can share. size returns what an object adds to that which
+// is counted, and counts it.
+func (s *Snapshot) shedLargest(what string, limit int, size func(o *item, counted map[place]bool) int, fits func(kept []*item) bool) {
+	alone := map[*item]int{}
+	var smallestFirst []*item
+	for _, o := range s.items {
+		if alone[o] = size(o, map[place]bool{}); alone[o] > 0 {
+			smallestFirst = append(smallestFirst, o)
+		}
+	}
+	slices.SortStableFunc(smallestFirst, func(a, b *item) int { return cmp.Or(alone[a]-alone[b], a.created.Compare(b.created)) })
+	counted := map[place]bool{}
+	s.shed(what, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
 }
 
 // secretOverhead is the size of a Secret in the credentials without its names and data, in bytes.
@@ -79,8 +105,8 @@ func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*i
 	kept, orphans := without(s.items, refused)
 	for _, o := range refused {
 		s.decide(o, refusal(ReasonTooLarge, fmt.Errorf(
-			"with it the %s of this namespace take %d bytes, and all namespaces of the WampCluster share %d: shorten them, or use another WampCluster",
-			what, level[o], limit)))
+			"with it this namespace has %d %s, and all namespaces of the WampCluster share %d: reduce them, or use another WampCluster",
+			level[o], what, limit)))
 	}
 	for _, o := range orphans {
 		s.decide(o, realmNotDeclared(o.realm, s.cluster))

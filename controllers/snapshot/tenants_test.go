@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -134,6 +135,26 @@ func TestLargestNamespaceLosesItsNewestObjects(t *testing.T) {
 	expect(t, s, tenantKey("shop"), ReasonAccepted)
 	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "r15"), ReasonAccepted)
 	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "r16"), ReasonTooLarge, "realms and procedures")
+}
+
+// The operator watches each Secret, even one that does not exist.
+func TestNamespaceThatNamesTooManySecrets(t *testing.T) {
+	t.Parallel()
+	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket), tenant(t, "lab", withTicket), realm("lab", "greedy", "greedy", 100)}
+	c := new(Compiler)
+	c.Compile(sharedCluster(), realms, nil)
+	greedy := c.documents[realms[2].UID] // extended here, since encoding so many principals takes a second
+	for i := range maxSecrets - 1 {
+		greedy.references = append(greedy.references, reference{secret: types.NamespacedName{Namespace: "lab", Name: fmt.Sprint("s", i)}, key: "k"})
+	}
+	c.documents[realms[2].UID] = greedy
+	s := compile(c, sharedCluster(), realms, nil)
+	expect(t, s, tenantKey("shop"), ReasonAccepted)
+	expect(t, s, tenantKey("lab"), ReasonAccepted)
+	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "greedy"), ReasonTooLarge, "5000 Secrets")
+	if watched := len(s.References()); watched != 2 {
+		t.Errorf("%d Secrets are watched", watched)
+	}
 }
 
 func TestURLInASecret(t *testing.T) {

@@ -7,6 +7,7 @@ import socket
 
 from autobahn.asyncio.wamp import ApplicationSession
 from autobahn.asyncio.websocket import WampWebSocketClientFactory
+from autobahn.exception import Disconnected
 from autobahn.wamp.exception import Error
 from autobahn.wamp.types import ComponentConfig
 
@@ -60,7 +61,7 @@ async def run(main):
     while not stopping.is_set():
         try:
             await run_session(main, stopping)
-        except (OSError, asyncio.TimeoutError, Error) as error:
+        except (OSError, asyncio.TimeoutError, Disconnected, Error) as error:
             log("not connected:", str(error) or type(error).__name__)
         if not stopping.is_set():
             await asyncio.sleep(random.uniform(0.2, 1))

@@ -49,10 +49,12 @@ func TestFollowerExamples(t *testing.T) {
 		p.prints("following")
 		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e", "events may be missing\nevent d\nevent e\n"}} {
 			check(p.cmd.Process.Signal(syscall.SIGSTOP))
-			_, err := admin.Call(t.Context(), "wamp.session.kill_all")
-			check(err)
-			for v := range strings.FieldsSeq(step[0]) {
+			for i, v := range strings.Fields(step[0]) {
 				check(admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
+				if i == 0 { // an event arrives together with GOODBYE, as in a rollout
+					_, err := admin.Call(t.Context(), "wamp.session.kill_all")
+					check(err)
+				}
 			}
 			check(p.cmd.Process.Signal(syscall.SIGCONT))
 			if before := p.prints(step[1]); strings.Contains(before, "\nevent") {

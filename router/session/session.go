@@ -397,10 +397,26 @@ func (s *Session) Abort(message string) {
 }
 
 // Send writes a message to the client, in the order of the calls; see transport.Conn.
-func (s *Session) Send(m *wamp.Message) error { return s.conn.Send(m) }
+func (s *Session) Send(m *wamp.Message) error {
+	if s.tooLate(m.Type) {
+		return nil
+	}
+	return s.conn.Send(m)
+}
+
+// tooLate reports whether a message is an event that would follow the router's GOODBYE, which is a protocol error
+// for Autobahn. Subscriptions end only when the reading goroutine has woken.
+func (s *Session) tooLate(t wamp.MessageType) bool {
+	return t == wamp.Event && s.protocol.phase.Load() == leaving
+}
 
 // SendVia is Send for a message that results from one received through via; see transport.Conn.
-func (s *Session) SendVia(via *backlog.Via, m *wamp.Message) error { return s.conn.SendVia(via, m) }
+func (s *Session) SendVia(via *backlog.Via, m *wamp.Message) error {
+	if s.tooLate(m.Type) {
+		return nil
+	}
+	return s.conn.SendVia(via, m)
+}
 
 // Via returns where the session's messages arrive, for the goroutine that reads them; see
 // transport.Conn.
@@ -409,8 +425,11 @@ func (s *Session) Via() *backlog.Via { return s.conn.Via() }
 // SendEncoded is Send for a message that is already encoded in Format.
 func (s *Session) SendEncoded(message []byte) error { return s.conn.SendEncoded(message) }
 
-// SendEncodedVia is SendEncoded for a message that results from one received through via.
+// SendEncodedVia is SendEncoded for an event that results from a message received through via.
 func (s *Session) SendEncodedVia(via *backlog.Via, message []byte) error {
+	if s.tooLate(wamp.Event) {
+		return nil
+	}
 	if c, ok := s.conn.(backlog.EncodedSender); ok {
 		return c.SendEncodedVia(via, message)
 	}

@@ -209,12 +209,15 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 			released = true
 		}
 	}
-	active := o.callees[0].p.Callees().Active()
+	v := o.callees[0].p.Callees()
+	active := v.Active()
 	switch {
 	case finishing && !released && !o.force && !m.Now.Before(o.deadline):
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case finishing || changing:
 		return Switched{}, false
+	case released && v.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
+		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
 	case active == nil || active.Session != o.to:
 		return failedSwitch(wamp.ErrNoAvailableCallee, "%q left or could not be activated during the switchover", o.outcome.To), true
 	}

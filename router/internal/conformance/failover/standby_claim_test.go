@@ -97,6 +97,20 @@ func TestSwitchoverToAStandbyThatIsDrainedMeanwhile(t *testing.T) {
 	})
 }
 
+// The standby becomes active, but the old callee's replica cannot know that.
+func TestSwitchoverWhoseOutcomeIsUnknown(t *testing.T) {
+	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
+		admin := s.start(0, "a")
+		s.start(1, "b")
+		admin.StartCall("svc.a", 200)
+		time.AfterFunc(100*time.Millisecond, func() { s.c.Split(0) })
+		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrUnavailable {
+			t.Errorf("the switchover: %v", err)
+		}
+		s.answers(2, "b")
+	})
+}
+
 func TestSwitchoverToANameOfTwoPrincipals(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", standbyTokens(), func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")

@@ -25,11 +25,12 @@ var (
 const (
 	// reconnectWithin is the longest time that a callee needs to connect again.
 	reconnectWithin = 1500 * time.Millisecond
-	maxStall        = 500 * time.Millisecond
-	operatedFor     = 14 * time.Second
+	// maxStall is how long a call may wait while all instances are registered and idle.
+	maxStall    = 500 * time.Millisecond
+	operatedFor = 14 * time.Second
 )
 
-// operated is a service of three instances and two procedures, with settings and planned changes from a seed.
+// operated is a service of three instances and two procedures, with settings and changes from a seed.
 type operated struct {
 	t   *testing.T
 	c   *routertest.Cluster
@@ -40,7 +41,7 @@ type operated struct {
 	fields, failover             []string
 	returns, majority            bool
 	tokens, nested, keyed, parts bool
-	crashes                      bool // of callees
+	crashes                      bool // of callees and routers
 
 	mu     sync.Mutex
 	random *rand.Rand
@@ -146,6 +147,8 @@ func (o *operated) serve(instance string, stop <-chan struct{}) {
 		}
 		asked.Wait()
 		o.countAway(-1)
+		ended := make(chan *wamptest.Message, 1)
+		o.all.Go(func() { ended <- session.End() })
 		var crash <-chan time.Time
 		if o.crashes {
 			crash = time.After(time.Duration(o.pick(15_000)) * time.Millisecond)
@@ -157,7 +160,7 @@ func (o *operated) serve(instance string, stop <-chan struct{}) {
 		case <-crash:
 			session.Kill()
 			o.note("%s crashes", instance)
-		case <-conn.Done():
+		case <-ended:
 			o.note("the session of %s ends", instance)
 		}
 		o.countAway(1)
@@ -316,9 +319,18 @@ func (o *operated) run(t *testing.T, c *routertest.Cluster) {
 		}
 	})
 	for replica := o.pick(2); o.pause(2 * time.Second); replica = 1 - replica {
-		o.note("r%d is drained", replica)
 		began := time.Now()
-		c.Restart(replica)
+		if o.crashes && o.pick(2) == 0 {
+			o.countAway(1)
+			c.Kill(replica)
+			o.note("r%d is killed", replica)
+			time.Sleep(2 * time.Second)
+			c.Start(replica)
+			o.countAway(-1)
+		} else {
+			o.note("r%d is drained", replica)
+			c.Restart(replica)
+		}
 		c.Settle()
 		o.note("r%d is back after %v", replica, time.Since(began))
 	}
@@ -331,7 +343,7 @@ func (o *operated) run(t *testing.T, c *routertest.Cluster) {
 }
 
 // TestOperatedService combines settings with switchovers, rollouts and token expiries that coincide. No call may
-// fail or wait for long, and two instances never work for one procedure or key.
+// fail or stall. Unless something crashes, two instances never work for one procedure or key at a time.
 func TestOperatedService(t *testing.T) {
 	t.Parallel()
 	for seed := *operateFirst; seed < *operateFirst+*operateSeeds; seed++ {

@@ -93,7 +93,9 @@ func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permissi
 	} {
 		if mayCall(p.uri) && !mayCall(p.like) {
 			r.note(r.nextRole()+".permissions", "%s is not in Crossbar.io. It is denied like %s.", p.uri, p.like)
-			all = slices.DeleteFunc(all, func(other v1alpha1.Permission) bool { return other.URI == p.uri && other.Match == v1alpha1.PatternExact })
+			all = slices.DeleteFunc(all, func(other v1alpha1.Permission) bool {
+				return other.URI == p.uri && other.Match == v1alpha1.PatternExact
+			})
 			all = append(all, v1alpha1.Permission{URI: p.uri, Match: v1alpha1.PatternExact, Allow: []v1alpha1.Action{}})
 		}
 	}

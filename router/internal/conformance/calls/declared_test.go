@@ -14,7 +14,7 @@ import (
 // others do, nobody is skipped when the list changes, and it can be switched while the list lives.
 func TestRotationOfEachReplica(t *testing.T) {
 	t.Parallel()
-	suite.Declared(t, suite.Declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
+	suite.DeclaredVirtually(t, suite.Declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		var callees []*wamptest.Client
 		for i := range 3 {
 			c, _ := suite.Callee(t, dev, i, "roundrobin")

@@ -13,7 +13,7 @@ import (
 
 func TestRoundRobinIsOneRotation(t *testing.T) {
 	t.Parallel()
-	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+	suite.DeclaredVirtually(t, "", func(t *testing.T, dev *router.Dev, _ func(string)) {
 		var callees []*wamptest.Client
 		for i := range 3 {
 			c, _ := suite.Callee(t, dev, i, "roundrobin")
@@ -43,7 +43,7 @@ func TestFirstAndLastChooseTheSameFromEverywhere(t *testing.T) {
 	t.Parallel()
 	for policy, order := range map[string][]int{"first": {0, 1, 2}, "last": {2, 1, 0}} {
 		t.Run(policy, func(t *testing.T) {
-			suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+			suite.DeclaredVirtually(t, "", func(t *testing.T, dev *router.Dev, _ func(string)) {
 				var callees []*wamptest.Client
 				for i := range 3 {
 					c, _ := suite.Callee(t, dev, i, policy)

@@ -5,10 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
-	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -102,11 +105,12 @@ func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 // it.
 func TestProgressToASlowCaller(t *testing.T) {
 	t.Parallel()
-	for _, replicas := range []int{1, 3} {
-		dev := suite.Start(t, replicas, func(c *router.DevConfig) {
-			c.Limits = transport.Config{SoftLimit: 256 << 10, HardLimit: 4 << 20, MaxMessage: 1 << 20}
-		})
-		uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, 1), suite.Join(t, dev, 0)
+	limits := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.OutboundSoft, c.Limits.OutboundHard = new(resource.MustParse("256Ki")), new(resource.MustParse("4Mi"))
+		c.Limits.MessageSize = new(resource.MustParse("1Mi"))
+	}
+	routertest.Everywhere(t, routertest.Config{Configure: limits}, func(t *testing.T, c *routertest.Cluster) {
+		uri, callee, caller := suite.FreshURI(), c.Join(1), c.Join(0)
 		const pieces, size = 400, 64 << 10
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
 			blob := bytes.Repeat([]byte{1}, size)
@@ -124,9 +128,9 @@ func TestProgressToASlowCaller(t *testing.T) {
 			}
 		})
 		if _, err := caller.Await(answer); err != nil || got != pieces {
-			t.Errorf("%d replicas: %d pieces, %v", replicas, got, err)
+			t.Errorf("%d pieces, %v", got, err)
 		}
-	}
+	})
 }
 
 // The pieces of a progressive call reach one callee, under one invocation, in order.

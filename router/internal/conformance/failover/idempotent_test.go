@@ -116,7 +116,7 @@ func TestLateAnswerOfALostCallee(t *testing.T) {
 // What is done to a call after it was sent again reaches the callee that has it.
 func TestCallThatWasSentAgainEnds(t *testing.T) {
 	t.Parallel()
-	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+	suite.DeclaredVirtually(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range 3 {
 			for _, end := range []struct {
 				options map[string]any

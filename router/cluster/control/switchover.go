@@ -61,6 +61,7 @@ type switchover struct {
 	timeout  time.Duration // as requested
 	deadline time.Time
 	force    bool
+	released bool      // a procedure was handed over, even if it has come back since
 	callees  []*callee // as they were at the start; the first one was asked for
 	outcome  Switched
 	answer   func(Switched)
@@ -209,6 +210,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 			released = true
 		}
 	}
+	o.released = o.released || released
 	v := o.callees[0].p.Callees()
 	active := v.Active()
 	switch {
@@ -216,7 +218,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case finishing || changing:
 		return Switched{}, false
-	case released && v.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
+	case o.released && v.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
 		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
 	case active == nil || active.Session != o.to:
 		return failedSwitch(wamp.ErrNoAvailableCallee, "%q left or could not be activated during the switchover", o.outcome.To), true

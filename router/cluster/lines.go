@@ -71,6 +71,7 @@ type line struct {
 	gathered   *registry.CalleeList // see gather
 	tickets    []*ticket
 	recall     *recall
+	unrecalled bool             // a ticket was taken after the last recall
 	notOwner   *registry.Member // has answered that it does not act as the owner
 	ownerRest  time.Time        // until then no call is sent to the owner, which has refused one
 	boundUntil time.Time        // see bind; zero if no call is bound
@@ -302,7 +303,9 @@ func (w *waitingRoom) advance() {
 		if l.gather() {
 			continue
 		}
-		l.sort()
+		if l.sort(); l.recall != nil {
+			continue // it was touched again
+		}
 		l.useTickets()
 		switch {
 		case l.touched:

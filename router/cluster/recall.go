@@ -169,6 +169,7 @@ func (l *line) recallFrame(last uint64, to *registry.Member) *frame {
 // recallFrom recalls the calls in transit, after a member has returned one.
 func (l *line) recallFrom(from *registry.Member) {
 	x := l.room.x
+	l.unrecalled = false
 	l.touch()
 	if l.recall != nil && slices.ContainsFunc(l.recall.pending, func(p recallPath) bool { return p.to == from }) {
 		return
@@ -203,6 +204,15 @@ func (l *line) recallFrom(from *registry.Member) {
 	for _, e := range l.callees.Entries {
 		send(e.Member, e.Member)
 		send(owner, e.Member)
+	}
+}
+
+// recallKeyless recalls the calls that are on their way through the owner, before one without a key waits
+// for a credit. Calls with a key go directly, so they can fill a callee before any of those is returned.
+func (l *line) recallKeyless(r *routing) {
+	x, v := l.room.x, l.callees
+	if l.unrecalled && v.Selection == registry.ByKey && x.chooser(l.p, v, r) == registry.Owner {
+		l.recallFrom(x.self)
 	}
 }
 

@@ -49,7 +49,7 @@ func (l *line) takeTicket(e *registry.Entry, why refusal) *ticket {
 	t := l.ticket(e.Stamp)
 	if t == nil {
 		t = &ticket{stamp: e.Stamp, callee: e, why: why}
-		l.tickets = append(l.tickets, t)
+		l.tickets, l.unrecalled = append(l.tickets, t), true
 	}
 	return t
 }
@@ -87,6 +87,7 @@ func (l *line) awaitRoom(r *routing, v verdict) bool {
 	}
 	l.put(r, waiting.ForRoom, stamp)
 	r.place.needsCredit = true
+	l.recallKeyless(r)
 	if v.why == refusedBusy {
 		l.room.chain(r, l.soleCallee(r))
 	} else {

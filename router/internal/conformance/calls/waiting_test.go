@@ -414,3 +414,37 @@ func TestHeldCallsOfAPatternKeepTheirOrder(t *testing.T) {
 		w.gotInOrder(t, calls)
 	})
 }
+
+// Calls without a key pass the owner. Meanwhile those with a key fill the callee, and it gets room again.
+func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
+	withLines(t, "invoke: roundrobin, selection: {by: Key}, concurrency: 3", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+		c.Net.SetDelay(10*time.Millisecond, 0)
+		for _, uri := range spreadURIs {
+			service, box := c.Join(0), suite.NewInbox()
+			if _, err := service.Register(uri, nil, box.Put); err != nil {
+				t.Fatal(err)
+			}
+			keyed := func() { service.StartOptions(uri, map[string]any{"rkey": "alice"}, nil, 0) }
+			keyed()
+			keyed()
+			running := []*wamptest.Message{box.Next(t), box.Next(t)}
+			service.StartCall(uri, 1)
+			keyed()
+			keyed()
+			service.StartCall(uri, 2)
+			for _, m := range running {
+				service.Yield(m)
+			}
+			var got []int64
+			for range 4 {
+				m := box.Next(t)
+				if service.Yield(m); m.Args[0] != int64(0) {
+					got = append(got, m.Args[0].(int64))
+				}
+			}
+			if !slices.Equal(got, []int64{1, 2}) {
+				t.Errorf("%s: the calls without a key arrived as %v", uri, got)
+			}
+		}
+	})
+}

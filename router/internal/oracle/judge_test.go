@@ -72,8 +72,7 @@ func (r *run) declinedByAll(c *call) bool {
 func (r *run) hasOtherCallee(c *call) bool {
 	when := around(c.life.to, slack)
 	return !r.delayed(when, c.from) && slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
-		return reg.life.from < when.from && reg.life.to > when.to &&
-			!slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.registration == reg })
+		return r.reaches(c, reg, when) && !slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.registration == reg })
 	})
 }
 
@@ -121,16 +120,19 @@ func (r *run) mayBeSent(c *call, when span) bool {
 		}))
 }
 
+// reaches reports whether the replica of a caller could reach a callee during all of a span.
+func (r *run) reaches(c *call, reg *registration, when span) bool {
+	s := reg.callee
+	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
+	return reg.life.from < when.from && reg.life.to > when.to && !unaware && (s.at == c.from.at || !r.during(when, pause, split))
+}
+
 // withoutCallee returns how long the procedure of a call may have had no reachable callee.
 func (r *run) withoutCallee(c *call) (without time.Duration) {
 	const step = 10 * ms
 	for t := c.life.from; t < c.life.to+step; t += step {
 		when := around(t, 3*step)
-		if !slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
-			s := reg.callee
-			unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
-			return reg.life.from < when.from && reg.life.to > when.to && !unaware && (s.at == c.from.at || !r.during(when, pause, split))
-		}) {
+		if !slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool { return r.reaches(c, reg, when) }) {
 			without += step
 		}
 	}
@@ -179,16 +181,16 @@ func (r *run) checkOrder() {
 	type pair struct {
 		from *session
 		to   *registration
+		key  string // a key that waits holds up no other
 	}
 	latest := map[pair]*call{}
 	for _, inv := range r.invocations {
-		c, between := inv.call, pair{inv.call.from, inv.registration}
+		c, between := inv.call, pair{inv.call.from, inv.registration, inv.call.key}
 		later := latest[between]
 		switch {
 		case later == nil || later.id <= c.id:
 			latest[between] = c
 		case c.procedure.idempotent && r.mayBeLost(c), c.wasDeclined() && inv != c.invocations[0]: // it is sent again
-		case c.procedure.selection == "Key" && c.key != later.key: // a key that waits holds up no other
 		case c.procedure.shared() && len(c.procedure.callees) > 1 && r.crossed(c, later):
 		case !r.during(span{c.life.from, inv.life.from}, pause, split):
 			r.failf("order", "%v; arrived behind %v", c, later)

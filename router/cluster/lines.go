@@ -94,7 +94,6 @@ type place struct {
 	needsCredit bool
 	bound       uint64        // the stamp of the only callee that may take it, or 0; see line.bind
 	returns     int           // how often it was returned
-	timeout     uint32        // as it was when the call began to wait
 	left        chan struct{} // closed when it leaves the line; nil unless a piece waits for that
 }
 
@@ -181,7 +180,7 @@ func (x *calls) wait(r routing) Waiter {
 // enter puts a call into its line. It still refers to its message, so keep must follow.
 func (w *waitingRoom) enter(r *routing) {
 	if r.place == nil {
-		r.place = &place{room: w, order: r.order, timeout: r.timeout}
+		r.place = &place{room: w, order: r.order}
 		r.place.Order, r.place.Since = cmp.Or(r.number, w.x.last.Add(1)), w.now
 		r.place.AddAbsent(r.held)
 		if r.lost == 0 && len(r.skip.Tried) == 0 {
@@ -467,8 +466,9 @@ func (l *line) send(r *routing, credit *registry.Entry) verdict {
 	}
 	r.skip = registry.Skip{Random: w.x.random, Tried: r.skip.Tried, Key: r.skip.Key}
 	r.via, r.credited = w.via, credit != nil
-	if r.timeout > 0 && r.flags&ReceiveProgress == 0 { // a callee that enforces it gets what is left
-		r.timeout = uint32(max(1, int64(r.place.timeout)-w.now.Sub(r.place.Since).Milliseconds()))
+	c, ok := r.caller.(waitingCaller)
+	if ok && r.timeout > 0 {
+		r.timeout = c.TimeoutLeft()
 	}
 	var v verdict
 	if credit != nil {
@@ -476,7 +476,7 @@ func (l *line) send(r *routing, credit *registry.Entry) verdict {
 	} else {
 		v = w.x.attempt(r)
 	}
-	if c, ok := r.caller.(waitingCaller); ok && v.why == 0 && r.place.number != 0 {
+	if ok && v.why == 0 && r.place.number != 0 {
 		c.Waited(r.uri, r.details, r.place.Since)
 	} else if v.why != 0 && r.owned {
 		r.shareCopy()

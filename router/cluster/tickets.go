@@ -251,6 +251,8 @@ type waitingCaller interface {
 	Copy() (wamp.Payload, bool)
 	// Waited records that the call has waited.
 	Waited(uri string, details wamp.Dict, since time.Time)
+	// TimeoutLeft returns Call.Timeout less the time that has passed.
+	TimeoutLeft() uint32
 	// Is reports whether the caller's session is this callee.
 	Is(Callee) bool
 }

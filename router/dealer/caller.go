@@ -81,7 +81,7 @@ func (cl *Client) Call(m *wamp.Message) {
 	streams := cl.call.Flags&(cluster.ReceiveProgress|cluster.Progress) != 0
 	if streams || cl.call.Timeout > 0 {
 		c.extras = &callExtras{timeout: millis(cl.call.Timeout), progress: cl.call.Flags&cluster.ReceiveProgress != 0, declared: declared}
-		c.extras.pieces = cl.call.Flags&cluster.Progress != 0
+		c.extras.pieces, c.extras.allowed = cl.call.Flags&cluster.Progress != 0, cl.call.Timeout
 	}
 	if streams {
 		c.extras.stream = cl.newStream(m.URI)
@@ -95,7 +95,9 @@ func (cl *Client) Call(m *wamp.Message) {
 	cl.callsOpen.Add(1)
 	cl.calls.Put(c.request, c)
 	if c.extras != nil {
-		c.startTimer()
+		if c.startTimer(); cl.call.Timeout > 0 && s.Waited() > 0 {
+			cl.call.Timeout = c.TimeoutLeft()
+		}
 	}
 	if waiter := cl.dealer.realm.Call(&cl.call); waiter != nil {
 		uri := strings.Clone(m.URI) // it belongs to a frame
@@ -132,6 +134,9 @@ func (cl *Client) wait(c *call, waiter cluster.Waiter, again func(*cluster.Call)
 			}
 			c.Answer(failure(wamp.ErrUnavailable, text))
 			return
+		}
+		if cl.call.Timeout > 0 {
+			cl.call.Timeout = c.TimeoutLeft()
 		}
 		waiter = again(&cl.call)
 	}

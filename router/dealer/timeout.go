@@ -20,6 +20,7 @@ type callExtras struct {
 	pieces   bool          // the caller sends the call in pieces
 	stream   stream        // of a progressive call
 	timeout  time.Duration // until the first result, and between results
+	allowed  uint32        // the timeout in milliseconds, without timeoutGrace
 	declared bool          // the timeout is the declared one, and not that of CALL.Options
 	timer    *time.Timer
 	started  backlog.Moment // of the timer
@@ -64,6 +65,16 @@ func (c *call) startTimer() {
 		c.extras.started = backlog.Now() - backlog.Moment(c.client.session.Waited())
 		c.extras.timer = time.AfterFunc(c.extras.timeout-c.client.session.Waited(), c.expire)
 	}
+}
+
+// TimeoutLeft returns the milliseconds that a callee has if it enforces the timeout. The call must have
+// one. That of a stream applies to each result anew.
+func (c *call) TimeoutLeft() uint32 {
+	x := c.extras
+	if x.progress {
+		return x.allowed
+	}
+	return uint32(max(1, int64(x.allowed)-time.Duration(backlog.Now()-x.started).Milliseconds()))
 }
 
 // expire ends a call whose timeout is over, and interrupts its callee.

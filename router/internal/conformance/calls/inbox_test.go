@@ -280,3 +280,27 @@ func TestOnLeaveStaysBehindEventsThatWaitForSubscribed(t *testing.T) {
 		}
 	})
 }
+
+func TestCalleeEnforcesWhatIsLeftOfTheTimeout(t *testing.T) {
+	t.Parallel()
+	cfg := partlyAuthorized
+	cfg.Documents += routertest.Procedure("a.work", "invoke: first, idempotent: true")
+	routertest.Everywhere(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		provideAuthorizer(t, c, trueAfter(time.Second))
+		callees, box := []*wamptest.Client{c.Join(1), c.Join(2)}, suite.NewInbox()
+		for _, callee := range callees {
+			if _, err := callee.Register("a.work", map[string]any{"invoke": "first", "forward_timeout": true}, box.Put); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.Join(0).StartOptions("a.work", map[string]any{"timeout": 5000}, nil)
+		for i, after := range []string{"the authorizer", "the loss of a callee"} {
+			want := int64(4000 - 1000*i)
+			if got := wamptest.Details(box.Next(t))["timeout"].(int64); got > want || got < want-100 {
+				t.Errorf("after %s the timeout is %d, want %d", after, got, want)
+			}
+			time.Sleep(time.Second)
+			callees[i].Kill()
+		}
+	})
+}

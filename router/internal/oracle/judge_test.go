@@ -83,11 +83,13 @@ func (r *run) sentAway(c *call) bool {
 		(c.from.floods || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
 }
 
-// missedGoodbye reports whether the caller did not read for so long that its router stopped meanwhile.
+// missedGoodbye reports whether the caller did not read for a second of a drain, and its connection was
+// closed meanwhile.
 func (r *run) missedGoodbye(c *call) bool {
 	s := c.from
 	return slices.ContainsFunc(r.outages, func(o *outage) bool {
-		return o.kind == drain && o.replica == s.at && s.stalls.has(o.to-time.Second) && s.stalls.overlaps(around(o.to, slack))
+		unread := min(s.stalls.to, o.to+slack) - max(s.stalls.from, o.from)
+		return o.kind == drain && o.replica == s.at && unread >= time.Second && around(s.stalls.to, slack).has(s.life.to)
 	})
 }
 

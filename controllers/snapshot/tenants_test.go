@@ -75,7 +75,7 @@ func TestOnlyTheOffenderIsRefused(t *testing.T) {
 	t.Parallel()
 	const foreign = `authenticators: [{methods: [ticket], procedure: login, realm: shop}]`
 	for name, c := range map[string]struct{ shop, lab, reason, says string }{
-		"method twice":            {"", `authenticators: [{methods: [ticket, ticket], procedure: a}]`, ReasonInvalid, "list each method once"},
+		"method twice":            {"", `authenticators: [{methods: [ticket, ticket], procedure: a}]`, ReasonInvalid, "each method must be listed in at most one authenticator"},
 		"U+009F":                  {"", strings.Replace(withTicket, "u,", `"a\u009fb",`, 1), ReasonInvalid, "spec.principals[0].authid has a control character"},
 		"U+0085":                  {"", strings.Replace(withTicket, "u,", `"a\u0085b",`, 1), ReasonInvalid, "spec.principals[0].authid"},
 		"long key in credentials": {"", `tokens: [{audience: a, role: r, issuer: "https://a.test/` + strings.Repeat("&", 200) + `"}]`, ReasonInvalid, "special characters"},

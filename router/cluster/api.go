@@ -154,9 +154,14 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it.
 	Order *Order
 
-	since     time.Time // when it first had to wait for memory
-	absent    time.Time // since when that wait has found no callee; zero while there is one
+	wait      *memoryWait // nil until it has to wait; each session has a Call, so this is kept small
 	described bool
+}
+
+// memoryWait has the times of a call that waits for memory.
+type memoryWait struct {
+	since  time.Time
+	absent time.Time // since when it has found no callee; zero while there is one
 }
 
 // Delivery is a call for a callee of this replica.
@@ -255,10 +260,6 @@ type Event struct {
 	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's
 	// replica.
 	Stamp uint64
-	// Origin and Previous place an event of the history: the broker of its publisher, and the stamp of that
-	// broker's event before it. They are not sent to other replicas.
-	Origin   uint32
-	Previous uint64
 	// Details are EVENT.Details, except for what depends on the subscription.
 	Details wamp.Dict
 	// Options are the PUBLISH.Options that other replicas need: who is eligible or excluded, and
@@ -267,6 +268,10 @@ type Event struct {
 	Payload wamp.Payload
 	// Everywhere sends the event to every replica, not only to those with subscribers.
 	Everywhere bool
+	// Origin and Previous place an event of the history: the broker of its publisher, and the stamp of that
+	// broker's event before it. They are not sent to other replicas.
+	Origin   uint32
+	Previous uint64
 }
 
 // Subscription is the subscription of a session to a topic or a pattern of topics.

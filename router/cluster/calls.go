@@ -170,12 +170,12 @@ func (r *Realm) Call(c *Call) Waiter {
 		return nil
 	}
 	now := x.clock.Now()
-	if c.since.IsZero() {
-		c.since = now
+	if c.wait == nil {
+		c.wait = &memoryWait{since: now}
 	}
-	waited, room := now.Sub(c.since), route.lacks
+	waited, room := now.Sub(c.wait.since), route.lacks
 	if room == nil {
-		route.held = c.noteAbsence(x.resolve(&route) == nil, now)
+		route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
 		room = x.wait(route)
 	}
 	if room != nil && waited > routeWait+time.Second { // the dealer ends the wait before, and names the limit
@@ -186,15 +186,15 @@ func (r *Realm) Call(c *Call) Waiter {
 }
 
 // noteAbsence returns for how long a call that waits for memory has had no callee.
-func (c *Call) noteAbsence(absent bool, now time.Time) time.Duration {
+func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 	if !absent {
-		c.absent = time.Time{}
+		w.absent = time.Time{}
 		return 0
 	}
-	if c.absent.IsZero() {
-		c.absent = now
+	if w.absent.IsZero() {
+		w.absent = now
 	}
-	return now.Sub(c.absent)
+	return now.Sub(w.absent)
 }
 
 func (r *Realm) routing(c *Call) routing {

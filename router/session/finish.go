@@ -1,6 +1,10 @@
 package session
 
-import "time"
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
 
 // GoClient is the agent in the HELLO of this project's Go client.
 const GoClient = "wamp-operator-go"
@@ -34,10 +38,11 @@ func (s *Session) awaitCalls() bool {
 	if !s.finishes || !ok || s.ctx.Err() != nil || h.OpenCalls() == 0 {
 		return false
 	}
-	if s.finishBy.IsZero() {
-		s.finishBy = time.Now().Add(finishWithin)
+	now := backlog.Now()
+	if s.finishBy == 0 {
+		s.finishBy = now + backlog.Moment(finishWithin)
 	}
-	if !time.Now().Before(s.finishBy) {
+	if now >= s.finishBy {
 		return false
 	}
 	time.AfterFunc(finishCheck, s.conn.Wake)

@@ -70,17 +70,28 @@ func tooLargeForClient(message string) *Refusal {
 	return &Refusal{URI: wamp.ErrPayloadSizeExceeded, Message: message + " exceeds the maximum message size that this client announced"}
 }
 
+// joining is what a session needs only during Router.Join.
+type joining struct {
+	ctx             context.Context
+	challengeMethod string
+}
+
 func (s *Session) join(router Router, hello Hello) (Handler, *Refusal) {
 	ctx, cancel := context.WithDeadline(s.ctx, s.deadline)
 	defer cancel()
-	s.joinContext = ctx
-	defer func() { s.joinContext = nil }()
+	s.joining = &joining{ctx: ctx}
+	defer func() { s.joining = nil }()
 	return router.Join(s, hello)
 }
 
 // JoinContext returns a context that ends when the handshake times out or the router stops. Only
 // for Router.Join.
-func (s *Session) JoinContext() context.Context { return s.joinContext }
+func (s *Session) JoinContext() context.Context {
+	if s.joining == nil {
+		return nil
+	}
+	return s.joining.ctx
+}
 
 // Challenge sends CHALLENGE and waits for the client's AUTHENTICATE (WAMP advanced profile,
 // "Authentication"). Router.Join returns its refusal: the client closed the connection, timed out,
@@ -93,7 +104,7 @@ func (s *Session) Challenge(method string, extra map[string]any) (signature stri
 	if !s.protocol.Challenged() {
 		return "", wamp.Dict{}, clientGone
 	}
-	s.challengeMethod = method
+	s.joining.challengeMethod = method
 	if err := s.conn.Send(&wamp.Message{Type: wamp.Challenge, Text: method, Dict: dict}); errors.Is(err, transport.ErrTooLarge) {
 		return "", wamp.Dict{}, tooLargeForClient("CHALLENGE")
 	}
@@ -112,7 +123,12 @@ func (s *Session) Challenge(method string, extra map[string]any) (signature stri
 }
 
 // ChallengeMethod returns the method of the CHALLENGE that was sent, or "". Only for Router.Join.
-func (s *Session) ChallengeMethod() string { return s.challengeMethod }
+func (s *Session) ChallengeMethod() string {
+	if s.joining == nil {
+		return ""
+	}
+	return s.joining.challengeMethod
+}
 
 // welcome returns WELCOME.Details.
 func (s *Session) welcome() wamp.Dict {

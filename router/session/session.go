@@ -147,28 +147,27 @@ type Session struct {
 	attributes []Attribute // does not change once the client has joined
 
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
-	deadline    time.Time
-	handshake   *time.Timer         // nil after WELCOME
-	joinContext context.Context     // nil outside of Router.Join
-	handler     Handler             // nil before the client is admitted
-	suspender   transport.Suspender // nil before WELCOME
-	resume      func()
-	finishBy    time.Time // see awaitCalls
+	deadline  time.Time
+	handshake *time.Timer         // nil after WELCOME
+	joining   *joining            // nil outside of Router.Join
+	handler   Handler             // nil before the client is admitted
+	suspender transport.Suspender // nil before WELCOME
+	resume    func()
+	finishBy  backlog.Moment // see awaitCalls
 	// fault is the close frame for a client on a WebSocket that violated the protocol.
-	fault           transport.CloseError
-	rules           *auth.Realm
-	role            *auth.Role
-	in              wamp.Message
-	frame           []byte // the message that in aliases
-	inbox           *inbox
-	waited          time.Duration // see Waited
-	gate            callGate      // the handler, or nil
-	challengeMethod string        // the method of the CHALLENGE
-	requests        uint32        // see Requests
-	left            bool          // handler.Leave was called
-	reused          bool          // the connection had a session before
-	large           bool          // frame is a large message
-	continues       bool
+	fault     *transport.CloseError
+	rules     *auth.Realm
+	role      *auth.Role
+	in        wamp.Message
+	frame     []byte // the message that in aliases
+	inbox     *inbox
+	waited    time.Duration // see Waited
+	gate      callGate      // the handler, or nil
+	requests  uint32        // see Requests
+	left      bool          // handler.Leave was called
+	reused    bool          // the connection had a session before
+	large     bool          // frame is a large message
+	continues bool
 	accessState
 }
 
@@ -217,7 +216,7 @@ func (s *Session) end(farewell *wamp.Message) (again bool) {
 		return false
 	}
 	s.sendClosing(farewell)
-	if s.fault.Code != 0 {
+	if s.fault != nil {
 		s.conn.CloseWith(s.fault.Code, s.fault.Reason)
 	}
 	return farewell.Type == wamp.Goodbye && s.ctx.Err() == nil
@@ -322,12 +321,12 @@ func (s *Session) receive(m *wamp.Message) (Step, *Refusal) {
 		if fault, ok := errors.AsType[*wamp.DecodeError](err); ok && fault.TooDeep {
 			return s.tooDeep(m, err.Error())
 		}
-		s.fault = transport.CloseError{Code: transport.CloseInvalidData, Reason: err.Error()}
+		s.fault = &transport.CloseError{Code: transport.CloseInvalidData, Reason: err.Error()}
 		return Ignore, &Refusal{URI: wamp.ErrProtocolViolation, Message: err.Error()}
 	}
 	step, err := s.protocol.Receive(m)
 	if err != nil {
-		s.fault = transport.CloseError{Code: transport.CloseProtocolError, Reason: err.Error()}
+		s.fault = &transport.CloseError{Code: transport.CloseProtocolError, Reason: err.Error()}
 		return Ignore, &Refusal{URI: wamp.ErrProtocolViolation, Message: err.Error()}
 	}
 	return step, nil

@@ -85,7 +85,8 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 
 func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
-type memory struct{ resident, heap int64 }
+// memory is in bytes. heap counts whole spans, and objects only what is allocated in them.
+type memory struct{ resident, heap, objects int64 }
 
 // memory is what a replica takes.
 func (c *cluster) memory(ctx context.Context, r *lab.Replica) (m memory, err error) {
@@ -96,13 +97,14 @@ func (c *cluster) memory(ctx context.Context, r *lab.Replica) (m memory, err err
 	if err != nil {
 		return m, err
 	}
+	wanted := map[string]*int64{"go_memstats_heap_inuse_bytes": &m.heap, "go_memstats_heap_alloc_bytes": &m.objects}
 	for line := range strings.Lines(metrics) {
-		if rest, ok := strings.CutPrefix(strings.TrimSpace(line), "go_memstats_heap_inuse_bytes "); ok {
-			v, err := strconv.ParseFloat(rest, 64)
+		if name, value, _ := strings.Cut(strings.TrimSpace(line), " "); wanted[name] != nil {
+			v, err := strconv.ParseFloat(value, 64)
 			if err != nil {
 				return m, err
 			}
-			m.heap = int64(v)
+			*wanted[name] = int64(v)
 		}
 	}
 	return m, nil

@@ -131,5 +131,5 @@ func (c *cluster) collected() (cost, error) {
 		return cost{}, err
 	}
 	m, err := c.memory(c.ctx, r)
-	return cost{time.Duration(clock.Nano()), m.heap}, err
+	return cost{time.Duration(clock.Nano()), m.objects}, err
 }

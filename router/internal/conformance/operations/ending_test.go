@@ -113,8 +113,9 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			name: "large message that does not go on", limits: v1alpha1.RouterLimits{
 				Memory: new(resource.MustParse("16Mi")), HandshakeTimeout: &metav1.Duration{Duration: 10 * time.Second}, // in which all three join
 			},
-			send: joined(func(s *spoken) string { return s.head(16<<20-1) + strings.Repeat("x", 9<<20) }),
+			send: joined(func(s *spoken) string { return s.head(16<<20-1) + strings.Repeat("x", 16<<20-100) }),
 			then: func(t *testing.T, r *router.Router) {
+				suite.Eventually(t, "the message has the memory", func() bool { return suite.ClientMemory(t, r) >= 16<<20-100 })
 				for range 2 { // one gets memory all the same, and the other waits
 					other, err := net.Dial("tcp", r.Address())
 					if err != nil {

@@ -57,7 +57,9 @@ func TestReplicasOverIPv6(t *testing.T) {
 				t.Errorf("a call by WebSocket went to %s", got)
 			}
 			dev.Routers[0].Close()
-			suite.Eventually(t, "the callee of the replica that is gone off the list", func() bool { return len(suite.Listed(dev.Routers[2])) == 2 })
+			for _, r := range dev.Routers[1:] {
+				suite.Eventually(t, "the callee of the replica that is gone off the list", func() bool { return len(suite.Listed(r)) == 2 })
+			}
 			for i := range 4 {
 				if got, want := suite.Who(t, suite.Join(t, dev, 1+i%2)), suite.Name(1+i%2); got != want {
 					t.Errorf("after the loss of a replica call %d went to %s, want %s", i, got, want)

@@ -51,12 +51,9 @@ var groups = []group{
 			"ctr":                     "github.com/containerd/containerd/v2/cmd/ctr",
 		}},
 	{Dir: "coredns", Module: "github.com/coredns/coredns", Bins: map[string]string{"coredns": "."}},
-	{Dir: "helm", Module: "helm.sh/helm/v3",
-		// Without a cluster to ask, helm lint and helm template assume this version.
-		LDFlags: setVar("helm.sh/helm/v3/internal/version", "version={version}") +
-			setVar("helm.sh/helm/v3/pkg/chartutil", "k8sVersionMajor={kube.major}", "k8sVersionMinor={kube.minor}") +
-			setVar("helm.sh/helm/v3/pkg/lint/rules", "k8sVersionMajor={kube.major}", "k8sVersionMinor={kube.minor}"),
-		Bins: map[string]string{"helm": "helm.sh/helm/v3/cmd/helm"}},
+	{Dir: "helm", Module: "helm.sh/helm/v4",
+		LDFlags: setVar("helm.sh/helm/v4/internal/version", "version={version}"),
+		Bins:    map[string]string{"helm": "helm.sh/helm/v4/cmd/helm"}},
 	{Dir: "cni", Module: "github.com/containernetworking/plugins",
 		Bins: map[string]string{
 			"ptp":        "github.com/containernetworking/plugins/plugins/main/ptp",

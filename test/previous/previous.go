@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "b61ebd5afaebb69e881ce01f3bfa1c6cd4ad9035"
+	Commit = "3c1fcba4773dda18536eb090585537d1fb6c9bc6"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.1.0"
+	Tag = "0.3.0"
 )
 
 // Image is an image of that version, and the file that has it.

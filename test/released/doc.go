@@ -22,5 +22,5 @@
 // Additions are free. The files of a release are never edited. A release adds its own, from the commit
 // that is released, and then raises the version in Chart.yaml:
 //
-//	go test -C test -count=1 ./released/... -run TestInterfaces -args -write v0.3.0
+//	go test -C test -count=1 ./released/... -run TestInterfaces -args -write v0.4.0
 package released

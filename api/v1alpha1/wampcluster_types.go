@@ -281,6 +281,14 @@ type WampClusterSpec struct {
 	// pod customizes the router pods.
 	// +optional
 	Pod PodShape `json:"pod,omitempty,omitzero"`
+	// commonMetadata adds labels and annotations to every object of this WampCluster. That includes the router pods,
+	// so a change restarts the routers, one at a time.
+	// +optional
+	CommonMetadata *CommonMetadata `json:"commonMetadata,omitempty"`
+	// paused stops the operator from changing any object of this WampCluster. The routers keep serving and the status
+	// is kept up to date, but changes of the spec, of realms, of procedures and of credentials do not reach the routers.
+	// +optional
+	Paused bool `json:"paused,omitempty"`
 }
 
 // AnnotationRotateGossipKey on a WampCluster asks for another gossip key: when its value, which may be
@@ -326,7 +334,7 @@ type WampClusterStatus struct {
 	// gossipKey reports the state of the gossip encryption key.
 	// +optional
 	GossipKey *GossipKeyStatus `json:"gossipKey,omitempty"`
-	// conditions are Available, Progressing, Programmed, Consistent, Stalled and Ready.
+	// conditions are Available, Progressing, Programmed, Consistent, ResourcesSufficient, Stalled and Ready.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -42,6 +42,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ClientCAApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClusterReference"):
 		return &apiv1alpha1.ClusterReferenceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("CommonMetadata"):
+		return &apiv1alpha1.CommonMetadataApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CompressionOptions"):
 		return &apiv1alpha1.CompressionOptionsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CRACredential"):

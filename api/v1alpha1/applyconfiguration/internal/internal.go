@@ -228,6 +228,19 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     elementRelationship: atomic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CommonMetadata
+  map:
+    fields:
+    - name: annotations
+      type:
+        map:
+          elementType:
+            scalar: string
+    - name: labels
+      type:
+        map:
+          elementType:
+            scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CompressionOptions
   map:
     fields:
@@ -917,6 +930,9 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AllowedNamespaces
       default:
         from: Same
+    - name: commonMetadata
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CommonMetadata
     - name: drainDelay
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -964,6 +980,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PartitionPolicy
       default: Available
+    - name: paused
+      type:
+        scalar: boolean
     - name: pod
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PodShape

@@ -146,6 +146,35 @@ spec:
                   rule: self.from != 'Selector' || has(self.selector)
                 - message: 'selector requires from: Selector'
                   rule: self.from == 'Selector' || !has(self.selector)
+              commonMetadata:
+                description: |-
+                  commonMetadata adds labels and annotations to every object of this WampCluster. That includes the router pods,
+                  so a change restarts the routers, one at a time.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: annotations added to every object.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'annotations that begin with wamp-operator.io/ are
+                        reserved for the operator: choose another prefix'
+                      rule: self.all(k, !k.startsWith('wamp-operator.io/'))
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: labels added to every object.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'labels that begin with wamp-operator.io/, and name,
+                        instance, component and managed-by of app.kubernetes.io/,
+                        are set by the operator: remove them'
+                      rule: self.all(k, !k.startsWith('wamp-operator.io/') && !(k
+                        in ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                        'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                type: object
               drainDelay:
                 description: |-
                   drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
@@ -1079,6 +1108,11 @@ spec:
                 - Available
                 - Majority
                 type: string
+              paused:
+                description: |-
+                  paused stops the operator from changing any object of this WampCluster. The routers keep serving and the status
+                  is kept up to date, but changes of the spec, of realms, of procedures and of credentials do not reach the routers.
+                type: boolean
               pod:
                 description: pod customizes the router pods.
                 properties:
@@ -2626,7 +2660,7 @@ spec:
             properties:
               conditions:
                 description: conditions are Available, Progressing, Programmed, Consistent,
-                  Stalled and Ready.
+                  ResourcesSufficient, Stalled and Ready.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -58,6 +58,12 @@ type WampClusterSpecApplyConfiguration struct {
 	Egress *EgressApplyConfiguration `json:"egress,omitempty"`
 	// pod customizes the router pods.
 	Pod *PodShapeApplyConfiguration `json:"pod,omitempty"`
+	// commonMetadata adds labels and annotations to every object of this WampCluster. That includes the router pods,
+	// so a change restarts the routers, one at a time.
+	CommonMetadata *CommonMetadataApplyConfiguration `json:"commonMetadata,omitempty"`
+	// paused stops the operator from changing any object of this WampCluster. The routers keep serving and the status
+	// is kept up to date, but changes of the spec, of realms, of procedures and of credentials do not reach the routers.
+	Paused *bool `json:"paused,omitempty"`
 }
 
 // WampClusterSpecApplyConfiguration constructs a declarative configuration of the WampClusterSpec type for use with
@@ -201,5 +207,21 @@ func (b *WampClusterSpecApplyConfiguration) WithEgress(value *EgressApplyConfigu
 // If called multiple times, the Pod field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithPod(value *PodShapeApplyConfiguration) *WampClusterSpecApplyConfiguration {
 	b.Pod = value
+	return b
+}
+
+// WithCommonMetadata sets the CommonMetadata field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the CommonMetadata field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithCommonMetadata(value *CommonMetadataApplyConfiguration) *WampClusterSpecApplyConfiguration {
+	b.CommonMetadata = value
+	return b
+}
+
+// WithPaused sets the Paused field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Paused field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithPaused(value bool) *WampClusterSpecApplyConfiguration {
+	b.Paused = &value
 	return b
 }

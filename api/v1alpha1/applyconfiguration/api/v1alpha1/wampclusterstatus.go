@@ -31,7 +31,7 @@ type WampClusterStatusApplyConfiguration struct {
 	Procedures *int32 `json:"procedures,omitempty"`
 	// gossipKey reports the state of the gossip encryption key.
 	GossipKey *GossipKeyStatusApplyConfiguration `json:"gossipKey,omitempty"`
-	// conditions are Available, Progressing, Programmed, Consistent, Stalled and Ready.
+	// conditions are Available, Progressing, Programmed, Consistent, ResourcesSufficient, Stalled and Ready.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 }
 

@@ -69,6 +69,10 @@ func (r *Reconciler) emitEvents(s *scope) {
 func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	r.emitEvents(s)
 	next := status(s.cluster, s, r.observation(ctx, s))
+	wait := conditions.AwaitReferences(s.cluster.Status.Conditions, next.Conditions, s.now)
+	if wait > 0 {
+		s.requeueAfter(wait)
+	}
 	if equality.Semantic.DeepEqual(next, s.cluster.Status) {
 		return nil
 	}

@@ -32,7 +32,7 @@ func TestHostsAndSecretsOfRequests(t *testing.T) {
 	}
 	w.create(cluster, realm, procedure)
 	both(v1alpha1.ConditionResolvedRefs, metav1.ConditionFalse, "HostNotAllowed")
-	both(v1alpha1.ConditionStalled, metav1.ConditionTrue, "HostNotAllowed")
+	both(v1alpha1.ConditionStalled, metav1.ConditionFalse, "WaitingForReference")
 
 	w.Expect(admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"egress":{"allow":[{"host":"a.test"}]}}}`)))).To(Succeed())
 	both(v1alpha1.ConditionResolvedRefs, metav1.ConditionFalse, "SecretNotFound")

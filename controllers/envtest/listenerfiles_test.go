@@ -63,7 +63,7 @@ func TestUnusableCertificate(t *testing.T) {
 	w.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"other"}}}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(be(metav1.ConditionTrue, "CertificateMissing"),
 		HaveField("Message", ContainSubstring("Secret "+w.namespace+"/other not found"))))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionTrue, "CertificateMissing"))
+	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionFalse, "WaitingForReference"))
 	w.Consistently(func() any { now, _ := w.pods("demo", 2); return now }, time.Second).Should(Equal(uids), "no pod is replaced")
 	w.create(w.tlsSecret("other"))
 	w.ready(cluster)

@@ -43,6 +43,11 @@ func TestToolsReadTheConditions(t *testing.T) {
 	}
 	w.startKubernetes("com.example.add")
 	w.startOperator()
+	for _, o := range []client.Object{homeless, realmless} {
+		w.Eventually(w.condition(o, v1alpha1.ConditionStalled)).Should(HaveField("Reason", "WaitingForReference"))
+		w.Expect(w.seen(o, kinds[o])()).To(Equal(inProgress), "%s %s while its reference may still arrive", kinds[o], o.GetName())
+		w.expireReferenceTimeout(o)
+	}
 	for o, want := range map[client.Object]seen{
 		cluster: current, realm: current, p: current, refused: failed, homeless: failed, realmless: failed, lonely: inProgress,
 	} {

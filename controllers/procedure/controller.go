@@ -69,8 +69,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		o.failoverIgnored = r.Watcher.View(facts.Cluster).IgnoresFailover()
 	}
 	next := status(o, r.Now())
+	wait := conditions.AwaitReferences(p.Status.Conditions, next.Conditions, r.Now())
 	if equality.Semantic.DeepEqual(next, p.Status) {
-		return ctrl.Result{}, nil
+		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	desired := applyconfiguration.WampProcedure(p.Name, p.Namespace).
 		WithUID(p.UID).

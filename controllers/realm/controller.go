@@ -16,6 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -52,8 +53,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	next := status(realm, facts, r.Now())
+	wait := conditions.AwaitReferences(realm.Status.Conditions, next.Conditions, r.Now())
 	if equality.Semantic.DeepEqual(next, realm.Status) {
-		return ctrl.Result{}, nil
+		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	desired := applyconfiguration.WampRealm(realm.Name, realm.Namespace).
 		WithUID(realm.UID).

@@ -1,0 +1,69 @@
+package conditions
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// ReferenceTimeout is how long a missing reference counts as progress. Tools apply objects in any order, and Flux
+// fails a release at the first Stalled=True. The timeout is shorter than the five minutes that Flux and Helm wait,
+// so that a reference that never arrives is reported with its cause.
+const ReferenceTimeout = 2 * time.Minute
+
+// ReasonWaitingForReference is the reason of Stalled=False during ReferenceTimeout.
+const ReasonWaitingForReference = "WaitingForReference"
+
+// referenceReasons are the reasons of Stalled that end when another object is created or changed. The packages that
+// define them import this one.
+var referenceReasons = []string{
+	"ClusterNotFound", "NamespaceNotAllowed", "RealmNotDeclared",
+	"SecretNotFound", "KeyNotFound", "HostNotAllowed", "RefNotPermitted", "MajorityRequired",
+	"CertificateMissing", "CertManagerMissing",
+}
+
+// AwaitReferences sets Stalled in next to False while its cause is a reference that has been missing for less than
+// ReferenceTimeout. previous holds the stored conditions. It returns the remaining time, after which the status must be
+// computed again, or 0.
+//
+// The start of the wait is a transition time in the status, so it survives a restart of the operator.
+func AwaitReferences(previous, next []metav1.Condition, now time.Time) time.Duration {
+	stalled := meta.FindStatusCondition(next, v1alpha1.ConditionStalled)
+	if stalled == nil || stalled.Status != metav1.ConditionTrue || !slices.Contains(referenceReasons, stalled.Reason) {
+		return 0
+	}
+	stored := meta.FindStatusCondition(previous, v1alpha1.ConditionStalled)
+	if stored != nil && stored.Status == metav1.ConditionTrue && stored.Reason == stalled.Reason {
+		return 0
+	}
+	remaining := ReferenceTimeout - now.Sub(missingSince(next, stalled.Reason))
+	if remaining <= 0 {
+		return 0
+	}
+	stalled.Status = metav1.ConditionFalse
+	stalled.Reason = ReasonWaitingForReference
+	stalled.Message = fmt.Sprintf("Waiting up to %d minutes for another object. %s", int(ReferenceTimeout.Minutes()), stalled.Message)
+	stalled.LastTransitionTime = metav1.NewTime(now.Truncate(time.Second))
+	if stored != nil && stored.Status == metav1.ConditionFalse {
+		stalled.LastTransitionTime = stored.LastTransitionTime
+	}
+	return remaining
+}
+
+// missingSince returns the latest transition of Ready and of the conditions with the reason. Ready alone may have been
+// False for longer, for another reason.
+func missingSince(list []metav1.Condition, reason string) time.Time {
+	var since time.Time
+	for _, c := range list {
+		relevant := c.Type == v1alpha1.ConditionReady || (c.Reason == reason && c.Type != v1alpha1.ConditionStalled)
+		if relevant && c.LastTransitionTime.After(since) {
+			since = c.LastTransitionTime.Time
+		}
+	}
+	return since
+}

@@ -27,7 +27,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
@@ -74,7 +74,7 @@ func kubernetes(t *testing.T, intercept interceptor.Funcs, more ...client.Object
 			Spec: v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1"}},
 		&v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "subtract"},
 			Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1", URI: "com.example.subtract"}})
-	source := &routers.Source{
+	source := &kube.Source{
 		Clock: func() time.Time { return now },
 		Client: fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(objects...).
 			WithStatusSubresource(&v1alpha1.WampCluster{}).WithInterceptorFuncs(intercept).Build(),

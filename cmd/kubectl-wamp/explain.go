@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 )
 
 func explainCommand(p *plugin) *cobra.Command {

@@ -2,12 +2,13 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"time"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -20,14 +21,10 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
-
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
 )
 
@@ -35,7 +32,7 @@ import (
 type plugin struct {
 	kubeconfig string
 	overrides  clientcmd.ConfigOverrides
-	output     string
+	output     inspect.Output
 
 	// connect makes a session from the flags.
 	connect func(*plugin) (*session, error)
@@ -45,7 +42,7 @@ type plugin struct {
 
 // session is a connection to a Kubernetes, and the namespace that was chosen.
 type session struct {
-	*routers.Source
+	*kube.Source
 	namespace string
 	// logs opens those of a container.
 	logs func(ctx context.Context, namespace, pod string, options *corev1.PodLogOptions) (io.ReadCloser, error)
@@ -84,7 +81,7 @@ func connect(p *plugin) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{Source: &routers.Source{Client: api, Dial: tunnel.Dialer{Config: config}.Dial}, namespace: namespace}
+	s := &session{Source: &kube.Source{Client: api, Dial: tunnel.Dialer{Config: config}.Dial}, namespace: namespace}
 	return s, s.ask(config)
 }
 
@@ -123,39 +120,9 @@ func (p *plugin) flags(set *pflag.FlagSet) {
 }
 
 // outputFlag adds -o to a command that prints a report.
-func (p *plugin) outputFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&p.output, "output", "o", "table", "table, json or yaml")
-	verbs.CompleteFlag(cmd, "output", "table", "json", "yaml")
-	check := cmd.Args
-	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		switch p.output {
-		case "table", "json", "yaml":
-			return check(cmd, args)
-		}
-		return fmt.Errorf("-o %q: write table, json or yaml", p.output)
-	}
-}
+func (p *plugin) outputFlag(cmd *cobra.Command) { p.output.Flag(cmd) }
 
-// printable is what commands print.
-type printable interface{ Write(w io.Writer) error }
-
-func (p *plugin) print(w io.Writer, r printable) error {
-	var out []byte
-	var err error
-	switch p.output {
-	case "json":
-		out, err = json.MarshalIndent(r, "", "  ")
-		out = append(out, '\n')
-	case "yaml":
-		out, err = yaml.Marshal(r)
-	default:
-		return r.Write(w)
-	}
-	if err == nil {
-		_, err = w.Write(out)
-	}
-	return err
-}
+func (p *plugin) print(w io.Writer, r inspect.Report) error { return p.output.Print(w, r) }
 
 func (p *plugin) now() time.Time {
 	if p.clock != nil {

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
 )
 
 func proceduresCommand(p *plugin) *cobra.Command {
@@ -77,10 +77,12 @@ The realm and the kind of match can be omitted if only one procedure matches.`,
 			if err != nil {
 				return err
 			}
-			details, err := s.Callees(cmd.Context(), c, key)
+			readers, err := s.Readers(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
+			defer readers.Close()
+			details := readers.Callees(cmd.Context(), c, key)
 			return p.print(cmd.OutOrStdout(), report.NewCallees(c, key, details, p.now()))
 		},
 	}

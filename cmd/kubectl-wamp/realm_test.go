@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -30,12 +31,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
-	"github.com/spf13/cobra"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/router"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
@@ -139,7 +138,7 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 	}
 	s.WithWatch = fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(objects...).WithInterceptorFuncs(intercept).Build()
 	s.connect = func(*plugin) (*session, error) {
-		return &session{Source: &routers.Source{Client: s.WithWatch, Dial: s.dial}, namespace: "shop"}, nil
+		return &session{Source: &kube.Source{Client: s.WithWatch, Dial: s.dial}, namespace: "shop"}, nil
 	}
 	return s
 }

@@ -27,8 +27,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -120,7 +121,7 @@ func (a *archive) lacks(what string, why any) {
 	a.missing = append(a.missing, strings.ReplaceAll(fmt.Sprintf("%s: %v", what, why), "\n", " "))
 }
 
-func (a *archive) print(name string, r printable) {
+func (a *archive) print(name string, r inspect.Report) {
 	var b bytes.Buffer
 	if err := r.Write(&b); err != nil {
 		a.lacks(name, err)

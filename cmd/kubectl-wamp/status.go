@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 )
 
 func statusCommand(p *plugin) *cobra.Command {

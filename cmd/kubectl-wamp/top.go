@@ -11,8 +11,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
 

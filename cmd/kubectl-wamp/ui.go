@@ -4,12 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"runtime"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -19,13 +14,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
 func uiCommand(p *plugin) *cobra.Command {
-	port, browser := uint16(0), true
+	var page inspect.Page
 	cmd := &cobra.Command{
 		Use:   "ui [CLUSTER]",
 		Short: "Show a WampCluster live in the browser",
@@ -53,11 +49,10 @@ The name can be omitted if the namespace has only one WampCluster.`,
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return err
 			}
-			return servePage(cmd, source, port, browser)
+			return page.Serve(cmd, source)
 		},
 	}
-	cmd.Flags().Uint16Var(&port, "port", 0, "port on 127.0.0.1; default: a free one")
-	cmd.Flags().BoolVar(&browser, "browser", true, "open the page in the browser")
+	page.Flags(cmd)
 	return cmd
 }
 
@@ -81,55 +76,6 @@ func (s *session) only(ctx context.Context, args []string) (types.NamespacedName
 		return types.NamespacedName{}, fmt.Errorf("no WampClusters found in namespace %s: choose another namespace with -n", s.namespace)
 	}
 	return types.NamespacedName{}, fmt.Errorf("namespace %s has several WampClusters: name one of %s", s.namespace, strings.Join(names, ", "))
-}
-
-// servePage serves the page until the command is interrupted.
-func servePage(cmd *cobra.Command, source ui.Source, port uint16, browser bool) error {
-	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
-	if err != nil {
-		return fmt.Errorf("%w: choose another port with --port", err)
-	}
-	page := ui.New(source)
-	defer page.Close()
-	private := ui.NewPrivate(page)
-	server := &http.Server{
-		Handler: private, ReadHeaderTimeout: 5 * time.Second,
-		BaseContext: func(net.Listener) context.Context { return cmd.Context() },
-	}
-	base := "http://" + listener.Addr().String()
-	fmt.Fprintf(cmd.OutOrStdout(), "%s%s\n", base, private.Path())
-	if browser {
-		if err := openBrowser(base + private.Once()); err != nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The browser was not opened (%v): open this address in it.\n", err)
-		}
-	}
-	stop := context.AfterFunc(cmd.Context(), func() { _ = server.Close() })
-	defer stop()
-	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
-}
-
-// openBrowser starts the browser that the user has chosen for the system.
-func openBrowser(address string) error {
-	command := []string{"xdg-open"}
-	switch runtime.GOOS {
-	case "darwin":
-		command = []string{"open"}
-	case "windows":
-		command = []string{"rundll32", "url.dll,FileProtocolHandler"}
-	default:
-		if os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "" {
-			return errors.New("there is no display")
-		}
-	}
-	started := exec.Command(command[0], append(command[1:], address)...)
-	if err := started.Start(); err != nil {
-		return err
-	}
-	go func() { _ = started.Wait() }()
-	return nil
 }
 
 // attachEvery is the interval at which the WampRealms and WampProcedures are read, which may be many.
@@ -182,7 +128,7 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 		if pod.Status.Phase == corev1.PodRunning && token != "" {
 			g := last[pod.Name]
 			if g.id != r.ID {
-				g = getter{r.ID, s.Getter(pod.Namespace, pod.Name, token)} //nolint:bodyclose // the caller of the function closes it
+				g = getter{r.ID, s.Reader(pod.Namespace, pod.Name, token).Request} //nolint:bodyclose // the caller of the function closes it
 			}
 			s.getters[pod.Name], r.Get = g, g.get
 		}

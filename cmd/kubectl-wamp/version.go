@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 )
 
 func versionCommand(p *plugin) *cobra.Command {

@@ -1,11 +1,11 @@
 package routerstate
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // report is what one router has reported on its current stream.
@@ -62,39 +62,13 @@ func (r *report) replace(procedures []v1alpha1.RouterProcedureState) (changed []
 	return changed
 }
 
-// merge returns a procedure of the cluster from the reports of its routers. The callees of a router
-// with a report are those in that report, and those of other routers are in any report.
+// merge returns a procedure of the cluster from the reports of its routers.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
-	var out Procedure
-	type id struct {
-		replica string
-		session uint64
+	sorted := make([]merged.Report, 0, len(reports))
+	for _, name := range sortedNames(reports) {
+		sorted = append(sorted, merged.Report{Name: name, Router: &reports[name].replica, Procedures: reports[name].procedures})
 	}
-	seen := map[id]bool{}
-	for _, speaker := range sortedNames(reports) {
-		p, known := reports[speaker].procedures[key]
-		if !known {
-			continue
-		}
-		if out.Registration == 0 {
-			out.Registration, out.Invoke = p.Registration, p.Invoke
-		}
-		for _, callee := range p.Callees {
-			_, speaksForItself := reports[callee.Replica]
-			if callee.Replica != speaker && speaksForItself {
-				continue
-			}
-			if k := (id{callee.Replica, callee.Session}); !seen[k] {
-				seen[k] = true
-				out.Callees = append(out.Callees, callee)
-			}
-		}
-	}
-	slices.SortFunc(out.Callees, func(a, b v1alpha1.RouterCalleeState) int {
-		return cmp.Or(cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.Replica, b.Replica), cmp.Compare(a.Session, b.Session))
-	})
-	out.mergeActive(key, reports)
-	return out, len(out.Callees) > 0
+	return merged.One(key, sorted)
 }
 
 func keyOf(p v1alpha1.RouterProcedureState) snapshot.ProcedureKey {

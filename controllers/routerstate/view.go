@@ -1,12 +1,11 @@
 package routerstate
 
 import (
-	"slices"
-
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // Reachability is the share of a cluster's routers that the operator receives state from.
@@ -71,42 +70,7 @@ func (v View) ServingHashes() map[string]string {
 }
 
 // Procedure is one procedure as the whole cluster has it.
-type Procedure struct {
-	Registration uint64
-	Invoke       v1alpha1.InvocationPolicy
-	// Callees in the order of the list.
-	Callees []v1alpha1.RouterCalleeState
-	// ActiveStamp, Term and ActiveChanges are Active, Term and ActiveChanges of v1alpha1.RouterProcedureState.
-	ActiveStamp, Term uint64
-	ActiveChanges     []v1alpha1.RouterActiveChange
-}
-
-// Active returns the callee that gets the calls, where the policy chooses one: single, first and last. It
-// returns nil for other policies, and without a callee.
-func (p Procedure) Active() *v1alpha1.RouterCalleeState {
-	if len(p.Callees) == 0 || p.Invoke == v1alpha1.InvokeRoundRobin || p.Invoke == v1alpha1.InvokeRandom {
-		return nil
-	}
-	callees := slices.Clone(p.Callees)
-	if at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == p.ActiveStamp }); at >= 0 && p.ActiveStamp != 0 {
-		return &callees[at]
-	}
-	if p.Invoke == v1alpha1.InvokeLast {
-		slices.Reverse(callees)
-	}
-	// Routers that have just lost a callee may report that all others are ejected.
-	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable }))]
-}
-
-// Ejected returns how many callees are ejected.
-func (p Procedure) Ejected() (n int) {
-	for i := range p.Callees {
-		if p.Callees[i].EjectedUntil != 0 {
-			n++
-		}
-	}
-	return n
-}
+type Procedure = merged.Procedure
 
 // Change describes what has changed in a cluster.
 type Change struct {

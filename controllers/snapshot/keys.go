@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // ObjectKey names a WampRealm or a WampProcedure.
@@ -26,20 +27,10 @@ func ProcedureObjectKey(name types.NamespacedName) ObjectKey {
 }
 
 // ProcedureKey is what tells one procedure of a cluster from another.
-type ProcedureKey struct {
-	Realm string
-	URI   string
-	Match v1alpha1.MatchPolicy
-}
+type ProcedureKey = merged.ProcedureKey
 
 // ProcedureKeyOf returns the key of a declared procedure.
-func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey {
-	match := p.Spec.Match
-	if match == "" {
-		match = v1alpha1.MatchExact
-	}
-	return ProcedureKey{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: match}
-}
+func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey { return merged.ProcedureKeyOf(p) }
 
 // compareAge orders objects by their creation; those of the same second by namespace and name, so
 // that everybody sees the same one as the older.

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // Explanation walks from the WampCluster to the callees of one WampProcedure.
@@ -124,7 +124,7 @@ func (e *Explanation) callees(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 		e.condition("it has a callee", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
 		return
 	}
-	live := c.Registered()[snapshot.ProcedureKeyOf(p)]
+	live := c.Registered()[merged.ProcedureKeyOf(p)]
 	if len(live.Callees) == 0 {
 		says := fmt.Sprintf("No callee has registered %s in realm %s: start the callee, and check in its log that it joins this realm and that its REGISTER succeeds.", p.Spec.URI, p.Spec.Realm)
 		if near := elsewhere(c, p); near != "" {

@@ -8,7 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
 // Status is a WampCluster on one screen.

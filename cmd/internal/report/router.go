@@ -10,9 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
+
+// routerContainer is the name of the router's container in its pod.
+const routerContainer = "router"
 
 // Router is one replica: its pod, and what it says of itself.
 type Router struct {
@@ -49,7 +51,7 @@ func newRouters(c *routers.Cluster) []Router {
 func newRouter(c *routers.Cluster, pod *corev1.Pod) Router {
 	r := Router{Pod: pod.Name, Node: pod.Spec.NodeName, State: podState(pod), Trouble: c.Trouble[pod.Name]}
 	for _, container := range pod.Spec.Containers {
-		if r.Image == "" || container.Name == resource.ContainerName {
+		if r.Image == "" || container.Name == routerContainer {
 			r.Image = container.Image
 		}
 	}

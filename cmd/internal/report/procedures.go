@@ -11,9 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // Filter chooses procedures; what is empty chooses all.
@@ -65,7 +64,7 @@ type Host struct {
 // NewProcedures lists them by realm, URI and match.
 func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 	registered, declared := c.Registered(), declarations(c)
-	keys := map[snapshot.ProcedureKey]struct{}{}
+	keys := map[merged.ProcedureKey]struct{}{}
 	for key := range registered {
 		keys[key] = struct{}{}
 	}
@@ -97,11 +96,11 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 }
 
 // declarations returns the WampProcedure that counts for each key: the one that was accepted, else the oldest.
-func declarations(c *routers.Cluster) map[snapshot.ProcedureKey]*v1alpha1.WampProcedure {
-	out := map[snapshot.ProcedureKey]*v1alpha1.WampProcedure{}
+func declarations(c *routers.Cluster) map[merged.ProcedureKey]*v1alpha1.WampProcedure {
+	out := map[merged.ProcedureKey]*v1alpha1.WampProcedure{}
 	for i := range c.Procedures {
 		p := &c.Procedures[i]
-		key := snapshot.ProcedureKeyOf(p)
+		key := merged.ProcedureKeyOf(p)
 		if old := out[key]; old == nil || !accepted(old) && (accepted(p) || p.CreationTimestamp.Before(&old.CreationTimestamp)) {
 			out[key] = p
 		}
@@ -113,7 +112,7 @@ func accepted(p *v1alpha1.WampProcedure) bool {
 	return meta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.ConditionAccepted)
 }
 
-func newProcedure(key snapshot.ProcedureKey, live routerstate.Procedure, declared *v1alpha1.WampProcedure) Procedure {
+func newProcedure(key merged.ProcedureKey, live merged.Procedure, declared *v1alpha1.WampProcedure) Procedure {
 	p := Procedure{Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: live.Invoke, Callees: len(live.Callees), Ejected: live.Ejected(), Active: active(live)}
 	for _, callee := range live.Callees {
 		at := slices.IndexFunc(p.Hosts, func(h Host) bool { return h.Replica == callee.Replica })
@@ -176,7 +175,7 @@ func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 }
 
 // active is the callee that gets the calls, in the words of the status of a WampProcedure.
-func active(p routerstate.Procedure) string {
+func active(p merged.Procedure) string {
 	if len(p.Callees) == 0 {
 		return "none"
 	}

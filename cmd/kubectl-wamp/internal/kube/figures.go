@@ -1,15 +1,14 @@
-package routers
+package kube
 
 import (
 	"context"
-	"errors"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
@@ -18,17 +17,17 @@ type Figures struct {
 	source  *Source
 	name    types.NamespacedName
 	token   string
-	readers map[string]*reader // by pod
+	readers routers.Readers
 }
 
 // Figures returns a reader of the cluster's figures. Close it.
-func (s *Source) Figures(ctx context.Context, c *Cluster) (*Figures, error) {
+func (s *Source) Figures(ctx context.Context, c *routers.Cluster) (*Figures, error) {
 	name := client.ObjectKeyFromObject(&c.Object)
 	token, err := s.Token(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return &Figures{source: s, name: name, token: token, readers: map[string]*reader{}}, nil
+	return &Figures{source: s, name: name, token: token, readers: routers.Readers{}}, nil
 }
 
 // Read returns the figures of all procedures, or of one with its callees, by pod. The second result has
@@ -38,47 +37,23 @@ func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[stri
 	if err != nil {
 		return nil, nil, err
 	}
-	answers, trouble := map[string]*v1alpha1.RouterFigures{}, map[string]string{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	running := map[string]bool{}
+	running := routers.Readers{}
 	for i := range pods {
-		pod := pods[i].Name
 		if pods[i].Status.Phase != corev1.PodRunning {
 			continue
 		}
-		running[pod] = true
-		if f.readers[pod] == nil {
-			f.readers[pod] = newReader(f.source.Dial, f.name.Namespace, pod, f.token)
+		name := pods[i].Name
+		running[name] = f.readers[name]
+		if running[name] == nil {
+			running[name] = f.source.Reader(f.name.Namespace, name, f.token)
 		}
-		r := f.readers[pod]
-		wg.Go(func() {
-			got, err := r.figures(ctx, of)
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case errors.Is(err, errUnknownPath):
-				trouble[pod] = "this router is older than the command"
-			case err != nil:
-				trouble[pod] = err.Error()
-			default:
-				answers[pod] = got
-			}
-		})
+		delete(f.readers, name)
 	}
-	wg.Wait()
-	for pod, r := range f.readers {
-		if !running[pod] {
-			r.close()
-			delete(f.readers, pod)
-		}
-	}
+	f.readers.Close() // those of pods that are gone
+	f.readers = running
+	answers, trouble := running.Figures(ctx, of)
 	return answers, trouble, nil
 }
 
 // Close ends the connections.
-func (f *Figures) Close() {
-	for _, r := range f.readers {
-		r.close()
-	}
-}
+func (f *Figures) Close() { f.readers.Close() }

@@ -6,8 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
@@ -18,7 +17,7 @@ func Problems(c *routers.Cluster, now time.Time) []ui.Problem {
 	for _, condition := range notGood(c.Object.Status.Conditions) {
 		out = append(out, ui.Problem{Title: condition.Type + "=" + condition.Status + " (" + condition.Reason + ")", Text: condition.Message, Since: condition.Since})
 	}
-	for _, text := range outdated(c, resource.Replicas(&c.Object), now) {
+	for _, text := range outdated(c, c.Replicas(), now) {
 		out = append(out, ui.Problem{Title: "Not current", Text: text})
 	}
 	if c.Partial != "" {

@@ -1,14 +1,13 @@
-// Package routers reads what is known of a WampCluster: its objects from the API server, and what each
-// of its routers says of itself from the routers' administration ports.
-package routers
+// Package kube reads what is known of a WampCluster: its objects from the API server, and what each
+// of its routers says of itself from the administration ports of their pods.
+package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -19,11 +18,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
+
+// Dial connects to a port of a pod.
+type Dial func(ctx context.Context, namespace, pod string, port int) (net.Conn, error)
 
 // Source is where everything is read.
 type Source struct {
@@ -33,41 +34,10 @@ type Source struct {
 	Clock func() time.Time
 }
 
-// Cluster is a WampCluster as it was seen once.
-type Cluster struct {
-	Object v1alpha1.WampCluster
-	// Pods are its router pods, by name.
-	Pods []corev1.Pod
-	// States are what routers said, by the names of their pods, Links with whom they are linked (those
-	// of a version that does not tell are not in it), and Trouble why a router was not heard.
-	States  map[string]*v1alpha1.RouterState
-	Links   map[string]*v1alpha1.RouterLinks
-	Trouble map[string]string
-	// Silence is why no router could be asked at all; empty when they were.
-	Silence string
-	// Realms and Procedures refer to the cluster.
-	Realms     []v1alpha1.WampRealm
-	Procedures []v1alpha1.WampProcedure
-	// Partial says which of them may be missing; empty when none are.
-	Partial string
-	// Renewed is when an operator last renewed its Lease of the namespace, if that has run out: the statuses are as
-	// old. Zero when an operator works there, or it is not known.
-	Renewed time.Time
-}
-
-const (
-	// together is how many routers are asked at once.
-	together = 16
-	// looks is how often lists are read that differ, and again the pause in between: callees that come
-	// and go make them differ for a moment.
-	looks = 3
-	again = 400 * time.Millisecond
-)
-
 // Look reads everything about a cluster. What is missing because this user may not read it, or a router
 // does not answer, is said in the result; the error is that there is no such cluster, or that the API server
 // does not answer.
-func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*Cluster, error) {
+func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
 	c, err := s.Outline(ctx, name)
 	if err != nil {
 		return nil, err
@@ -80,26 +50,19 @@ func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*Cluster,
 		c.Silence = err.Error()
 		return c, nil
 	}
-	for look := 1; ; look++ {
-		s.ask(ctx, c, token)
-		if look == looks || c.Agree() {
-			return c, nil
-		}
-		select {
-		case <-ctx.Done():
-			return c, nil
-		case <-time.After(again):
-		}
-	}
+	readers := s.readers(c.Pods, token)
+	defer readers.Close()
+	readers.Look(ctx, c)
+	return c, nil
 }
 
 // Outline reads a cluster and its pods. Its routers are not asked.
-func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*Cluster, error) {
+func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
 	object, err := s.Get(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Object: *object, Renewed: s.Unattended(ctx, name.Namespace)}
+	c := &routers.Cluster{Object: *object, Renewed: s.Unattended(ctx, name.Namespace)}
 	c.Pods, err = s.Pods(ctx, name)
 	return c, err
 }
@@ -136,49 +99,13 @@ func (s *Source) Get(ctx context.Context, name types.NamespacedName) (*v1alpha1.
 	return c, nil
 }
 
-// Callees asks all routers that were heard about one procedure.
-func (s *Source) Callees(ctx context.Context, c *Cluster, key snapshot.ProcedureKey) (map[string]*v1alpha1.RouterCallees, error) {
+// Readers returns readers of the routers of a cluster. Close them.
+func (s *Source) Readers(ctx context.Context, c *routers.Cluster) (routers.Readers, error) {
 	token, err := s.Token(ctx, client.ObjectKeyFromObject(&c.Object))
 	if err != nil {
 		return nil, err
 	}
-	out := map[string]*v1alpha1.RouterCallees{}
-	var mu sync.Mutex
-	s.each(c, func(pod string) {
-		if c.States[pod] == nil {
-			return
-		}
-		r := newReader(s.Dial, c.Object.Namespace, pod, token)
-		defer r.close()
-		if got, err := r.callees(ctx, key); err == nil {
-			mu.Lock()
-			defer mu.Unlock()
-			out[pod] = got
-		}
-	})
-	return out, nil
-}
-
-// Agree reports whether the routers that are ready and were heard have the same lists of callees.
-func (c *Cluster) Agree() bool {
-	hash := ""
-	for _, state := range c.States {
-		if !state.Router.Ready {
-			continue
-		}
-		if hash == "" {
-			hash = state.Router.ListHash
-		}
-		if state.Router.ListHash != hash {
-			return false
-		}
-	}
-	return true
-}
-
-// Registered are the procedures that have callees, as the routers know them.
-func (c *Cluster) Registered() map[snapshot.ProcedureKey]routerstate.Procedure {
-	return routerstate.Merge(c.States)
+	return s.readers(c.Pods, token), nil
 }
 
 // Token reads the token that the routers ask for.
@@ -197,56 +124,30 @@ func (s *Source) Token(ctx context.Context, name types.NamespacedName) (string, 
 	return string(secret.Data[resource.AdminToken]), nil
 }
 
-// ask reads the state of all routers that run.
-func (s *Source) ask(ctx context.Context, c *Cluster, token string) {
-	c.States, c.Links, c.Trouble = map[string]*v1alpha1.RouterState{}, map[string]*v1alpha1.RouterLinks{}, map[string]string{}
-	var mu sync.Mutex
-	s.each(c, func(pod string) {
-		r := newReader(s.Dial, c.Object.Namespace, pod, token)
-		defer r.close()
-		state, err := r.state(ctx)
-		links := (*v1alpha1.RouterLinks)(nil)
-		if err == nil {
-			var unlinked error
-			if links, unlinked = r.links(ctx); unlinked != nil && !errors.Is(unlinked, errUnknownPath) {
-				err = unlinked
-			} else if unlinked != nil {
-				links = nil
-			}
+// readers returns a reader for each pod whose router can be there.
+func (s *Source) readers(pods []corev1.Pod, token string) routers.Readers {
+	readers := routers.Readers{}
+	for i := range pods {
+		if pods[i].Status.Phase == corev1.PodRunning {
+			readers[pods[i].Name] = s.Reader(pods[i].Namespace, pods[i].Name, token)
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		if err != nil {
-			c.Trouble[pod] = err.Error()
-			return
-		}
-		c.States[pod] = state
-		if links != nil {
-			c.Links[pod] = links
-		}
-	})
+	}
+	return readers
 }
 
-// each does something for every pod whose router can be there, some at a time.
-func (s *Source) each(c *Cluster, do func(pod string)) {
-	var wg sync.WaitGroup
-	room := make(chan struct{}, together)
-	for i := range c.Pods {
-		if c.Pods[i].Status.Phase != corev1.PodRunning {
-			continue
-		}
-		room <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-room }()
-			do(c.Pods[i].Name)
-		})
-	}
-	wg.Wait()
+// Reader returns a reader of the administration port of a pod. Close it.
+func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
+	return routers.NewReader(routers.Port{
+		Dial:     func(ctx context.Context) (net.Conn, error) { return s.Dial(ctx, namespace, pod, resource.PortAdmin) },
+		URL:      "http://localhost", // a forwarded port ends at the loopback address of the pod
+		Token:    token,
+		Rejected: "the router rejected the token: the Secret does not match the one of the router",
+	})
 }
 
 // Attach reads the realms and procedures that refer to the cluster: from every namespace, or from its own when that is all that
 // this user may list.
-func (s *Source) Attach(ctx context.Context, c *Cluster) error {
+func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 	var realms v1alpha1.WampRealmList
 	var procedures v1alpha1.WampProcedureList
 	for _, list := range []client.ObjectList{&realms, &procedures} {
@@ -291,14 +192,6 @@ func (s *Source) notThere(ctx context.Context, name types.NamespacedName, err er
 	return fmt.Errorf("WampCluster %s not found in namespace %s; it has: %s", name.Name, name.Namespace, strings.Join(names, ", "))
 }
 
-// compareNames orders demo-2 before demo-10.
-func compareNames(a, b string) int {
-	if d := len(a) - len(b); d != 0 {
-		return d
-	}
-	return strings.Compare(a, b)
-}
-
 // Realms returns the WampRealms that refer to a cluster: those of every namespace, or of its own when that is all that
 // this user may list.
 func (s *Source) Realms(ctx context.Context, name types.NamespacedName) ([]v1alpha1.WampRealm, error) {
@@ -319,6 +212,6 @@ func (s *Source) Pods(ctx context.Context, name types.NamespacedName) ([]corev1.
 	if err := s.Client.List(ctx, &pods, client.InNamespace(name.Namespace), client.MatchingLabels(resource.Selector(name.Name))); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(pods.Items, func(a, b corev1.Pod) int { return compareNames(a.Name, b.Name) })
+	slices.SortFunc(pods.Items, func(a, b corev1.Pod) int { return routers.CompareNames(a.Name, b.Name) })
 	return pods.Items, nil
 }

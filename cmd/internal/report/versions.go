@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
 // Versions are those of everything that is part of it.

@@ -13,12 +13,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
-
-// Dial connects to a port of a pod.
-type Dial func(ctx context.Context, namespace, pod string, port int) (net.Conn, error)
 
 const (
 	// patience is how long one router may take to answer.
@@ -30,37 +26,44 @@ const (
 var errPatience = fmt.Errorf("no answer within %s", patience)
 
 // errUnknownPath: the router is of a version that does not serve this.
-var errUnknownPath = errors.New("the router does not support this request")
+var errUnknownPath = errors.New("this router is older than the command")
 
-// reader asks one router.
-type reader struct {
-	namespace, pod, token string
-	client                http.Client
+// Port is the administration port of a router.
+type Port struct {
+	// URL has the scheme and the host.
+	URL string
+	// Dial connects to the port. Nil connects to the host of the URL.
+	Dial func(context.Context) (net.Conn, error)
+	// Token is the bearer token; empty sends none.
+	Token string
+	// Rejected is the error for a request that the router does not authorize.
+	Rejected string
 }
 
-func newReader(dial Dial, namespace, pod, token string) *reader {
-	return &reader{namespace: namespace, pod: pod, token: token, client: http.Client{Transport: &http.Transport{
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return dial(ctx, namespace, pod, resource.PortAdmin)
-		},
-		MaxIdleConnsPerHost: 1,
-	}}}
+// Reader reads the administration port of one router, and keeps its connection.
+type Reader struct {
+	port   Port
+	client http.Client
 }
 
-// Getter returns a function that requests paths of the administration port of a router.
-func (s *Source) Getter(namespace, pod, token string) func(context.Context, string) (*http.Response, error) {
-	r := newReader(s.Dial, namespace, pod, token)
-	return r.request
+// NewReader returns a reader of a port. Close it.
+func NewReader(port Port) *Reader {
+	transport := &http.Transport{}
+	if port.Dial != nil {
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return port.Dial(ctx) }
+	}
+	return &Reader{port: port, client: http.Client{Transport: transport}}
 }
 
-// request requests a path with its query.
-func (r *reader) request(ctx context.Context, path string) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.pod+path, nil)
+// Request requests a path with its query.
+func (r *Reader) Request(ctx context.Context, path string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.port.URL+path, nil)
 	if err != nil {
 		return nil, err
 	}
-	request.Host = "localhost" // a forwarded port ends at the loopback address of the pod
-	request.Header.Set("Authorization", "Bearer "+r.token)
+	if r.port.Token != "" {
+		request.Header.Set("Authorization", "Bearer "+r.port.Token)
+	}
 	response, err := r.client.Do(request)
 	if err != nil {
 		return nil, causeOf(ctx, err)
@@ -68,9 +71,10 @@ func (r *reader) request(ctx context.Context, path string) (*http.Response, erro
 	return response, nil
 }
 
-func (r *reader) close() { r.client.CloseIdleConnections() }
+// Close ends the connection.
+func (r *Reader) Close() { r.client.CloseIdleConnections() }
 
-func (r *reader) state(ctx context.Context) (*v1alpha1.RouterState, error) {
+func (r *Reader) state(ctx context.Context) (*v1alpha1.RouterState, error) {
 	out := &v1alpha1.RouterState{}
 	if err := r.get(ctx, "/v1/state", nil, out); err != nil {
 		return nil, err
@@ -81,17 +85,17 @@ func (r *reader) state(ctx context.Context) (*v1alpha1.RouterState, error) {
 	return out, nil
 }
 
-func (r *reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
+func (r *Reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
 	out := &v1alpha1.RouterLinks{}
 	return out, r.get(ctx, "/v1/links", nil, out)
 }
 
-func (r *reader) callees(ctx context.Context, key snapshot.ProcedureKey) (*v1alpha1.RouterCallees, error) {
+func (r *Reader) callees(ctx context.Context, key merged.ProcedureKey) (*v1alpha1.RouterCallees, error) {
 	out := &v1alpha1.RouterCallees{}
 	return out, r.get(ctx, "/v1/callees", url.Values{"realm": {key.Realm}, "uri": {key.URI}, "match": {string(key.Match)}}, out)
 }
 
-func (r *reader) figures(ctx context.Context, of *snapshot.ProcedureKey) (*v1alpha1.RouterFigures, error) {
+func (r *Reader) figures(ctx context.Context, of *merged.ProcedureKey) (*v1alpha1.RouterFigures, error) {
 	out, query := &v1alpha1.RouterFigures{}, url.Values{}
 	if of != nil {
 		query = url.Values{"realm": {of.Realm}, "uri": {of.URI}, "match": {string(of.Match)}}
@@ -99,10 +103,10 @@ func (r *reader) figures(ctx context.Context, of *snapshot.ProcedureKey) (*v1alp
 	return out, r.get(ctx, "/v1/figures", query, out)
 }
 
-func (r *reader) get(ctx context.Context, path string, query url.Values, out any) error {
+func (r *Reader) get(ctx context.Context, path string, query url.Values, out any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, errPatience)
 	defer cancel()
-	response, err := r.request(ctx, path+"?"+query.Encode())
+	response, err := r.Request(ctx, path+"?"+query.Encode())
 	if err != nil {
 		return err
 	}
@@ -114,7 +118,7 @@ func (r *reader) get(ctx context.Context, path string, query url.Values, out any
 	case response.StatusCode == http.StatusNotFound:
 		return errUnknownPath
 	case response.StatusCode == http.StatusUnauthorized:
-		return errors.New("the router rejected the token: the Secret does not match the one of the router")
+		return errors.New(r.port.Rejected)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s returned %s: %s", path, response.Status, strings.TrimSpace(string(body)))
 	}

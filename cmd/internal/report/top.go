@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
@@ -73,11 +73,11 @@ type TopSample struct {
 const slowFactor = 3
 
 // NewTop compares two samples. Of is the procedure whose callees are in them, or nil.
-func NewTop(before, now *TopSample, of *snapshot.ProcedureKey) *Top {
+func NewTop(before, now *TopSample, of *merged.ProcedureKey) *Top {
 	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, named: of != nil}
-	all := map[snapshot.ProcedureKey]*TopProcedure{}
+	all := map[merged.ProcedureKey]*TopProcedure{}
 	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
-		last := map[snapshot.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
+		last := map[merged.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
 		old := before.Figures[pod]
 		if before.Trouble[pod] != "" { // its totals would count as the calls of these seconds
 			old = now.Figures[pod]
@@ -112,8 +112,8 @@ func NewTop(before, now *TopSample, of *snapshot.ProcedureKey) *Top {
 	return t
 }
 
-func keyOf(p *v1alpha1.RouterProcedureFigures) snapshot.ProcedureKey {
-	return snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+func keyOf(p *v1alpha1.RouterProcedureFigures) merged.ProcedureKey {
+	return merged.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
 // add adds what one router had since the last sample, which is nil if there was none.
@@ -159,7 +159,7 @@ func (t *Top) Only(realm string) {
 }
 
 // Declared reports whether a WampProcedure declares a procedure.
-func Declared(c *routers.Cluster, key snapshot.ProcedureKey) bool { return declarations(c)[key] != nil }
+func Declared(c *routers.Cluster, key merged.ProcedureKey) bool { return declarations(c)[key] != nil }
 
 // judge sorts the callees and marks those that are slow.
 func (t *Top) judge() {

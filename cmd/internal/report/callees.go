@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
 // Callees is the list of one procedure.
@@ -54,13 +54,13 @@ type Callee struct {
 
 // Choose finds the procedure that is meant: of a realm and a match that may be left empty where only one
 // fits.
-func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (snapshot.ProcedureKey, error) {
+func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (merged.ProcedureKey, error) {
 	var fit, alike []string
-	var key snapshot.ProcedureKey
+	var key merged.ProcedureKey
 	for _, p := range NewProcedures(c, Filter{}).Items {
 		if p.URI == uri && (realm == "" || p.Realm == realm) && (match == "" || p.Match == match) {
 			fit = append(fit, fmt.Sprintf("--realm %s --pattern %s", clean(p.Realm), p.Match))
-			key = snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+			key = merged.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		}
 		if strings.Contains(p.URI, uri) || p.Match == v1alpha1.MatchPrefix && strings.HasPrefix(uri, p.URI) {
 			alike = append(alike, fmt.Sprintf("%s (%s, %s)", clean(p.URI), clean(p.Realm), p.Match))
@@ -84,7 +84,7 @@ func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (
 }
 
 // NewCallees puts together what the routers say of a procedure; details are their answers, by replica.
-func NewCallees(c *routers.Cluster, key snapshot.ProcedureKey, details map[string]*v1alpha1.RouterCallees, now time.Time) *Callees {
+func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]*v1alpha1.RouterCallees, now time.Time) *Callees {
 	live, declared := c.Registered()[key], declarations(c)[key]
 	p := newProcedure(key, live, declared)
 	out := &Callees{

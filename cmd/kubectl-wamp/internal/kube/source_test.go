@@ -1,4 +1,4 @@
-package routers
+package kube
 
 import (
 	"context"
@@ -136,14 +136,20 @@ func TestLook(t *testing.T) {
 	if len(c.Realms) != 1 || len(c.Procedures) != 0 || c.Partial != "" {
 		t.Errorf("realms %v, procedures %v, partial %q", c.Realms, c.Procedures, c.Partial)
 	}
-	details, err := s.Callees(t.Context(), c, snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
-	if err != nil || len(details) != 1 || details["demo-0"].URI != "com.example.a" {
-		t.Errorf("%v, %v", details, err)
+	readers, err := s.Readers(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer readers.Close()
+	details := readers.Callees(t.Context(), c, snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
+	if len(details) != 1 || details["demo-0"].URI != "com.example.a" {
+		t.Errorf("%v", details)
 	}
 }
 
 // Lists that differ for a moment are read again; those that go on to differ are said to.
 func TestListsAreReadAgain(t *testing.T) {
+	const looks = 3
 	for settles, agree := range map[int32]bool{2: true, 3: true, 9: false} {
 		routers := map[string]*router{"demo-0": {state: state("demo-0", "a"), settles: settles}, "demo-1": {state: state("demo-1", "b"), settles: settles}}
 		c, err := source(t, routers, interceptor.Funcs{}).Look(t.Context(), demo)

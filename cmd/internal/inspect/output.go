@@ -1,0 +1,53 @@
+// Package inspect has the parts of status, callees, calls and ui that wamp and kubectl wamp share. How a
+// program finds the routers is its own concern.
+package inspect
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+)
+
+// Output is the format that -o chooses.
+type Output string
+
+// Flag adds -o to a command that prints a report.
+func (o *Output) Flag(cmd *cobra.Command) {
+	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", "table, json or yaml")
+	verbs.CompleteFlag(cmd, "output", "table", "json", "yaml")
+	check := cmd.Args
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch *o {
+		case "table", "json", "yaml":
+			return check(cmd, args)
+		}
+		return fmt.Errorf("-o %q: write table, json or yaml", *o)
+	}
+}
+
+// Report is what commands print.
+type Report interface{ Write(w io.Writer) error }
+
+// Print writes a report in the chosen format.
+func (o *Output) Print(w io.Writer, r Report) error {
+	var out []byte
+	var err error
+	switch *o {
+	case "json":
+		out, err = json.MarshalIndent(r, "", "  ")
+		out = append(out, '\n')
+	case "yaml":
+		out, err = yaml.Marshal(r)
+	default:
+		return r.Write(w)
+	}
+	if err == nil {
+		_, err = w.Write(out)
+	}
+	return err
+}

@@ -1,0 +1,79 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/router/ui"
+)
+
+// Page is what the flags of a command ui choose.
+type Page struct {
+	port    uint16
+	browser bool
+}
+
+// Flags adds the flags to cmd.
+func (p *Page) Flags(cmd *cobra.Command) {
+	cmd.Flags().Uint16Var(&p.port, "port", 0, "port on 127.0.0.1; default: a free one")
+	cmd.Flags().BoolVar(&p.browser, "browser", true, "open the page in the browser")
+}
+
+// Serve serves the page until the command is interrupted.
+func (p *Page) Serve(cmd *cobra.Command, source ui.Source) error {
+	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(p.port))))
+	if err != nil {
+		return fmt.Errorf("%w: choose another port with --port", err)
+	}
+	page := ui.New(source)
+	defer page.Close()
+	private := ui.NewPrivate(page)
+	server := &http.Server{
+		Handler: private, ReadHeaderTimeout: 5 * time.Second,
+		BaseContext: func(net.Listener) context.Context { return cmd.Context() },
+	}
+	base := "http://" + listener.Addr().String()
+	fmt.Fprintf(cmd.OutOrStdout(), "%s%s\n", base, private.Path())
+	if p.browser {
+		if err := openBrowser(base + private.Once()); err != nil {
+			fmt.Fprintf(cmd.ErrOrStderr(), "The browser was not opened (%v): open this address in it.\n", err)
+		}
+	}
+	stop := context.AfterFunc(cmd.Context(), func() { _ = server.Close() })
+	defer stop()
+	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// openBrowser starts the browser that the user has chosen for the system.
+func openBrowser(address string) error {
+	command := []string{"xdg-open"}
+	switch runtime.GOOS {
+	case "darwin":
+		command = []string{"open"}
+	case "windows":
+		command = []string{"rundll32", "url.dll,FileProtocolHandler"}
+	default:
+		if os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "" {
+			return errors.New("there is no display")
+		}
+	}
+	started := exec.Command(command[0], append(command[1:], address)...)
+	if err := started.Start(); err != nil {
+		return err
+	}
+	go func() { _ = started.Wait() }()
+	return nil
+}

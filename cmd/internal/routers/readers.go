@@ -1,0 +1,117 @@
+package routers
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+)
+
+const (
+	// together is how many routers are asked at once.
+	together = 16
+	// looks is how often lists are read that differ, and again the pause in between: callees that come
+	// and go make them differ for a moment.
+	looks = 3
+	again = 400 * time.Millisecond
+)
+
+// Readers are those of the routers of a cluster, by the names of the routers.
+type Readers map[string]*Reader
+
+// Close ends the connections.
+func (all Readers) Close() {
+	for _, r := range all {
+		r.Close()
+	}
+}
+
+// Look reads the state of the routers into c. It reads again while their callee lists differ.
+func (all Readers) Look(ctx context.Context, c *Cluster) {
+	for look := 1; ; look++ {
+		c.States, c.Trouble = ask(all, func(r *Reader) (*v1alpha1.RouterState, error) { return r.state(ctx) })
+		if look == looks || c.Agree() || !pause(ctx, again) {
+			break
+		}
+	}
+	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
+}
+
+// pause waits, and reports false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// Callees asks the routers of c that responded about one procedure.
+func (all Readers) Callees(ctx context.Context, c *Cluster, key merged.ProcedureKey) map[string]*v1alpha1.RouterCallees {
+	answers, _ := ask(all.heard(c), func(r *Reader) (*v1alpha1.RouterCallees, error) { return r.callees(ctx, key) })
+	return answers
+}
+
+// Figures returns the figures of all declared procedures, or of one with its callees, by router. The second
+// result has the routers that did not answer, with the reason.
+func (all Readers) Figures(ctx context.Context, of *merged.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
+	return ask(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
+}
+
+// heard returns the readers of the routers whose state c has.
+func (all Readers) heard(c *Cluster) Readers {
+	heard := Readers{}
+	for name, r := range all {
+		if c.States[name] != nil {
+			heard[name] = r
+		}
+	}
+	return heard
+}
+
+// askHeard asks the routers whose state c has for something that older routers may not serve. A router
+// that fails in another way counts as not heard.
+func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) map[string]*T {
+	answers, trouble := ask(all.heard(c), func(r *Reader) (*T, error) {
+		answer, err := read(r)
+		if errors.Is(err, errUnknownPath) {
+			return nil, nil
+		}
+		return answer, err
+	})
+	for name, why := range trouble {
+		c.Trouble[name] = why
+		delete(c.States, name)
+	}
+	return answers
+}
+
+// ask calls read for every router, some at a time. It returns the answers that are not nil, and the errors.
+func ask[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
+	answers := map[string]*T{}
+	trouble := map[string]string{}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	room := make(chan struct{}, together)
+	for name, r := range all {
+		room <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-room }()
+			answer, err := read(r)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err != nil:
+				trouble[name] = err.Error()
+			case answer != nil:
+				answers[name] = answer
+			}
+		})
+	}
+	wg.Wait()
+	return answers, trouble
+}

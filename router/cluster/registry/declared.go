@@ -30,6 +30,8 @@ type Declaration struct {
 	KeyWaits bool
 	// Failover is nil if the procedure declares none.
 	Failover *Failover
+	// Traffic divides the calls among groups of instances, and drains instances.
+	Traffic *Traffic
 }
 
 // Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.

@@ -50,6 +50,9 @@ type RouterReplicaState struct {
 	// UnknownTokenKeys has, by issuer, when a token last came whose key the replica does not have, in
 	// seconds since 1970. The operator reads the keys of the issuer again when the time changes.
 	UnknownTokenKeys map[string]int64 `json:"unknownTokenKeys,omitempty"`
+	// CPUShortage says how the CPU limit of the replica has held it back within the last ten minutes, if
+	// that was enough to make its heartbeats late. It is empty otherwise.
+	CPUShortage string `json:"cpuShortage,omitempty"`
 }
 
 // RouterLookupState is what is wrong with the host names of the other replicas.

@@ -16,7 +16,7 @@
 //	incompatible.txt   changes to those packages that a later release has made permanent
 //
 // The folder is named after the chart's version. Two releases have 0.1.0: v0.1.0 is commit fdbd8fa, and
-// v0.1.0+b61ebd5 is the later one.
+// v0.1.0+b61ebd5 is the later one. v0.3.0 is commit 3c1fcba.
 //
 // Whatever stands there has to be there still, unchanged, and nothing that was valid may be refused.
 // Additions are free. The files of a release are never edited. A release adds its own, from the commit

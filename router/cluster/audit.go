@@ -19,7 +19,7 @@ const auditInterval = time.Second
 type audits struct {
 	scheduled atomic.Bool
 	mu        sync.Mutex
-	found     map[progressKey]bool // by the last audit
+	found     map[remoteCall]bool // by the last audit
 }
 
 // auditLater schedules an audit after a call from another replica was delivered.
@@ -37,7 +37,8 @@ func (x *calls) audit() {
 	a := &x.audits
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	found, ask := map[progressKey]bool{}, map[*registry.Member][]byte{}
+	x.invocations.drop()
+	found, ask := map[remoteCall]bool{}, map[*registry.Member][]byte{}
 	x.pending(func(callee Callee, caller Caller) {
 		c, ok := caller.(*remoteCaller)
 		if !ok {
@@ -49,7 +50,7 @@ func (x *calls) audit() {
 			}
 			return
 		}
-		key := progressKey{c.to, c.call}
+		key := c.key()
 		if found[key] = true; a.found[key] {
 			ask[c.to] = binary.BigEndian.AppendUint64(ask[c.to], c.call)
 		}
@@ -79,16 +80,13 @@ func (x *calls) onAudit(from *registry.Member, f *frame) {
 	}
 }
 
+// onOver interrupts the calls that their caller's replica no longer has.
 func (x *calls) onOver(from *registry.Member, f *frame) {
-	over := map[uint64]bool{}
 	for call := range f.calls {
-		over[call] = true
-	}
-	x.pending(func(callee Callee, caller Caller) {
-		if c, ok := caller.(*remoteCaller); ok && c.to == from && over[c.call] {
-			c.abandon(callee)
+		if inv, ok := x.findInvocation(remoteCall{from, call}); ok {
+			inv.caller.abandon(inv.callee)
 		}
-	})
+	}
 }
 
 // abandon interrupts the call at its callee, and reports whether the callee had it.

@@ -38,15 +38,16 @@ type calls struct {
 	// open are the calls of callers here that are on another replica.
 	open openCalls
 	// progressive are the callees here that have progressive calls from other replicas.
-	progressive registry.Shards[progressKey, Callee]
+	progressive registry.Shards[remoteCall, remoteInvocation]
 	// streams are the progressive results from callees here to callers on other replicas.
-	streams    registry.Shards[progressKey, *answerStream]
-	lines      lines
-	gates      gates
-	bars       waiting.Bars
-	departures departures
-	audits     audits
-	marks      marks
+	streams     registry.Shards[remoteCall, *answerStream]
+	lines       lines
+	gates       gates
+	bars        waiting.Bars
+	departures  departures
+	audits      audits
+	invocations invocationIndex
+	marks       marks
 	// balanced are the procedures for which this replica, as the owner, chooses the least busy
 	// callee.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]

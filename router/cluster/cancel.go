@@ -67,46 +67,28 @@ func (x *calls) onCancel(from *registry.Member, f *frame) {
 		sendTo(at, f)
 		return
 	}
-	i := &Interruption{
-		Caller: &remoteCaller{x: x, to: origin, call: f.call}, Mode: f.cancelMode(), Reason: f.text,
-	}
-	if i.Mode != Kill { // no answer will arrive that ends these
-		defer func() {
-			x.progressive.Delete(progressKey{origin, f.call})
-			x.streams.Delete(progressKey{origin, f.call})
-		}()
-	}
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
-	second := at != nil && from != origin // the direct copy searches all sessions
-	if ok && x.interrupt(p, i) || second || x.interruptPending(i) || !ok || from != origin || at != nil {
+	if x.interrupt(remoteCall{origin, f.call}, f.cancelMode(), f.text) || from != origin || at != nil {
 		return
 	}
-	told := map[*registry.Member]bool{x.self: true, origin: true}
-	for _, e := range p.Callees().Entries {
-		if !told[e.Member] {
-			told[e.Member] = true
-			sendTo(e.Member, f)
+	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	if !ok {
+		return
+	}
+	for _, m := range p.Callees().Members() {
+		if m != x.self && m != origin {
+			sendTo(m, f)
 		}
 	}
 }
 
-// interrupt interrupts the call at the callees of a procedure that are connected here.
-func (x *calls) interrupt(p *registry.Procedure, i *Interruption) bool {
-	for _, e := range p.Callees().Entries {
-		if e.Handle != nil && calleeOf(&e).Interrupt(i) {
-			return true
-		}
+// interrupt interrupts a call from another replica, and reports whether a callee here had it.
+func (x *calls) interrupt(call remoteCall, mode CancelMode, reason string) bool {
+	inv, ok := x.findInvocation(call)
+	if !ok {
+		return false
 	}
-	return false
-}
-
-// interruptPending interrupts the call at a callee that has unregistered since it received the
-// call.
-func (x *calls) interruptPending(i *Interruption) (found bool) {
-	x.pending(func(callee Callee, caller Caller) {
-		if !found && SameCall(caller, i.Caller) {
-			found = callee.Interrupt(i)
-		}
-	})
-	return found
+	if mode != Kill { // no answer will end the call
+		defer inv.caller.forget()
+	}
+	return inv.callee.Interrupt(&Interruption{Caller: inv.caller, Mode: mode, Reason: reason})
 }

@@ -137,6 +137,7 @@ func (x *calls) deliver(origin *registry.Member, f *frame, caller Caller) refusa
 // delivered notes that a callee here has a call.
 func (x *calls) delivered(caller Caller, callee Callee) {
 	if c, ok := caller.(*remoteCaller); ok {
+		x.invocations.add(c, callee)
 		x.auditLater()
 		x.startProgress(c, callee)
 	}

@@ -8,12 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// progressKey identifies a call from another replica.
-type progressKey struct {
-	origin *registry.Member
-	call   uint64
-}
-
 // progressiveCall is a progressive call on another replica. A piece is sent when the callee has
 // taken the previous one. So the pieces keep their order, and a slow callee slows down its caller.
 type progressiveCall struct{ taken chan struct{} }
@@ -99,8 +93,8 @@ func (x *calls) startProgress(c *remoteCaller, callee Callee) {
 	if !c.progressive {
 		return
 	}
-	key := progressKey{c.to, c.call}
-	x.progressive.Set(key, callee)
+	key := c.key()
+	x.progressive.Set(key, remoteInvocation{callee, c})
 	if c.over.Load() {
 		x.progressive.Delete(key)
 		return
@@ -125,16 +119,15 @@ func (x *calls) onPieceTaken(from *registry.Member, f *frame) {
 }
 
 func (x *calls) onPiece(from *registry.Member, f *frame) {
-	if callee, ok := x.progressive.Get(progressKey{from, f.call}); ok && !x.deliverPiece(from, f, callee) {
-		x.deliverPieceLater(from, x.copyFrame(f), callee)
+	to, ok := x.progressive.Get(remoteCall{from, f.call})
+	if ok && !x.deliverPiece(from, f, to) {
+		x.deliverPieceLater(from, x.copyFrame(f), to)
 	}
 }
 
 // deliverPiece passes a piece to the callee. It reports false if the callee has no room.
-func (x *calls) deliverPiece(from *registry.Member, f *frame, callee Callee) bool {
-	err := callee.Continue(&Delivery{
-		Caller: &remoteCaller{x: x, to: from, call: f.call}, Details: f.details, Payload: f.Payload, Flags: f.flags,
-	})
+func (x *calls) deliverPiece(from *registry.Member, f *frame, to remoteInvocation) bool {
+	err := to.callee.Continue(&Delivery{Caller: to.caller, Details: f.details, Payload: f.Payload, Flags: f.flags})
 	if errors.Is(err, ErrBusy) {
 		return false
 	}
@@ -144,10 +137,10 @@ func (x *calls) deliverPiece(from *registry.Member, f *frame, callee Callee) boo
 	return true
 }
 
-func (x *calls) deliverPieceLater(from *registry.Member, f *frame, callee Callee) {
+func (x *calls) deliverPieceLater(from *registry.Member, f *frame, to remoteInvocation) {
 	x.clock.AfterFunc(routePause, func() {
-		if _, ok := x.progressive.Get(progressKey{from, f.call}); ok && !x.deliverPiece(from, f, callee) {
-			x.deliverPieceLater(from, f, callee)
+		if _, ok := x.progressive.Get(remoteCall{from, f.call}); ok && !x.deliverPiece(from, f, to) {
+			x.deliverPieceLater(from, f, to)
 			return
 		}
 		x.freeFrame(f)
@@ -156,12 +149,12 @@ func (x *calls) deliverPieceLater(from *registry.Member, f *frame, callee Callee
 
 // dropProgress removes the progressive calls from a member whose links broke.
 func (x *calls) dropProgress(m *registry.Member) {
-	x.progressive.Each(func(k progressKey, _ Callee) {
+	x.progressive.Each(func(k remoteCall, _ remoteInvocation) {
 		if k.origin == m {
 			x.progressive.Delete(k)
 		}
 	})
-	x.streams.Each(func(k progressKey, _ *answerStream) {
+	x.streams.Each(func(k remoteCall, _ *answerStream) {
 		if k.origin == m {
 			x.streams.Delete(k)
 		}

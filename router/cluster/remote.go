@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // remoteCaller is a caller on another replica.
@@ -18,8 +19,14 @@ type remoteCaller struct {
 	progressive bool // further pieces of the call may arrive
 	over        atomic.Bool
 	// stream is set if there may be several answers.
-	stream *answerStream
+	stream     *answerStream
+	invocation wamp.ID // see Invocation
 }
+
+func (c *remoteCaller) key() remoteCall { return remoteCall{c.to, c.call} }
+
+// Invocation returns where the callee keeps the id of the call's INVOCATION.
+func (c *remoteCaller) Invocation() *wamp.ID { return &c.invocation }
 
 func newRemoteCaller(x *calls, to *registry.Member, call uint64, flags CallFlags) *remoteCaller {
 	c := &remoteCaller{x: x, to: to, call: call, progressive: flags&Progress != 0}
@@ -73,13 +80,15 @@ func (c *remoteCaller) Answer(a *Answer) {
 	c.x.reply(c.to, &f)
 }
 
+// forget removes what this replica stores about a call that has left its callee.
 func (c *remoteCaller) forget() {
+	c.x.invocations.remove(c)
 	if c.stream != nil {
-		c.x.streams.Delete(progressKey{c.to, c.call})
+		c.x.streams.Delete(c.key())
 	}
 	if c.progressive {
 		c.over.Store(true)
-		c.x.progressive.Delete(progressKey{c.to, c.call})
+		c.x.progressive.Delete(c.key())
 	}
 }
 
@@ -148,7 +157,7 @@ func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	s.sent += uint64(a.Payload.Size() + answerOverhead)
 	s.mu.Unlock()
 	if first {
-		c.x.streams.Set(progressKey{c.to, c.call}, s)
+		c.x.streams.Set(c.key(), s)
 	}
 }
 
@@ -184,7 +193,7 @@ func (s *answerStream) WaitRoom(ctx context.Context) error {
 
 // onResultsTaken handles the report that the caller has received seq bytes in total.
 func (x *calls) onResultsTaken(from *registry.Member, f *frame) {
-	s, ok := x.streams.Get(progressKey{from, f.call})
+	s, ok := x.streams.Get(remoteCall{from, f.call})
 	if !ok {
 		return
 	}

@@ -128,9 +128,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	}
 	inv.pinned = d.Flags&(cluster.Progress|cluster.LastAttempt) != 0
 	cl.invocations.Put(id, inv)
-	if c := localState(d.Caller); c != nil {
-		c.invocation.Store(uint64(id))
-	}
+	noteInvocation(d.Caller, id)
 	return nil
 }
 
@@ -218,6 +216,7 @@ func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDeli
 	if ok {
 		inv.registration.open--
 		cl.dealer.finished(inv.registration)
+		cl.releaseAbandoned(&inv)
 		if inv.overdue {
 			inv.registration.overdue--
 		}
@@ -344,6 +343,7 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 		lost = append(lost, inv.caller)
 		inv.registration.open--
 		cl.dealer.finished(inv.registration)
+		cl.releaseAbandoned(&inv)
 		inv.span.End(wamp.ErrCanceled)
 		inv.copy.release()
 	}

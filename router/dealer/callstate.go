@@ -2,11 +2,9 @@ package dealer
 
 import (
 	"sync/atomic"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -77,18 +75,6 @@ func localState(c cluster.Caller) *callState {
 	return nil
 }
 
-// abandonedCaller drops answers that are no longer wanted.
-type abandonedCaller struct{ since time.Time }
-
-func (abandonedCaller) Answer(*cluster.Answer) {}
-func (abandonedCaller) Open() bool             { return false }
-func (abandonedCaller) Sent(uint64)            {}
-func (abandonedCaller) Room() cluster.Waiter   { return nil }
-
-func (abandonedCaller) Memory() *budget.Budget        { return nil }
-func (abandonedCaller) Role() []byte                  { return nil }
-func (abandonedCaller) Refusal(string) *cluster.Error { return nil }
-
 // invocation is a call that was delivered to the session and has no answer yet.
 type invocation struct {
 	caller cluster.Caller
@@ -127,19 +113,44 @@ func (i *invocation) dropCopy() {
 	i.copy = nil
 }
 
-// findInvocation returns the invocation of a call. Called with mu held.
-func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
+// remoteCaller is what the cluster adds to the Caller of a call from another replica.
+type remoteCaller interface {
+	// Invocation returns where the id of the call's INVOCATION is kept. The callee's mu guards it.
+	Invocation() *wamp.ID
+}
+
+// noteInvocation stores the id of an invocation with its caller, for findInvocation. Called with mu held.
+func noteInvocation(caller cluster.Caller, id wamp.ID) {
 	if c := localState(caller); c != nil {
-		id := wamp.ID(c.invocation.Load())
-		if inv := cl.invocations.Get(id); inv != nil && inv.caller == caller {
-			return id, inv
-		}
+		c.invocation.Store(uint64(id))
+	} else if c, ok := caller.(remoteCaller); ok {
+		*c.Invocation() = id
+	}
+}
+
+// findInvocation returns the invocation of a call, or nil. Called with mu held.
+func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
+	var id wamp.ID
+	if c := localState(caller); c != nil {
+		id = wamp.ID(c.invocation.Load())
+	} else if c, ok := caller.(remoteCaller); ok {
+		id = *c.Invocation()
+	} else {
+		id = cl.searchInvocation(caller)
+	}
+	inv := cl.invocations.Get(id)
+	if inv == nil || inv.caller != caller {
 		return 0, nil
 	}
+	return id, inv
+}
+
+// searchInvocation returns the id of the invocation of a Caller that another module implements, or 0.
+func (cl *Client) searchInvocation(caller cluster.Caller) wamp.ID {
 	for id, inv := range cl.invocations.All() {
-		if cluster.SameCall(inv.caller, caller) {
-			return id, cl.invocations.Get(id)
+		if inv.caller == caller {
+			return id
 		}
 	}
-	return 0, nil
+	return 0
 }

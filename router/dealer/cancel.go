@@ -2,7 +2,6 @@ package dealer
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -87,12 +86,7 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	var unsent []failedDelivery
 	switch {
 	case !tell:
-		inv.caller = abandonedCaller{time.Now()}
-		if i.Reason == wamp.ErrTimeout {
-			inv.overdue = true
-			inv.registration.overdue++
-		}
-		inv.dropCopy()
+		unsent = cl.abandonInvocation(id, inv, i.Reason)
 	case i.Mode == cluster.KillNoWait: // the callee need not answer
 		cl.sendInterrupt(id, "killnowait", i.Reason)
 		inv.interrupted(i.Reason)

@@ -1,7 +1,7 @@
 package dealer
 
 import (
-	"time"
+	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
@@ -36,20 +36,25 @@ func (cl *Client) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits li
 // may still answer. A late answer to the others is dropped.
 func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	var lost []cluster.Caller
+	var failed []failedDelivery
 	cl.mu.Lock()
-	for id := range cl.invocations.All() {
-		inv := cl.invocations.Get(id)
-		if !inv.resendable(canResend) {
-			continue
+	var ids []wamp.ID // the ring must not change while it is iterated
+	for id, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			ids = append(ids, id)
 		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		inv := cl.invocations.Get(id)
 		if c := localState(inv.caller); c != nil {
 			c.leftCallee(cl)
 		}
 		lost = append(lost, inv.caller)
-		inv.caller = abandonedCaller{time.Now()}
-		inv.dropCopy()
+		failed = append(failed, cl.abandonInvocation(id, inv, wamp.ErrCanceled)...)
 	}
-	cl.mu.Unlock()
+	cl.unlock(nil)
+	cl.refuseDeliveries(failed)
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, "the callee became unreachable before it answered")
 		answer.Lost = true

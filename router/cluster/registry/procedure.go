@@ -91,6 +91,8 @@ type CalleeList struct {
 	avoidsEjected            bool    // see Avoids
 	Concurrency              int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
 	Entries                  []Entry // by stamp, then by session
+
+	index atomic.Pointer[listIndex] // nil until it is needed; see indexed
 }
 
 // Entry is one callee.
@@ -220,12 +222,14 @@ type Skip struct {
 	skipEjected     bool // skip ejected callees
 	skipUnreachable bool // skip callees whose host is silent
 	allowLeft       bool // allow callees that are away
+
+	passed *passedSet // see passedOver
 }
 
 // allows reports whether the callee may get the call.
 func (s *Skip) allows(e *Entry) bool {
 	return e.Member.Up.Load() &&
-		!s.refusedBy(e) && !slices.Contains(s.Busy, e.Stamp) && !slices.Contains(s.Limited, e.Stamp) &&
+		!s.refusedBy(e) && !s.passedOver(e.Stamp) &&
 		(!s.skipDraining || !e.Member.Draining.Load() || s.allowLeft && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
 		(!s.skipEjected || e.EjectedUntil == 0) &&
 		(e.state == nil || (s.allowLeft || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()))

@@ -1,0 +1,108 @@
+package registry
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// shortList is the length up to which a search of a list is cheaper than an index.
+const shortList = 8
+
+// listIndex answers questions about a long callee list without a search. It is built when the first
+// call needs it, so a burst of registrations builds none.
+type listIndex struct {
+	members []*Member
+	local   map[wamp.ID][]*Entry // the callees that are connected here, by session
+}
+
+// indexed returns the index of the list, or nil if the list is short.
+func (v *CalleeList) indexed() *listIndex {
+	if len(v.Entries) <= shortList {
+		return nil
+	}
+	index := v.index.Load()
+	if index != nil {
+		return index
+	}
+	index = &listIndex{members: v.appendMembers(nil), local: map[wamp.ID][]*Entry{}}
+	for i := range v.Entries {
+		if e := &v.Entries[i]; e.Handle != nil {
+			index.local[e.Session] = append(index.local[e.Session], e)
+		}
+	}
+	v.index.Store(index)
+	return index
+}
+
+// Members returns the members that have a callee in the list. The result must not be modified.
+func (v *CalleeList) Members() []*Member {
+	if index := v.indexed(); index != nil {
+		return index.members
+	}
+	return v.appendMembers(nil)
+}
+
+func (v *CalleeList) appendMembers(members []*Member) []*Member {
+	for i := range v.Entries {
+		if m := v.Entries[i].Member; !slices.Contains(members, m) {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// EachLocal calls f for the entries of a session that is connected here. A session that has registered
+// again has two, until the calls of its first registration have ended.
+func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
+	if index := v.indexed(); index != nil {
+		for _, e := range index.local[session] {
+			f(e)
+		}
+		return
+	}
+	for i := range v.Entries {
+		if e := &v.Entries[i]; e.Handle != nil && e.Session == session {
+			f(e)
+		}
+	}
+}
+
+// FindAt returns the callee with a stamp at a member, or nil. The parts of a split cluster can grant
+// equal stamps.
+func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
+	i, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
+	for ; i < len(v.Entries) && v.Entries[i].Stamp == stamp; i++ {
+		if v.Entries[i].Member == at {
+			return &v.Entries[i]
+		}
+	}
+	return nil
+}
+
+// passedSet has the first stamps of Skip.Busy and Skip.Limited. These only grow during a choice.
+type passedSet struct {
+	stamps        map[uint64]struct{}
+	busy, limited int // how many of each are in stamps
+}
+
+// passedOver reports whether a stamp is in Busy or Limited.
+func (s *Skip) passedOver(stamp uint64) bool {
+	if len(s.Busy)+len(s.Limited) <= shortList {
+		return slices.Contains(s.Busy, stamp) || slices.Contains(s.Limited, stamp)
+	}
+	set := s.passed
+	if set == nil || set.busy > len(s.Busy) || set.limited > len(s.Limited) {
+		set = &passedSet{stamps: make(map[uint64]struct{}, len(s.Busy)+len(s.Limited))}
+		s.passed = set
+	}
+	for ; set.busy < len(s.Busy); set.busy++ {
+		set.stamps[s.Busy[set.busy]] = struct{}{}
+	}
+	for ; set.limited < len(s.Limited); set.limited++ {
+		set.stamps[s.Limited[set.limited]] = struct{}{}
+	}
+	_, passed := set.stamps[stamp]
+	return passed
+}

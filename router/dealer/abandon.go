@@ -1,0 +1,73 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An invocation is abandoned when its call has ended and the callee was not interrupted. The callee still
+// works on it, so it counts for the callee's concurrency, for a handover and for a drain until the callee
+// answers. A callee may never answer, so these invocations are limited and count as client memory.
+const (
+	// maxAbandoned is how many abandoned invocations a session keeps.
+	maxAbandoned = 4096
+	// abandonedSize is what one of them counts, with its share of the ring.
+	abandonedSize = 192
+)
+
+// abandonedCaller drops answers that are no longer wanted.
+type abandonedCaller struct{ since time.Time }
+
+func (abandonedCaller) Answer(*cluster.Answer) {}
+func (abandonedCaller) Open() bool             { return false }
+func (abandonedCaller) Sent(uint64)            {}
+func (abandonedCaller) Room() cluster.Waiter   { return nil }
+
+func (abandonedCaller) Memory() *budget.Budget        { return nil }
+func (abandonedCaller) Role() []byte                  { return nil }
+func (abandonedCaller) Refusal(string) *cluster.Error { return nil }
+
+// abandonInvocation detaches an invocation from its caller. Beyond the limits it ends the invocation,
+// and a late answer is ignored. The result is that of endInvocation. Called with mu held.
+func (cl *Client) abandonInvocation(id wamp.ID, inv *invocation, reason string) []failedDelivery {
+	inv.dropCopy()
+	if !cl.reserveAbandoned(inv.registration) {
+		inv.interrupted(reason)
+		inv.span.End(reason)
+		_, failed := cl.endInvocation(id)
+		return failed
+	}
+	inv.caller = abandonedCaller{time.Now()}
+	if reason == wamp.ErrTimeout {
+		inv.overdue = true
+		inv.registration.overdue++
+	}
+	return nil
+}
+
+// reserveAbandoned reports whether the session may keep one more abandoned invocation, and counts it.
+func (cl *Client) reserveAbandoned(reg *registration) bool {
+	memory := cl.dealer.limits.Calls
+	switch {
+	case cl.abandoned >= maxAbandoned:
+		return false
+	case reg.limit > 0:
+		memory.Force(abandonedSize) // the callee must not get more calls than its concurrency
+	case memory.Take(abandonedSize) != nil:
+		return false
+	}
+	cl.abandoned++
+	return true
+}
+
+// releaseAbandoned returns the memory of an invocation that has ended, if it was abandoned. Called with
+// mu held.
+func (cl *Client) releaseAbandoned(inv *invocation) {
+	if _, ok := inv.caller.(abandonedCaller); ok {
+		cl.abandoned--
+		cl.dealer.limits.Calls.Give(abandonedSize)
+	}
+}

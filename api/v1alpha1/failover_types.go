@@ -39,8 +39,9 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('5m')",message="must be a duration between 0s and 5m, for example 5s"
 	ReturnWithin *metav1.Duration `json:"returnWithin,omitempty"`
-	// prefer lists instances in the order in which they should be active; other callees come after them. An entry of
-	// the form instance@authid applies to that principal only. Requires invoke first or last.
+	// prefer lists instances in the order in which they should be active; other callees come after them. '*' matches
+	// any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
+	// invoke first or last.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
@@ -64,6 +65,14 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="must be a duration between 100ms and 5m, for example 20s"
 	FinishWithin *metav1.Duration `json:"finishWithin,omitempty"`
+	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
+	// no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
+	// to 5s.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
+	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
 	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
 	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
 	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
@@ -95,6 +104,18 @@ const (
 	CauseSwitchover ActiveCause = "Switchover"
 	// CauseFailback means that a preferred instance has been there for failbackAfter.
 	CauseFailback ActiveCause = "Failback"
+	// CauseInstanceDrained means that an entry of traffic with percent 0 matches the previous callee.
+	CauseInstanceDrained ActiveCause = "InstanceDrained"
+)
+
+// LeaseState is the state of the lease for background work. It is empty if the active callee has no lease.
+type LeaseState string
+
+const (
+	// LeaseHeld means that the active callee has a lease.
+	LeaseHeld LeaseState = "Held"
+	// LeaseRecalled means that a change of the active callee waits for the lease to be released or to expire.
+	LeaseRecalled LeaseState = "Recalled"
 )
 
 // ActiveChange is a change of the active callee.
@@ -108,7 +129,7 @@ type ActiveChange struct {
 	// +optional
 	To string `json:"to,omitempty"`
 	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
-	// Switchover or Failback.
+	// Switchover, Failback or InstanceDrained.
 	Cause ActiveCause `json:"cause"`
 }
 

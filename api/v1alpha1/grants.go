@@ -45,13 +45,13 @@ func (r *WampRealm) checkAuthGrant(use, procedure, namespace string) error {
 		use, procedure, procedure, namespace, r.Namespace, r.Name)
 }
 
-// CheckProcedureNamespace returns an error if WampProcedures of a namespace may not declare procedures of
-// the realm.
+// CheckProcedureNamespace returns an error if WampProcedures and WampServices of a namespace may not declare
+// procedures of the realm.
 func (r *WampRealm) CheckProcedureNamespace(namespace string) error {
 	if r.isIn(namespace) || len(r.Spec.ProcedureNamespaces) == 0 || listsNamespace(r.Spec.ProcedureNamespaces, namespace) {
 		return nil
 	}
-	return fmt.Errorf("the realm %s accepts no WampProcedures of the namespace %s: add it to spec.procedureNamespaces of WampRealm %s/%s",
+	return fmt.Errorf("the realm %s accepts no WampProcedures or WampServices of the namespace %s: add it to spec.procedureNamespaces of WampRealm %s/%s",
 		r.Spec.Realm, namespace, r.Namespace, r.Name)
 }
 

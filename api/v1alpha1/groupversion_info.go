@@ -11,6 +11,7 @@ const (
 	KindWampCluster         = "WampCluster"
 	KindWampRealm           = "WampRealm"
 	KindWampProcedure       = "WampProcedure"
+	KindWampService         = "WampService"
 	KindRouterConfiguration = "RouterConfiguration"
 	KindRouterPeers         = "RouterPeers"
 )
@@ -33,6 +34,7 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 		&WampCluster{}, &WampClusterList{},
 		&WampRealm{}, &WampRealmList{},
 		&WampProcedure{}, &WampProcedureList{},
+		&WampService{}, &WampServiceList{},
 	)
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil

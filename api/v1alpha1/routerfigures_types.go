@@ -24,6 +24,18 @@ type RouterProcedureFigures struct {
 	Times RouterTimes `json:"times"`
 	// Sessions are the callees that are connected to this replica, 1000 at most.
 	Sessions []RouterCalleeFigures `json:"sessions,omitempty"`
+	// Traffic has the figures of the callees at this replica by entry of traffic. It is empty without that field.
+	Traffic []RouterTrafficFigures `json:"traffic,omitempty"`
+}
+
+// RouterTrafficFigures are the figures of the callees that one entry of traffic applies to.
+type RouterTrafficFigures struct {
+	// Instances is the field of the entry. It is empty for the callees that match no entry.
+	Instances string `json:"instances,omitempty"`
+	// Errors, Timeouts and Times are as in RouterCalleeFigures, and include callees that have left.
+	Errors   uint64      `json:"errors"`
+	Timeouts uint64      `json:"timeouts"`
+	Times    RouterTimes `json:"times"`
 }
 
 // RouterCalleeFigures are the figures of one callee.

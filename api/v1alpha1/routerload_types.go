@@ -23,6 +23,9 @@ type RouterProcedureLoad struct {
 	Realm string      `json:"realm"`
 	URI   string      `json:"uri"`
 	Match MatchPolicy `json:"match"`
+	// Service is the WampService.ID of the service that the procedure belongs to, if any. The load of a service is
+	// the sum of all entries with its ID, so each call is in one entry only.
+	Service string `json:"service,omitempty"`
 	// Callees is the number of callees that are connected to this replica.
 	Callees int `json:"callees"`
 	// Running is the number of calls that these callees work on.

@@ -5,15 +5,18 @@ package v1alpha1
 // each time something changed (at most one every 50 ms), and an empty line every 5 s when
 // nothing did. The first line of a stream has Complete true and holds everything; later ones
 // hold Router whenever it changed and the procedures that changed. With procedures=declared only those
-// procedures are in it that a WampProcedure declares, and with procedures=none no procedures.
+// procedures are in it that a WampProcedure declares, and with procedures=none no procedures. Services
+// are listed like procedures, except with procedures=none.
 type RouterState struct {
-	// Complete says that procedures not listed here do not exist.
+	// Complete says that procedures and services not listed here do not exist.
 	Complete bool `json:"complete,omitempty"`
 	// Router is the replica that speaks.
 	Router *RouterReplicaState `json:"router,omitempty"`
 	// Procedures are registrations as this replica knows them, cluster-wide; one without
 	// callees is gone.
 	Procedures []RouterProcedureState `json:"procedures,omitempty"`
+	// Services are the WampServices as this replica knows them, cluster-wide; one without instances is gone.
+	Services []RouterServiceState `json:"services,omitempty"`
 }
 
 // RouterReplicaState describes one replica as it sees itself.
@@ -53,6 +56,8 @@ type RouterReplicaState struct {
 	// CPUShortage says how the CPU limit of the replica has held it back within the last ten minutes, if
 	// that was enough to make its heartbeats late. It is empty otherwise.
 	CPUShortage string `json:"cpuShortage,omitempty"`
+	// Features are the parts of the API that this router supports and that routers before 0.4.0 ignore.
+	Features []RouterFeature `json:"features,omitempty"`
 }
 
 // RouterLookupState is what is wrong with the host names of the other replicas.
@@ -94,6 +99,10 @@ type RouterProcedureState struct {
 	// ActiveChanges are the last changes of the active callee of a declared procedure, at most 8, the
 	// oldest first.
 	ActiveChanges []RouterActiveChange `json:"activeChanges,omitempty"`
+	// Service is the WampService.ID of the service that the procedure belongs to, if any.
+	Service string `json:"service,omitempty"`
+	// Lease is the state of the active callee's lease.
+	Lease LeaseState `json:"lease,omitempty"`
 }
 
 // RouterCalleeState is one callee, in the order of the list.
@@ -113,4 +122,11 @@ type RouterCalleeState struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Away reports that the callee was sent away, and its place is kept.
 	Away bool `json:"away,omitempty"`
+	// Traffic is the field instances of the entry of traffic that applies to the callee, if any. Drained reports
+	// that its percent is 0.
+	Traffic string `json:"traffic,omitempty"`
+	Drained bool   `json:"drained,omitempty"`
+	// PodNamespace is the namespace of the callee's ServiceAccount token, if that token is bound to a pod. Instance
+	// is then the name of that pod. It never comes from what a client merely states.
+	PodNamespace string `json:"podNamespace,omitempty"`
 }

@@ -82,50 +82,68 @@ func (p *WampProcedure) Validate() error {
 	errs = append(errs, validateName(p.Name)...)
 	errs = append(errs, validateClusterRef(spec.Child("clusterRef"), p.Spec.ClusterRef)...)
 	errs = append(errs, validateRealm(spec.Child("realm"), p.Spec.Realm)...)
+	errs = append(errs, validateProcedureURI(spec, p.Spec.Match, p.Spec.URI)...)
+	errs = append(errs, p.Spec.validateSettings(spec)...)
+	return errs.ToAggregate()
+}
 
-	uri := spec.Child("uri")
-	errs = append(errs, validateLength(uri, p.Spec.URI, MaxURILength)...)
-	switch p.Spec.Match {
+// validateProcedureURI checks the fields uri and match below parent.
+func validateProcedureURI(parent *field.Path, match MatchPolicy, uri string) (errs field.ErrorList) {
+	path := parent.Child("uri")
+	errs = append(errs, validateLength(path, uri, MaxURILength)...)
+	switch match {
 	case MatchExact:
-		if !validURI(p.Spec.URI) {
-			errs = append(errs, field.Invalid(uri, p.Spec.URI, sayProcedureURI))
+		if !validURI(uri) {
+			errs = append(errs, field.Invalid(path, uri, sayProcedureURI))
 		}
 	case MatchPrefix:
-		if p.Spec.URI == "" || !validPrefix(p.Spec.URI) {
-			errs = append(errs, field.Invalid(uri, p.Spec.URI, sayProcedurePrefix))
+		if uri == "" || !validPrefix(uri) {
+			errs = append(errs, field.Invalid(path, uri, sayProcedurePrefix))
 		}
 	case MatchWildcard:
-		if !validWildcard(p.Spec.URI) {
-			errs = append(errs, field.Invalid(uri, p.Spec.URI, sayProcedureWild))
+		if !validWildcard(uri) {
+			errs = append(errs, field.Invalid(path, uri, sayProcedureWild))
 		}
 	default:
-		errs = append(errs, validateEnum(spec.Child("match"), p.Spec.Match, MatchExact, MatchPrefix, MatchWildcard)...)
+		errs = append(errs, validateEnum(parent.Child("match"), match, MatchExact, MatchPrefix, MatchWildcard)...)
 	}
-	if reservedURI(p.Spec.URI) {
-		errs = append(errs, field.Invalid(uri, p.Spec.URI, sayProcedurePrivate))
+	if reservedURI(uri) {
+		errs = append(errs, field.Invalid(path, uri, sayProcedurePrivate))
 	}
-	errs = append(errs, validateEnum(spec.Child("invoke"), p.Spec.Invoke,
+	return errs
+}
+
+// validateSettings checks the fields that a WampProcedure and a WampService have in common.
+func (s *WampProcedureSpec) validateSettings(spec *field.Path) (errs field.ErrorList) {
+	errs = append(errs, validateEnum(spec.Child("invoke"), s.Invoke,
 		InvokeSingle, InvokeRoundRobin, InvokeRandom, InvokeFirst, InvokeLast)...)
-	errs = append(errs, validateEnum(spec.Child("enforcement"), p.Spec.Enforcement, EnforceRequire, EnforceOverride)...)
-	errs = append(errs, validateEnum(spec.Child("rotation"), p.Spec.Rotation, RotationCluster, RotationReplica)...)
-	errs = append(errs, p.Spec.validateSelection(spec.Child("selection"))...)
-	errs = append(errs, p.Spec.OutlierDetection.validate(spec.Child("outlierDetection"))...)
-	errs = append(errs, p.Spec.validateFailover(spec.Child("failover"))...)
-	errs = append(errs, p.Spec.validateHTTP(spec.Child("http"))...)
-	if h := p.Spec.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
-		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))
-	}
-	errs = append(errs, validateTimeout(spec.Child("timeout"), p.Spec.Timeout)...)
-	if t := p.Spec.LatencyTarget; t != nil && (t.Duration < minTimeout || t.Duration > maxTimeout) {
-		errs = append(errs, field.Invalid(spec.Child("latencyTarget"), t.Duration.String(), sayLatencyTarget))
-	}
-	if n := p.Spec.Concurrency; n != nil && (*n < 1 || *n > maxConcurrency) {
-		errs = append(errs, field.Invalid(spec.Child("concurrency"), *n, sayConcurrency))
-	}
-	if n := p.Spec.Standbys; n != nil && (*n < 0 || *n > maxStandbys) {
+	errs = append(errs, validateEnum(spec.Child("enforcement"), s.Enforcement, EnforceRequire, EnforceOverride)...)
+	errs = append(errs, validateEnum(spec.Child("rotation"), s.Rotation, RotationCluster, RotationReplica)...)
+	errs = append(errs, s.validateSelection(spec.Child("selection"))...)
+	errs = append(errs, s.OutlierDetection.validate(spec.Child("outlierDetection"))...)
+	errs = append(errs, s.validateFailover(spec.Child("failover"))...)
+	errs = append(errs, s.validateHTTP(spec.Child("http"))...)
+	errs = append(errs, s.validateTraffic(spec.Child("traffic"))...)
+	errs = append(errs, s.validateLimits(spec)...)
+	if n := s.Standbys; n != nil && (*n < 0 || *n > maxStandbys) {
 		errs = append(errs, field.Invalid(spec.Child("standbys"), *n, sayStandbys))
 	}
-	return errs.ToAggregate()
+	return errs
+}
+
+// validateLimits checks the fields that an entry of a WampService can override.
+func (s *WampProcedureSpec) validateLimits(spec *field.Path) (errs field.ErrorList) {
+	if h := s.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
+		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))
+	}
+	errs = append(errs, validateTimeout(spec.Child("timeout"), s.Timeout)...)
+	if t := s.LatencyTarget; t != nil && (t.Duration < minTimeout || t.Duration > maxTimeout) {
+		errs = append(errs, field.Invalid(spec.Child("latencyTarget"), t.Duration.String(), sayLatencyTarget))
+	}
+	if n := s.Concurrency; n != nil && (*n < 1 || *n > maxConcurrency) {
+		errs = append(errs, field.Invalid(spec.Child("concurrency"), *n, sayConcurrency))
+	}
+	return errs
 }
 
 // Validate checks what routers read of a WampCluster, as the schema of the API server does; call

@@ -1,7 +1,6 @@
 package v1alpha1
 
 import (
-	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,9 +18,9 @@ func (f *Failover) setDefaults() {
 	if f == nil {
 		return
 	}
-	f.UnreachableAfter = cmp.Or(f.UnreachableAfter, &metav1.Duration{Duration: 3 * time.Second})
-	f.FailbackAfter = cmp.Or(f.FailbackAfter, &metav1.Duration{Duration: 30 * time.Second})
-	f.FinishWithin = cmp.Or(f.FinishWithin, &metav1.Duration{Duration: 20 * time.Second})
+	f.UnreachableAfter = durationOr(f.UnreachableAfter, DefaultUnreachableAfter)
+	f.FailbackAfter = durationOr(f.FailbackAfter, DefaultFailbackAfter)
+	f.FinishWithin = durationOr(f.FinishWithin, DefaultFinishWithin)
 }
 
 func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.ErrorList) {
@@ -39,6 +38,7 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 	within("returnWithin", f.ReturnWithin, 0, 5*time.Minute, "0s and 5m, for example 5s")
 	within("failbackAfter", f.FailbackAfter, 0, 720*time.Hour, "0s and 720h, for example 30s")
 	within("finishWithin", f.FinishWithin, 100*time.Millisecond, 5*time.Minute, "100ms and 5m, for example 20s")
+	within("leaseDuration", f.LeaseDuration, time.Second, 5*time.Minute, "1s and 5m, for example 5s")
 	if n := f.MaxAttempts; n != nil && (*n < 1 || *n > maxAttempts) {
 		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "must be between 1 and 16"))
 	}

@@ -16,7 +16,8 @@ const (
 	NamespacesFromSelector NamespacesFrom = "Selector"
 )
 
-// AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
+// AllowedNamespaces selects the namespaces whose WampRealms, WampProcedures and WampServices may attach to a
+// WampCluster.
 // +kubebuilder:validation:XValidation:rule="self.from != 'Selector' || has(self.selector)",message="selector is required when from is Selector"
 // +kubebuilder:validation:XValidation:rule="self.from == 'Selector' || !has(self.selector)",message="selector requires from: Selector"
 type AllowedNamespaces struct {
@@ -331,6 +332,9 @@ type WampClusterStatus struct {
 	// procedures is the number of procedures in the snapshot.
 	// +optional
 	Procedures int32 `json:"procedures"`
+	// services is the number of WampServices in the snapshot.
+	// +optional
+	Services int32 `json:"services,omitempty"`
 	// gossipKey reports the state of the gossip encryption key.
 	// +optional
 	GossipKey *GossipKeyStatus `json:"gossipKey,omitempty"`

@@ -10,6 +10,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http may only be set when invoke is random or roundrobin",fieldPath=".http"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer may only be set when invoke is first or last",fieldPath=".failover.prefer"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive may only be set when invoke is single, first or last",fieldPath=".failover.exclusive"
+// +kubebuilder:validation:XValidation:rule="!has(self.traffic) || self.invoke == 'random' || self.invoke == 'roundrobin' || self.traffic.all(t, t.percent == 0)",message="percent must be 0 when invoke is single, first or last",fieldPath=".traffic"
+// +kubebuilder:validation:XValidation:rule="!has(self.traffic) || !has(self.http)",message="traffic may not be set together with http",fieldPath=".traffic"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
@@ -61,6 +63,9 @@ type WampProcedureSpec struct {
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
+	// traffic gives groups of instances a share of the calls, or drains them.
+	// +optional
+	Traffic *Traffic `json:"traffic,omitempty"`
 	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
 	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
 	// a progressive result, are not sent again.
@@ -172,6 +177,9 @@ type CalleeStatus struct {
 	// away is true while the callee's place is kept for failover.returnWithin.
 	// +optional
 	Away bool `json:"away,omitempty"`
+	// drained is true while an entry of traffic with percent 0 matches the callee.
+	// +optional
+	Drained bool `json:"drained,omitempty"`
 }
 
 // WampProcedureStatus is the observed state of a WampProcedure. Individual calls do not update it.
@@ -179,6 +187,9 @@ type WampProcedureStatus struct {
 	// observedGeneration is the generation that this status is based on.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// service is the name of the WampService that the procedure belongs to, and whose policy and failover it has.
+	// +optional
+	Service string `json:"service,omitempty"`
 	// registration is the registration id, which is the same on every router. Unset if there is no callee.
 	// +optional
 	Registration int64 `json:"registration,omitempty"`

@@ -180,9 +180,9 @@ type WampRealmSpec struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	AuthGrants []AuthGrant `json:"authGrants,omitempty"`
-	// procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
-	// WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
-	// that the WampCluster allows is allowed.
+	// procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
+	// realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
+	// every namespace that the WampCluster allows is allowed.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256

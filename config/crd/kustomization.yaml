@@ -4,3 +4,4 @@ resources:
 - wamp-operator.io_wampclusters.yaml
 - wamp-operator.io_wamprealms.yaml
 - wamp-operator.io_wampprocedures.yaml
+- wamp-operator.io_wampservices.yaml

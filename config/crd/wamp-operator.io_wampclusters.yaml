@@ -2759,6 +2759,10 @@ spec:
                 description: selector is the label selector of the router pods, for
                   the scale subresource.
                 type: string
+              services:
+                description: services is the number of WampServices in the snapshot.
+                format: int32
+                type: integer
               snapshotHash:
                 description: snapshotHash is the hash of the realms and procedures
                   published to the routers.

@@ -163,6 +163,17 @@ spec:
                         20s
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('100ms') && duration(self) <= duration('5m')
+                  leaseDuration:
+                    description: |-
+                      leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
+                      no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
+                      to 5s.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration between 1s and 5m, for example 5s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        >= duration('1s') && duration(self) <= duration('5m')
                   maxAttempts:
                     description: |-
                       maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
@@ -174,8 +185,9 @@ spec:
                       rule: self >= 1 && self <= 16
                   prefer:
                     description: |-
-                      prefer lists instances in the order in which they should be active; other callees come after them. An entry of
-                      the form instance@authid applies to that principal only. Requires invoke first or last.
+                      prefer lists instances in the order in which they should be active; other callees come after them. '*' matches
+                      any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
+                      invoke first or last.
                     items:
                       maxLength: 512
                       minLength: 1
@@ -581,6 +593,40 @@ spec:
                 - message: must be a duration between 1ms and 24h, for example 30s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
+              traffic:
+                description: traffic gives groups of instances a share of the calls,
+                  or drains them.
+                items:
+                  description: TrafficShare is the share of the calls that a group
+                    of instances gets.
+                  properties:
+                    instances:
+                      description: |-
+                        instances is the name of an instance, or a pattern in which '*' matches any text, as in billing-canary-*. With
+                        the form instance@authid it applies to that principal only.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    percent:
+                      description: |-
+                        percent is the share of the whole group, from 0 to 100. 0 drains its instances: they finish their calls and get
+                        no new ones. With invoke single, first and last only 0 is allowed: an active instance hands over, and is not
+                        chosen again.
+                      format: int32
+                      type: integer
+                      x-kubernetes-validations:
+                      - message: must be between 0 and 100
+                        rule: self >= 0 && self <= 100
+                  required:
+                  - instances
+                  - percent
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
+                x-kubernetes-validations:
+                - message: the percentages must not add up to more than 100
+                  rule: self.map(t, t.percent).sum() <= 100
               uri:
                 description: uri is the URI of the procedure, or a pattern, depending
                   on match. At most 255 characters.
@@ -628,6 +674,13 @@ spec:
               rule: '!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive
                 || self.invoke == ''single'' || self.invoke == ''first'' || self.invoke
                 == ''last'''
+            - fieldPath: .traffic
+              message: percent must be 0 when invoke is single, first or last
+              rule: '!has(self.traffic) || self.invoke == ''random'' || self.invoke
+                == ''roundrobin'' || self.traffic.all(t, t.percent == 0)'
+            - fieldPath: .traffic
+              message: traffic may not be set together with http
+              rule: '!has(self.traffic) || !has(self.http)'
           status:
             default:
               observedGeneration: -1
@@ -658,6 +711,10 @@ spec:
                     away:
                       description: away is true while the callee's place is kept for
                         failover.returnWithin.
+                      type: boolean
+                    drained:
+                      description: drained is true while an entry of traffic with
+                        percent 0 matches the callee.
                       type: boolean
                     ejectedUntil:
                       description: ejectedUntil is when the callee's ejection by outlierDetection
@@ -771,7 +828,7 @@ spec:
                   cause:
                     description: |-
                       cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
-                      Switchover or Failback.
+                      Switchover, Failback or InstanceDrained.
                     type: string
                   from:
                     description: from is the previous active callee, in the format
@@ -798,6 +855,10 @@ spec:
                   on every router. Unset if there is no callee.
                 format: int64
                 type: integer
+              service:
+                description: service is the name of the WampService that the procedure
+                  belongs to, and whose policy and failover it has.
+                type: string
               term:
                 description: |-
                   term identifies the activation of the active callee of a procedure with failover. With

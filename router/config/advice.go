@@ -39,6 +39,10 @@ func (d *Documents) addAdvice(from declared) {
 	switch o := from.object.(type) {
 	case *v1alpha1.WampProcedure:
 		pattern("spec.uri", string(o.Spec.Match), o.Spec.URI)
+	case *v1alpha1.WampService:
+		for i, entry := range o.Spec.Procedures {
+			pattern(fmt.Sprintf("spec.procedures[%d]", i), string(entry.Match), entry.URI)
+		}
 	case *v1alpha1.WampRealm:
 		for i := range o.Spec.Roles {
 			for j, p := range o.Spec.Roles[i].Permissions {

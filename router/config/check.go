@@ -100,6 +100,14 @@ func (d *Documents) Warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register procedure %s and others of it", p.Spec.Realm, p.Name))
 		}
 	}
+	for _, s := range d.Services {
+		for _, entry := range s.Spec.Procedures {
+			look("service "+s.Name, string(entry.Match), entry.URI)
+		}
+		if !served[s.Spec.Realm] {
+			warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register the procedures of service %s", s.Spec.Realm, s.Name))
+		}
+	}
 	return warnings
 }
 

@@ -17,15 +17,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/optional"
 )
 
 // Documents are what a router serves: the realms, the Secrets of their principals, and the declared
-// procedures.
+// procedures and services.
 type Documents struct {
 	// Hash is v1alpha1.HashDocuments of the files.
 	Hash       string
 	Realms     []*v1alpha1.WampRealm
 	Procedures []*v1alpha1.WampProcedure
+	Services   []*v1alpha1.WampService
 	// Cluster has the number of replicas, the partition policy and the allowed hosts; nil without a
 	// WampCluster. A router ignores its other fields.
 	Cluster *v1alpha1.WampCluster
@@ -43,7 +45,7 @@ type Documents struct {
 	advice []string
 }
 
-// LoadDocuments reads every WampRealm, WampProcedure, Secret and WampCluster in the files. A folder
+// LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder
 // stands for its *.yaml and *.yml files in the order of their names. The error joins all problems
 // ([Problem]), not only the first one.
 func LoadDocuments(paths []string) (*Documents, error) {
@@ -60,7 +62,7 @@ func ParseDocuments(name string, content []byte) (*Documents, error) {
 }
 
 func parseDocuments(files []file) (*Documents, error) {
-	p := parser{docs: &Documents{Hash: hash(files)}, places: map[string]string{}}
+	p := parser{docs: &Documents{Hash: hash(files)}, places: map[string]string{}, refused: map[any]bool{}}
 	for _, f := range files {
 		p.file(f)
 	}
@@ -68,6 +70,10 @@ func parseDocuments(files []file) (*Documents, error) {
 		return nil, problems(p.found)
 	}
 	p.enforceGrants()
+	p.checkServices()
+	if len(p.found) > 0 {
+		return nil, problems(p.found)
+	}
 	p.docs.Unknown = p.unknown.sentences()
 	for _, d := range p.declared {
 		p.docs.addAdvice(d)
@@ -81,11 +87,16 @@ type parser struct {
 	found  []*Problem
 	// declared are the documents written by users, until all are read.
 	declared []declared
+	// refused are the objects in declared that lack the consent of another namespace.
+	refused map[any]bool
 	// unknown are the unsupported fields of procedures in documents of the operator.
 	unknown unknownFields
 }
 
 func (p *parser) file(f file) {
+	if f.operator {
+		f.content = optional.Reveal(f.content)
+	}
 	stream := yaml.NewDecoder(bytes.NewReader(f.content))
 	for {
 		var doc yaml.Node
@@ -111,7 +122,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 	kind, line := top(doc, "kind")
 	version, versionLine := top(doc, "apiVersion")
 	switch kind {
-	case v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampCluster:
+	case v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, v1alpha1.KindWampCluster:
 		if want := v1alpha1.GroupVersion.String(); version != want {
 			problem(versionLine, "apiVersion %q of a %s is not served: write apiVersion: %s", version, kind, want)
 			return
@@ -132,7 +143,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		return
 	default:
 		problem(line, "kind %s is not served by a router; %s", kind,
-			suggest(kind, []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, kindSecret}))
+			suggest(kind, []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}))
 		return
 	}
 	switch kind {
@@ -151,6 +162,8 @@ func (p *parser) document(f file, doc *yaml.Node) {
 			p.docs.Procedures = append(p.docs.Procedures, procedure)
 			p.remember(f, doc, procedure)
 		}
+	case v1alpha1.KindWampService:
+		p.service(f, doc)
 	default:
 		cluster := &v1alpha1.WampCluster{}
 		if !p.object(path, doc, cluster, nil) {

@@ -70,6 +70,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.HTTPServiceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HTTPTarget"):
 		return &apiv1alpha1.HTTPTargetApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("InstanceStatus"):
+		return &apiv1alpha1.InstanceStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("IssuerReference"):
 		return &apiv1alpha1.IssuerReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Limits"):
@@ -104,6 +106,10 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.SecretKeyReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ServiceAccountCredential"):
 		return &apiv1alpha1.ServiceAccountCredentialApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ServiceFailover"):
+		return &apiv1alpha1.ServiceFailoverApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ServiceProcedure"):
+		return &apiv1alpha1.ServiceProcedureApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ServiceShape"):
 		return &apiv1alpha1.ServiceShapeApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SignatureCredential"):
@@ -114,6 +120,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.TokenIssuerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Tracing"):
 		return &apiv1alpha1.TracingApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("TrafficShare"):
+		return &apiv1alpha1.TrafficShareApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WampCluster"):
 		return &apiv1alpha1.WampClusterApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WampClusterSpec"):
@@ -132,6 +140,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.WampRealmSpecApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WampRealmStatus"):
 		return &apiv1alpha1.WampRealmStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("WampService"):
+		return &apiv1alpha1.WampServiceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("WampServiceSpec"):
+		return &apiv1alpha1.WampServiceSpecApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("WampServiceStatus"):
+		return &apiv1alpha1.WampServiceStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Webhook"):
 		return &apiv1alpha1.WebhookApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WebSocketOptions"):

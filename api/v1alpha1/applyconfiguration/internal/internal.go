@@ -166,6 +166,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: away
       type:
         scalar: boolean
+    - name: drained
+      type:
+        scalar: boolean
     - name: ejectedUntil
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
@@ -322,6 +325,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
       default: 20s
+    - name: leaseDuration
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: maxAttempts
       type:
         scalar: numeric
@@ -420,6 +426,42 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: urlSecretRef
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InstanceStatus
+  map:
+    fields:
+    - name: address
+      type:
+        scalar: string
+    - name: authid
+      type:
+        scalar: string
+    - name: away
+      type:
+        scalar: boolean
+    - name: drained
+      type:
+        scalar: boolean
+    - name: ejectedUntil
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: instance
+      type:
+        scalar: string
+    - name: procedures
+      type:
+        scalar: numeric
+    - name: replica
+      type:
+        scalar: string
+    - name: session
+      type:
+        scalar: numeric
+    - name: stamp
+      type:
+        scalar: numeric
+    - name: unreachable
+      type:
+        scalar: boolean
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InvocationPolicy
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.IssuerReference
@@ -437,6 +479,8 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.KDF
+  scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.LeaseState
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Limits
   map:
@@ -795,8 +839,73 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: namespace
       type:
         scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceFailover
+  map:
+    fields:
+    - name: exclusive
+      type:
+        scalar: boolean
+    - name: failbackAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 30s
+    - name: finishWithin
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 20s
+    - name: leaseDuration
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 5s
+    - name: maxAttempts
+      type:
+        scalar: numeric
+      default: 3
+    - name: prefer
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: returnWithin
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 5s
+    - name: unreachableAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 3s
+    - name: unresponsiveAfter
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 10s
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceNames
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceProcedure
+  map:
+    fields:
+    - name: concurrency
+      type:
+        scalar: numeric
+    - name: hold
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: idempotent
+      type:
+        scalar: boolean
+    - name: latencyTarget
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: match
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.MatchPolicy
+      default: exact
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: uri
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceShape
   map:
     fields:
@@ -899,6 +1008,20 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     - name: samplingRatePerMillion
+      type:
+        scalar: numeric
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Traffic
+  list:
+    elementType:
+      namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.TrafficShare
+    elementRelationship: atomic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.TrafficShare
+  map:
+    fields:
+    - name: instances
+      type:
+        scalar: string
+    - name: percent
       type:
         scalar: numeric
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampCluster
@@ -1033,6 +1156,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: selector
       type:
         scalar: string
+    - name: services
+      type:
+        scalar: numeric
     - name: snapshotHash
       type:
         scalar: string
@@ -1115,6 +1241,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: timeout
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: traffic
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Traffic
     - name: uri
       type:
         scalar: string
@@ -1156,6 +1285,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: registration
       type:
         scalar: numeric
+    - name: service
+      type:
+        scalar: string
     - name: term
       type:
         scalar: numeric
@@ -1264,6 +1396,136 @@ var schemaYAML = typed.YAMLObject(`types:
           keys:
           - type
     - name: observedGeneration
+      type:
+        scalar: numeric
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampService
+  map:
+    fields:
+    - name: apiVersion
+      type:
+        scalar: string
+    - name: kind
+      type:
+        scalar: string
+    - name: metadata
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta
+    - name: spec
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampServiceSpec
+    - name: status
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampServiceStatus
+      default:
+        observedGeneration: -1
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampServiceSpec
+  map:
+    fields:
+    - name: clusterRef
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ClusterReference
+    - name: concurrency
+      type:
+        scalar: numeric
+    - name: enforcement
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy
+      default: Override
+    - name: failover
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceFailover
+      default: {}
+    - name: hold
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 10s
+    - name: idempotent
+      type:
+        scalar: boolean
+    - name: invoke
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.InvocationPolicy
+      default: first
+    - name: latencyTarget
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: outlierDetection
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.OutlierDetection
+    - name: procedures
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ServiceProcedure
+          elementRelationship: associative
+          keys:
+          - uri
+          - match
+    - name: realm
+      type:
+        scalar: string
+    - name: rotation
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RotationScope
+      default: Cluster
+    - name: selection
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CalleeSelection
+    - name: standbys
+      type:
+        scalar: numeric
+      default: 1
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: traffic
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Traffic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampServiceStatus
+  map:
+    fields:
+    - name: activeInstance
+      type:
+        scalar: string
+    - name: conditions
+      type:
+        list:
+          elementType:
+            namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Condition
+          elementRelationship: associative
+          keys:
+          - type
+    - name: instanceList
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.InstanceStatus
+          elementRelationship: atomic
+    - name: instances
+      type:
+        scalar: numeric
+    - name: lastActiveChange
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ActiveChange
+    - name: lease
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.LeaseState
+    - name: missingProcedures
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: observedGeneration
+      type:
+        scalar: numeric
+    - name: procedures
+      type:
+        scalar: numeric
+    - name: standbys
+      type:
+        scalar: numeric
+    - name: term
       type:
         scalar: numeric
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WebSocketOptions

@@ -686,9 +686,9 @@ spec:
                 x-kubernetes-list-type: map
               procedureNamespaces:
                 description: |-
-                  procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
-                  WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
-                  that the WampCluster allows is allowed.
+                  procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
+                  realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
+                  every namespace that the WampCluster allows is allowed.
                 items:
                   maxLength: 63
                   type: string

@@ -19,7 +19,7 @@ type ActiveChangeApplyConfiguration struct {
 	// to is the new active callee. Unset if there is none.
 	To *string `json:"to,omitempty"`
 	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
-	// Switchover or Failback.
+	// Switchover, Failback or InstanceDrained.
 	Cause *apiv1alpha1.ActiveCause `json:"cause,omitempty"`
 }
 

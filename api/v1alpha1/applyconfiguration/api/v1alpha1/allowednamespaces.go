@@ -10,7 +10,8 @@ import (
 // AllowedNamespacesApplyConfiguration represents a declarative configuration of the AllowedNamespaces type for use
 // with apply.
 //
-// AllowedNamespaces selects the namespaces whose WampRealms and WampProcedures may attach to a WampCluster.
+// AllowedNamespaces selects the namespaces whose WampRealms, WampProcedures and WampServices may attach to a
+// WampCluster.
 type AllowedNamespacesApplyConfiguration struct {
 	// from selects the allowed namespaces. Same allows only the WampCluster's namespace. All allows every namespace.
 	// Selector allows the WampCluster's namespace and those that match selector.

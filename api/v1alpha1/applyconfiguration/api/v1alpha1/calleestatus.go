@@ -29,6 +29,8 @@ type CalleeStatusApplyConfiguration struct {
 	Unreachable *bool `json:"unreachable,omitempty"`
 	// away is true while the callee's place is kept for failover.returnWithin.
 	Away *bool `json:"away,omitempty"`
+	// drained is true while an entry of traffic with percent 0 matches the callee.
+	Drained *bool `json:"drained,omitempty"`
 }
 
 // CalleeStatusApplyConfiguration constructs a declarative configuration of the CalleeStatus type for use with
@@ -106,5 +108,13 @@ func (b *CalleeStatusApplyConfiguration) WithUnreachable(value bool) *CalleeStat
 // If called multiple times, the Away field is set to the value of the last call.
 func (b *CalleeStatusApplyConfiguration) WithAway(value bool) *CalleeStatusApplyConfiguration {
 	b.Away = &value
+	return b
+}
+
+// WithDrained sets the Drained field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Drained field is set to the value of the last call.
+func (b *CalleeStatusApplyConfiguration) WithDrained(value bool) *CalleeStatusApplyConfiguration {
+	b.Drained = &value
 	return b
 }

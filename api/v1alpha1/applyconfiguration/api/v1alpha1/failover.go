@@ -31,8 +31,9 @@ type FailoverApplyConfiguration struct {
 	// over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
 	// unset or 0s, no place is kept.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
-	// prefer lists instances in the order in which they should be active; other callees come after them. An entry of
-	// the form instance@authid applies to that principal only. Requires invoke first or last.
+	// prefer lists instances in the order in which they should be active; other callees come after them. '*' matches
+	// any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
+	// invoke first or last.
 	Prefer []string `json:"prefer,omitempty"`
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
 	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
@@ -41,6 +42,10 @@ type FailoverApplyConfiguration struct {
 	// wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
 	// duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
+	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
+	// no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
+	// to 5s.
+	LeaseDuration *v1.Duration `json:"leaseDuration,omitempty"`
 	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
 	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
 	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
@@ -108,6 +113,14 @@ func (b *FailoverApplyConfiguration) WithFailbackAfter(value v1.Duration) *Failo
 // If called multiple times, the FinishWithin field is set to the value of the last call.
 func (b *FailoverApplyConfiguration) WithFinishWithin(value v1.Duration) *FailoverApplyConfiguration {
 	b.FinishWithin = &value
+	return b
+}
+
+// WithLeaseDuration sets the LeaseDuration field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LeaseDuration field is set to the value of the last call.
+func (b *FailoverApplyConfiguration) WithLeaseDuration(value v1.Duration) *FailoverApplyConfiguration {
+	b.LeaseDuration = &value
 	return b
 }
 

@@ -29,6 +29,8 @@ type WampClusterStatusApplyConfiguration struct {
 	Realms *int32 `json:"realms,omitempty"`
 	// procedures is the number of procedures in the snapshot.
 	Procedures *int32 `json:"procedures,omitempty"`
+	// services is the number of WampServices in the snapshot.
+	Services *int32 `json:"services,omitempty"`
 	// gossipKey reports the state of the gossip encryption key.
 	GossipKey *GossipKeyStatusApplyConfiguration `json:"gossipKey,omitempty"`
 	// conditions are Available, Progressing, Programmed, Consistent, ResourcesSufficient, Stalled and Ready.
@@ -110,6 +112,14 @@ func (b *WampClusterStatusApplyConfiguration) WithRealms(value int32) *WampClust
 // If called multiple times, the Procedures field is set to the value of the last call.
 func (b *WampClusterStatusApplyConfiguration) WithProcedures(value int32) *WampClusterStatusApplyConfiguration {
 	b.Procedures = &value
+	return b
+}
+
+// WithServices sets the Services field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Services field is set to the value of the last call.
+func (b *WampClusterStatusApplyConfiguration) WithServices(value int32) *WampClusterStatusApplyConfiguration {
+	b.Services = &value
 	return b
 }
 

@@ -39,6 +39,8 @@ type WampProcedureSpecApplyConfiguration struct {
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	Failover *FailoverApplyConfiguration `json:"failover,omitempty"`
+	// traffic gives groups of instances a share of the calls, or drains them.
+	Traffic *apiv1alpha1.Traffic `json:"traffic,omitempty"`
 	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
 	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
 	// a progressive result, are not sent again.
@@ -150,6 +152,14 @@ func (b *WampProcedureSpecApplyConfiguration) WithOutlierDetection(value *Outlie
 // If called multiple times, the Failover field is set to the value of the last call.
 func (b *WampProcedureSpecApplyConfiguration) WithFailover(value *FailoverApplyConfiguration) *WampProcedureSpecApplyConfiguration {
 	b.Failover = value
+	return b
+}
+
+// WithTraffic sets the Traffic field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Traffic field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithTraffic(value apiv1alpha1.Traffic) *WampProcedureSpecApplyConfiguration {
+	b.Traffic = &value
 	return b
 }
 

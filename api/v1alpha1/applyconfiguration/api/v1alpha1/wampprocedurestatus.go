@@ -13,6 +13,8 @@ import (
 type WampProcedureStatusApplyConfiguration struct {
 	// observedGeneration is the generation that this status is based on.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
+	// service is the name of the WampService that the procedure belongs to, and whose policy and failover it has.
+	Service *string `json:"service,omitempty"`
 	// registration is the registration id, which is the same on every router. Unset if there is no callee.
 	Registration *int64 `json:"registration,omitempty"`
 	// callees is the number of callees.
@@ -50,6 +52,14 @@ func WampProcedureStatus() *WampProcedureStatusApplyConfiguration {
 // If called multiple times, the ObservedGeneration field is set to the value of the last call.
 func (b *WampProcedureStatusApplyConfiguration) WithObservedGeneration(value int64) *WampProcedureStatusApplyConfiguration {
 	b.ObservedGeneration = &value
+	return b
+}
+
+// WithService sets the Service field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Service field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithService(value string) *WampProcedureStatusApplyConfiguration {
+	b.Service = &value
 	return b
 }
 

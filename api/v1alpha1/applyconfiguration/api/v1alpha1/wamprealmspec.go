@@ -42,9 +42,9 @@ type WampRealmSpecApplyConfiguration struct {
 	// authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
 	// authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
 	AuthGrants []AuthGrantApplyConfiguration `json:"authGrants,omitempty"`
-	// procedureNamespaces lists the namespaces whose WampProcedures may declare procedures in this realm. The
-	// WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset, every namespace
-	// that the WampCluster allows is allowed.
+	// procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
+	// realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
+	// every namespace that the WampCluster allows is allowed.
 	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 

@@ -1,0 +1,64 @@
+package v1alpha1
+
+// RouterFeature names a part of the API that not every release of the router supports.
+type RouterFeature string
+
+const (
+	// FeatureServices is the kind WampService.
+	FeatureServices RouterFeature = "services"
+	// FeatureLeases is failover.leaseDuration.
+	FeatureLeases RouterFeature = "leases"
+	// FeaturePreferPatterns is '*' in failover.prefer.
+	FeaturePreferPatterns RouterFeature = "preferPatterns"
+	// FeatureTraffic is the field traffic.
+	FeatureTraffic RouterFeature = "traffic"
+)
+
+// MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.
+const MaxMissingProcedures = 20
+
+// RouterServiceState is one WampService in the state stream. Its size does not depend on the number of procedures.
+type RouterServiceState struct {
+	// Service is the WampService.ID.
+	Service string           `json:"service"`
+	Realm   string           `json:"realm"`
+	Invoke  InvocationPolicy `json:"invoke"`
+	// Exclusive reports that the service is exclusive, by its spec or by default.
+	Exclusive bool `json:"exclusive,omitempty"`
+	// Procedures is the number of procedures that at least one instance has registered.
+	Procedures int `json:"procedures,omitempty"`
+	// Instances are the sessions that have registered a procedure of the service, sorted by stamp, at most
+	// MaxRouterCallees. The active instance is always listed. Omitted is the number of further instances.
+	Instances []RouterInstanceState `json:"instances,omitempty"`
+	Omitted   int                   `json:"omitted,omitempty"`
+	// ChangedAgo is the age of the change, in microseconds, when this line of a stream is written. The first line
+	// does not have it.
+	ChangedAgo int64 `json:"changedAgo,omitempty"`
+	// Active is the stamp of the active instance of single, first or last, or during a change that of the next one.
+	// It is 0 if there is none.
+	Active uint64 `json:"active,omitempty"`
+	// Term identifies the activation of that instance. It is 0 until the instance is activated.
+	Term uint64 `json:"term,omitempty"`
+	// Lease is the state of the active instance's lease. A renewal is not a change.
+	Lease LeaseState `json:"lease,omitempty"`
+	// ActiveChanges are the last changes of the active instance, at most 8, the oldest first.
+	ActiveChanges []RouterActiveChange `json:"activeChanges,omitempty"`
+	// Missing are the URIs of the procedures that are not served, sorted, at most MaxMissingProcedures. They are
+	// those that an exact entry of spec.procedures names or any instance has registered, and that the active
+	// instance has not registered; with roundrobin and random, that no instance has. MissingCount counts all.
+	Missing      []string `json:"missing,omitempty"`
+	MissingCount int      `json:"missingCount,omitempty"`
+	// Limitations has a sentence for each guarantee of the service that does not hold at present, with its cause,
+	// such as a router of an earlier release. At most 8.
+	Limitations []string `json:"limitations,omitempty"`
+}
+
+// RouterInstanceState is one instance of a service: a session with its registrations. Its Stamp is the same on all
+// routers, and its EjectedUntil is the latest of its registrations.
+type RouterInstanceState struct {
+	RouterCalleeState `json:",inline"`
+	// Procedures is the number of procedures of the service that the instance has registered.
+	Procedures int `json:"procedures,omitempty"`
+	// Lacks is the number of procedures that the active instance has registered and this instance has not.
+	Lacks int `json:"lacks,omitempty"`
+}

@@ -1,0 +1,51 @@
+package v1alpha1
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+)
+
+const maxServiceProcedures = 2000
+
+// Validate checks a document by itself, as the schema of the API server does; call Default
+// first. The error is an errors.Aggregate of *field.Error, whose Field is the path of what is
+// wrong and whose Detail says what to write instead.
+func (s *WampService) Validate() error {
+	spec := field.NewPath("spec")
+	settings := s.Spec.ProcedureSpec(PartitionAvailable)
+	return slices.Concat(
+		validateName(s.Name),
+		validateClusterRef(spec.Child("clusterRef"), s.Spec.ClusterRef),
+		validateRealm(spec.Child("realm"), s.Spec.Realm),
+		validateServiceProcedures(spec.Child("procedures"), s.Spec.Procedures),
+		settings.validateSettings(spec),
+	).ToAggregate()
+}
+
+func validateServiceProcedures(path *field.Path, entries []ServiceProcedure) (errs field.ErrorList) {
+	if len(entries) == 0 {
+		errs = append(errs, field.Required(path, "should have at least 1 items, for example {uri: com.example., match: prefix}"))
+	}
+	if len(entries) > maxServiceProcedures {
+		errs = append(errs, field.TooMany(path, len(entries), maxServiceProcedures))
+	}
+	seen := make(map[ServiceProcedure]bool, len(entries))
+	for i, entry := range entries {
+		at := path.Index(i)
+		key := ServiceProcedure{URI: entry.URI, Match: entry.Match}
+		if seen[key] {
+			errs = append(errs, field.Invalid(at, entry.URI, "an earlier entry has the same uri and match: merge the two"))
+		}
+		seen[key] = true
+		limits := WampProcedureSpec{
+			Hold:          entry.Hold,
+			Timeout:       entry.Timeout,
+			LatencyTarget: entry.LatencyTarget,
+			Concurrency:   entry.Concurrency,
+		}
+		errs = append(errs, validateProcedureURI(at, entry.Match, entry.URI)...)
+		errs = append(errs, limits.validateLimits(at)...)
+	}
+	return errs
+}

@@ -1,0 +1,112 @@
+package v1alpha1
+
+import (
+	"cmp"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Defaults of failover, in a WampProcedure and in a WampService.
+const (
+	DefaultUnreachableAfter = 3 * time.Second
+	DefaultFailbackAfter    = 30 * time.Second
+	DefaultFinishWithin     = 20 * time.Second
+	DefaultLeaseDuration    = 5 * time.Second
+)
+
+// Defaults that only a WampService has.
+const (
+	DefaultServiceHold              = 10 * time.Second
+	DefaultServiceUnresponsiveAfter = 10 * time.Second
+	DefaultServiceReturnWithin      = 5 * time.Second
+	DefaultServiceMaxAttempts       = 3
+)
+
+// Default fills in what the API server fills in from the schema, for documents that come from a file. The default
+// of failover.exclusive depends on the WampCluster; see [WampServiceSpec.Exclusive].
+func (s *WampService) Default() {
+	spec := &s.Spec
+	spec.Invoke = cmp.Or(spec.Invoke, InvokeFirst)
+	spec.Enforcement = cmp.Or(spec.Enforcement, EnforceOverride)
+	spec.Rotation = cmp.Or(spec.Rotation, RotationCluster)
+	spec.Hold = durationOr(spec.Hold, DefaultServiceHold)
+	spec.Standbys = cmp.Or(spec.Standbys, new(int32(1)))
+	spec.OutlierDetection.setDefaults()
+	for i := range spec.Procedures {
+		spec.Procedures[i].Match = cmp.Or(spec.Procedures[i].Match, MatchExact)
+	}
+
+	spec.Failover = cmp.Or(spec.Failover, &ServiceFailover{})
+	f := spec.Failover
+	f.UnreachableAfter = durationOr(f.UnreachableAfter, DefaultUnreachableAfter)
+	f.UnresponsiveAfter = durationOr(f.UnresponsiveAfter, DefaultServiceUnresponsiveAfter)
+	f.MaxAttempts = cmp.Or(f.MaxAttempts, new(int32(DefaultServiceMaxAttempts)))
+	f.ReturnWithin = durationOr(f.ReturnWithin, DefaultServiceReturnWithin)
+	f.FailbackAfter = durationOr(f.FailbackAfter, DefaultFailbackAfter)
+	f.FinishWithin = durationOr(f.FinishWithin, DefaultFinishWithin)
+	f.LeaseDuration = durationOr(f.LeaseDuration, DefaultLeaseDuration)
+}
+
+func durationOr(d *metav1.Duration, otherwise time.Duration) *metav1.Duration {
+	return cmp.Or(d, &metav1.Duration{Duration: otherwise})
+}
+
+// Exclusive reports whether the service is exclusive in a WampCluster with the given partition policy.
+func (s *WampServiceSpec) Exclusive(policy PartitionPolicy) bool {
+	if s.Failover != nil && s.Failover.Exclusive != nil {
+		return *s.Failover.Exclusive
+	}
+	return policy == PartitionMajority && s.Invoke.HasActiveCallee()
+}
+
+// ProcedureSpec returns the settings that the service gives its procedures in a WampCluster with the given partition
+// policy, before entries of spec.procedures override them. URI and Match are empty. The result shares memory with s.
+// Call Default first.
+func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpec {
+	spec := WampProcedureSpec{
+		ClusterRef:       s.ClusterRef,
+		Realm:            s.Realm,
+		Invoke:           s.Invoke,
+		Enforcement:      s.Enforcement,
+		Rotation:         s.Rotation,
+		Selection:        s.Selection,
+		OutlierDetection: s.OutlierDetection,
+		Idempotent:       s.Idempotent,
+		Hold:             s.Hold,
+		Timeout:          s.Timeout,
+		LatencyTarget:    s.LatencyTarget,
+		Concurrency:      s.Concurrency,
+		Standbys:         s.Standbys,
+	}
+	if len(s.Traffic) > 0 {
+		spec.Traffic = &s.Traffic
+	}
+	if f := s.Failover; f != nil {
+		spec.Failover = &Failover{
+			UnreachableAfter:  f.UnreachableAfter,
+			UnresponsiveAfter: f.UnresponsiveAfter,
+			MaxAttempts:       f.MaxAttempts,
+			ReturnWithin:      f.ReturnWithin,
+			Prefer:            f.Prefer,
+			FailbackAfter:     f.FailbackAfter,
+			FinishWithin:      f.FinishWithin,
+			LeaseDuration:     f.LeaseDuration,
+			Exclusive:         s.Exclusive(policy),
+		}
+	}
+	return spec
+}
+
+// Lease returns the duration of a lease: leaseDuration, or DefaultLeaseDuration.
+func (f *Failover) Lease() time.Duration {
+	if f == nil || f.LeaseDuration == nil {
+		return DefaultLeaseDuration
+	}
+	return f.LeaseDuration.Duration
+}
+
+// HasActiveCallee reports whether one callee gets all calls, as with single, first and last.
+func (p InvocationPolicy) HasActiveCallee() bool {
+	return p == InvokeSingle || p == InvokeFirst || p == InvokeLast
+}

@@ -1,0 +1,145 @@
+package services
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Conflict describes why a declaration cannot be served together with an earlier one.
+type Conflict struct {
+	// Kind and With are the kind of the earlier declaration and the object.
+	Kind string
+	With metav1.Object
+	// Reason states the conflict and its remedy, as a clause that follows the name of the earlier declaration.
+	Reason string
+}
+
+// Claims admits the services and procedures of a cluster one by one, the oldest first, and refuses each that
+// conflicts with an earlier one. It does not compare procedures with each other. The zero value is empty.
+type Claims struct {
+	// Policy is the partition policy of the cluster.
+	Policy v1alpha1.PartitionPolicy
+
+	realms     map[string]*entries
+	procedures map[string][]*v1alpha1.WampProcedure // by realm
+}
+
+// AddService admits a service, or returns its conflict.
+func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
+	realm := service.Spec.Realm
+	for i := range service.Spec.Procedures {
+		wanted := &service.Spec.Procedures[i]
+		taken, found := c.realms[realm].overlapping(wanted)
+		if found {
+			return &Conflict{Kind: v1alpha1.KindWampService, With: taken.service, Reason: fmt.Sprintf(
+				"has %s (match: %s), which overlaps with %s (match: %s): a procedure can belong to one WampService only",
+				taken.URI, taken.Match, wanted.URI, wanted.Match)}
+		}
+	}
+	var own entries
+	own.add(service)
+	for _, procedure := range c.procedures[realm] {
+		if len(own.selecting(procedure.Spec.Match, procedure.Spec.URI)) == 0 {
+			continue
+		}
+		err := checkRefinement(service, procedure, c.Policy)
+		if err != nil {
+			return &Conflict{Kind: v1alpha1.KindWampProcedure, With: procedure,
+				Reason: fmt.Sprintf("declares %s, and %v", procedure.Spec.URI, err)}
+		}
+	}
+	if c.realms == nil {
+		c.realms = map[string]*entries{}
+	}
+	addService(c.realms, service)
+	return nil
+}
+
+// AddProcedure admits a procedure, or returns its conflict.
+func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
+	service := c.ServiceOf(procedure)
+	if service != nil {
+		err := checkRefinement(service, procedure, c.Policy)
+		if err != nil {
+			return &Conflict{Kind: v1alpha1.KindWampService, With: service,
+				Reason: fmt.Sprintf("contains %s, and %v", procedure.Spec.URI, err)}
+		}
+	}
+	if c.procedures == nil {
+		c.procedures = map[string][]*v1alpha1.WampProcedure{}
+	}
+	c.procedures[procedure.Spec.Realm] = append(c.procedures[procedure.Spec.Realm], procedure)
+	return nil
+}
+
+// ServiceOf returns the admitted service that contains a procedure, or nil.
+func (c *Claims) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1.WampService {
+	selecting := c.realms[procedure.Spec.Realm].selecting(procedure.Spec.Match, procedure.Spec.URI)
+	if len(selecting) == 0 {
+		return nil
+	}
+	return selecting[0].service
+}
+
+// checkRefinement returns an error if a procedure inside a service sets more than limits.
+//
+// invoke: single is the default of a WampProcedure, and cannot be told from an omitted field. It is accepted in a
+// service with one active instance. In a pool it is not, because a procedure that is meant to have one callee would
+// silently get several.
+func checkRefinement(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) error {
+	want := service.Spec.ProcedureSpec(policy)
+	have := &procedure.Spec
+	inherits := have.Invoke == v1alpha1.InvokeSingle && want.Invoke.HasActiveCallee()
+	switch {
+	case service.Namespace != procedure.Namespace && service.Namespace != "" && procedure.Namespace != "":
+		return errors.New("the namespaces differ: a WampProcedure inside a WampService must be in the namespace of the WampService")
+	case have.Invoke != want.Invoke && !inherits:
+		return fmt.Errorf("the WampProcedure has invoke: %s while the WampService has invoke: %s: set the same policy in both", have.Invoke, want.Invoke)
+	case have.HTTP != nil:
+		return errors.New("a WampProcedure with spec.http cannot be inside a WampService: change the URI of one of them")
+	case len(have.Traffic.Shares()) > 0 && !slices.Equal(have.Traffic.Shares(), want.Traffic.Shares()):
+		return errors.New("spec.traffic differs: set it in the WampService only")
+	}
+	field := differingFailover(have.Failover, want.Failover)
+	if field != "" {
+		return fmt.Errorf("spec.failover.%s differs: set it in the WampService only", field)
+	}
+	return nil
+}
+
+// differingFailover returns the first field that a procedure sets to another value than its service, or "".
+// maxAttempts is a limit, and may differ.
+func differingFailover(procedure, service *v1alpha1.Failover) string {
+	// unset is the value that the field has in a WampProcedure that omits it.
+	differs := func(have, want *metav1.Duration, unset time.Duration) bool {
+		return have != nil && have.Duration != unset && have.Duration != want.Duration
+	}
+	const noDefault = -1
+	switch {
+	case procedure == nil:
+		return ""
+	case procedure.Exclusive && !service.Exclusive:
+		return "exclusive"
+	case len(procedure.Prefer) > 0 && !slices.Equal(procedure.Prefer, service.Prefer):
+		return "prefer"
+	case differs(procedure.UnreachableAfter, service.UnreachableAfter, v1alpha1.DefaultUnreachableAfter):
+		return "unreachableAfter"
+	case differs(procedure.UnresponsiveAfter, service.UnresponsiveAfter, noDefault):
+		return "unresponsiveAfter"
+	case differs(procedure.ReturnWithin, service.ReturnWithin, noDefault):
+		return "returnWithin"
+	case differs(procedure.FailbackAfter, service.FailbackAfter, v1alpha1.DefaultFailbackAfter):
+		return "failbackAfter"
+	case differs(procedure.FinishWithin, service.FinishWithin, v1alpha1.DefaultFinishWithin):
+		return "finishWithin"
+	case differs(procedure.LeaseDuration, service.LeaseDuration, noDefault):
+		return "leaseDuration"
+	}
+	return ""
+}

@@ -1,0 +1,106 @@
+package services
+
+import (
+	"cmp"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// procedureKey identifies a registration.
+type procedureKey struct {
+	realm string
+	match v1alpha1.MatchPolicy
+	uri   string
+}
+
+// Index finds the service and the settings of a procedure. It is immutable and safe for concurrent use. A nil
+// Index has no services.
+type Index struct {
+	policy     v1alpha1.PartitionPolicy
+	realms     map[string]*entries
+	procedures map[procedureKey]*v1alpha1.WampProcedure
+}
+
+// NewIndex returns the index of the services and procedures of a WampCluster with the given partition policy. They
+// must be free of conflicts; see [Claims].
+func NewIndex(services []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) *Index {
+	index := &Index{
+		policy:     policy,
+		realms:     map[string]*entries{},
+		procedures: map[procedureKey]*v1alpha1.WampProcedure{},
+	}
+	for _, service := range services {
+		addService(index.realms, service)
+	}
+	for _, p := range procedures {
+		if index.realms[p.Spec.Realm] != nil {
+			index.procedures[procedureKey{p.Spec.Realm, p.Spec.Match, p.Spec.URI}] = p
+		}
+	}
+	return index
+}
+
+func addService(realms map[string]*entries, service *v1alpha1.WampService) {
+	if realms[service.Spec.Realm] == nil {
+		realms[service.Spec.Realm] = &entries{}
+	}
+	realms[service.Spec.Realm].add(service)
+}
+
+// Lookup returns the service that a registration belongs to, or nil, and the settings of the procedure: those of
+// the service, overridden by the entries that select it and then by its WampProcedure, if there is one. The
+// settings share memory with these objects. The cost is one map lookup and one comparison for each prefix and
+// wildcard entry of the realm.
+func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v1alpha1.WampService, v1alpha1.WampProcedureSpec) {
+	if x == nil {
+		return nil, v1alpha1.WampProcedureSpec{}
+	}
+	selecting := x.realms[realm].selecting(match, uri)
+	if len(selecting) == 0 {
+		return nil, v1alpha1.WampProcedureSpec{}
+	}
+	service := selecting[0].service
+	spec := service.Spec.ProcedureSpec(x.policy)
+	spec.Match = match
+	spec.URI = uri
+	for _, entry := range selecting {
+		override(&spec, entry.ServiceProcedure)
+	}
+	procedure := x.procedures[procedureKey{realm, match, uri}]
+	if procedure != nil {
+		refine(&spec, &procedure.Spec)
+	}
+	return service, spec
+}
+
+// override applies an entry of spec.procedures.
+func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure) {
+	if entry.Idempotent != nil {
+		spec.Idempotent = *entry.Idempotent
+	}
+	spec.Hold = cmp.Or(entry.Hold, spec.Hold)
+	spec.Timeout = cmp.Or(entry.Timeout, spec.Timeout)
+	spec.LatencyTarget = cmp.Or(entry.LatencyTarget, spec.LatencyTarget)
+	spec.Concurrency = cmp.Or(entry.Concurrency, spec.Concurrency)
+}
+
+// refine applies a WampProcedure inside a service. The API server fills in defaults, so a field that has its
+// default counts as unset.
+func refine(spec, by *v1alpha1.WampProcedureSpec) {
+	spec.Idempotent = spec.Idempotent || by.Idempotent
+	spec.Hold = cmp.Or(by.Hold, spec.Hold)
+	spec.Timeout = cmp.Or(by.Timeout, spec.Timeout)
+	spec.LatencyTarget = cmp.Or(by.LatencyTarget, spec.LatencyTarget)
+	spec.Concurrency = cmp.Or(by.Concurrency, spec.Concurrency)
+	spec.Selection = cmp.Or(by.Selection, spec.Selection)
+	spec.OutlierDetection = cmp.Or(by.OutlierDetection, spec.OutlierDetection)
+	if by.Enforcement == v1alpha1.EnforceOverride {
+		spec.Enforcement = by.Enforcement
+	}
+	if by.Rotation == v1alpha1.RotationReplica {
+		spec.Rotation = by.Rotation
+	}
+	if by.Failover != nil && by.Failover.MaxAttempts != nil {
+		spec.Failover.MaxAttempts = by.Failover.MaxAttempts // ProcedureSpec made spec.Failover for this lookup
+	}
+}

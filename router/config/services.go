@@ -1,0 +1,56 @@
+package config
+
+import (
+	"fmt"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+)
+
+// service reads a WampService.
+func (p *parser) service(f file, doc *yaml.Node) {
+	service := &v1alpha1.WampService{}
+	if !p.object(f.path, doc, service, p.unknown.of(f, doc)) {
+		return
+	}
+	p.unique(f.path, doc, "service "+service.ID())
+	p.docs.Services = append(p.docs.Services, service)
+	p.remember(f, doc, service)
+}
+
+// checkServices reports conflicts between the services and procedures that users wrote, at the later document. In a
+// snapshot the operator has already left out the younger object.
+func (p *parser) checkServices() {
+	if len(p.docs.Services) == 0 {
+		return
+	}
+	claims := services.Claims{Policy: p.docs.PartitionPolicy()}
+	places := map[any]string{}
+	for _, d := range p.declared {
+		if p.refused[d.object] {
+			continue
+		}
+		places[d.object] = fmt.Sprintf("%s:%d", d.path, d.doc.Line)
+		var conflict *services.Conflict
+		switch object := d.object.(type) {
+		case *v1alpha1.WampService:
+			conflict = claims.AddService(object)
+		case *v1alpha1.WampProcedure:
+			conflict = claims.AddProcedure(object)
+		}
+		if conflict != nil {
+			p.found = append(p.found, &Problem{File: d.path, Line: d.doc.Line, Message: fmt.Sprintf(
+				"the %s %s at %s %s", conflict.Kind, conflict.With.GetName(), places[conflict.With], conflict.Reason)})
+		}
+	}
+}
+
+// PartitionPolicy returns the partition policy of the WampCluster, or Available without one.
+func (d *Documents) PartitionPolicy() v1alpha1.PartitionPolicy {
+	if d.Cluster == nil {
+		return v1alpha1.PartitionAvailable
+	}
+	return d.Cluster.Spec.PartitionPolicy
+}

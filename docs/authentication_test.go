@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,14 +11,11 @@ import (
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// What authentication.md shows can be served as it stands, with all its principals.
+// What the pages about log-ins show can be served as it stands, with all its principals.
 func TestAuthenticationShowsWhatIsServed(t *testing.T) {
-	text, err := os.ReadFile("authentication.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, "authentication.md") + read(t, "authenticators.md")
 	var all []string
-	for _, block := range yamlBlock.FindAllStringSubmatch(string(text), -1) {
+	for _, block := range yamlBlock.FindAllStringSubmatch(text, -1) {
 		all = append(all, block[1])
 	}
 	docs, err := config.ParseDocuments("authentication.md", []byte(strings.Join(all, "---\n")))

@@ -20,7 +20,14 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range append(pages, "../README.md", "../CONTRIBUTING.md", "../SECURITY.md", "../examples/README.md", "../test/README.md", "../test/chaos/README.md") {
+	for _, pattern := range []string{"../*.md", "../examples/*.md", "../test/*.md", "../test/chaos/*.md", "../charts/*/README.md"} {
+		others, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pages = append(pages, others...)
+	}
+	for _, page := range pages {
 		text := read(t, page)
 		for _, l := range link.FindAllStringSubmatch(text, -1) {
 			target, place, _ := strings.Cut(l[1], "#")

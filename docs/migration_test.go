@@ -2,7 +2,7 @@ package docs
 
 import (
 	"encoding/json"
-	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,43 +16,43 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// migration returns the sections of migration.md by their titles.
-func migration(t *testing.T) map[string]string {
-	t.Helper()
-	text, err := os.ReadFile("migration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sections := map[string]string{}
-	for _, section := range strings.Split(string(text), "\n## ")[1:] {
-		title, body, _ := strings.Cut(section, "\n")
-		sections[title] = body
-	}
-	return sections
+// migrations are the folders of the examples that migration.md links to.
+var migrations = []struct {
+	folder string
+	source string
+	realms int
+	// skipped is the number of documents that convert writes before those of converted.yaml: its
+	// introduction, and for Bondy a WampCluster with default settings.
+	skipped int
+}{
+	{"crossbar", "config.json", 2, 1},
+	{"nexus", "nexus.json", 1, 1},
+	{"bondy", "security_config.json", 1, 2},
 }
 
-// shown returns the documents of a section.
-func shown(t *testing.T, section string) *config.Documents {
+// example returns the content of a file of the examples.
+func example(t *testing.T, folder, file string) string {
 	t.Helper()
-	var all []string
-	for _, block := range yamlBlock.FindAllStringSubmatch(section, -1) {
-		all = append(all, block[1])
-	}
-	docs, err := config.ParseDocuments("migration.md", []byte(strings.Join(all, "---\n")))
+	return read(t, filepath.Join("../examples/migration", folder, file))
+}
+
+// converted returns the resources of an example.
+func converted(t *testing.T, folder string) *config.Documents {
+	t.Helper()
+	docs, err := config.ParseDocuments(folder, []byte(example(t, folder, "converted.yaml")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return docs
 }
 
-// All principals of the resources beside the configuration of another router can log in: their Secrets are shown too.
+// All principals of the converted examples can log in: their Secrets are there too.
 func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
-	sections := migration(t)
-	for title, realms := range map[string]int{"Crossbar.io": 2, "nexus": 1, "Bondy": 1, "After the move": 0} {
-		t.Run(title, func(t *testing.T) {
-			docs := shown(t, sections[title])
-			if len(docs.Realms) != realms {
-				t.Errorf("%d realms are shown, want %d", len(docs.Realms), realms)
+	for _, m := range migrations {
+		t.Run(m.folder, func(t *testing.T) {
+			docs := converted(t, m.folder)
+			if len(docs.Realms) != m.realms {
+				t.Errorf("%d realms are shown, want %d", len(docs.Realms), m.realms)
 			}
 			for _, realm := range docs.Realms {
 				if problems := auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems(); len(problems) > 0 {
@@ -65,19 +65,17 @@ func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 
 // The resources beside a configuration are those that the command makes of it.
 func TestMigrationShowsWhatConvertWrites(t *testing.T) {
-	sections := migration(t)
-	ticket := regexp.MustCompile(`: [A-Z2-7]{26}\n`)                                       // new in each result
-	for title, skipped := range map[string]int{"Crossbar.io": 1, "nexus": 1, "Bondy": 2} { // the introduction, and a WampCluster
-		input := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(sections[title])[1]
-		result, err := convert.Convert(convert.Input{Name: title, Content: []byte(input)})
+	ticket := regexp.MustCompile(`: [A-Z2-7]{26}\n`) // new in each result
+	for _, m := range migrations {
+		result, err := convert.Convert(convert.Input{Name: m.source, Content: []byte(example(t, m.folder, m.source))})
 		if err != nil {
 			t.Fatal(err)
 		}
-		blocks := yamlBlock.FindAllStringSubmatch(sections[title], -1)
-		shown := ticket.ReplaceAllString(blocks[len(blocks)-1][1], ": NEW\n")
-		got := ticket.ReplaceAllString(strings.Join(strings.Split(string(result.Documents), "---\n")[skipped:], "---\n"), ": NEW\n")
+		documents := strings.Split(string(result.Documents), "---\n")[m.skipped:]
+		got := ticket.ReplaceAllString(strings.Join(documents, "---\n"), ": NEW\n")
+		shown := ticket.ReplaceAllString(example(t, m.folder, "converted.yaml"), ": NEW\n")
 		if got != shown {
-			t.Errorf("%s: the command writes\n%s\nand the page shows\n%s", title, got, shown)
+			t.Errorf("%s: the command writes\n%s\nand the example has\n%s", m.folder, got, shown)
 		}
 	}
 }
@@ -126,12 +124,11 @@ func (r *bondyRealm) allows(groups []string, permission, uri string) bool {
 // The users of the Bondy configuration log in to the resources beside it with the same passwords and keys, and may do
 // the same.
 func TestMigrationFromBondy(t *testing.T) {
-	section := migration(t)["Bondy"]
 	var realms []bondyRealm
-	if err := json.Unmarshal([]byte(regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(section)[1]), &realms); err != nil {
+	if err := json.Unmarshal([]byte(example(t, "bondy", "security_config.json")), &realms); err != nil {
 		t.Fatal(err)
 	}
-	docs := shown(t, section)
+	docs := converted(t, "bondy")
 	realm := docs.Realms[0]
 	i := slices.IndexFunc(realms, func(r bondyRealm) bool { return r.URI == realm.Spec.Realm })
 	if i < 0 {

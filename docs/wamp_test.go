@@ -16,7 +16,7 @@ var (
 
 // Every test that conformance.md names has to exist.
 func TestWampNamesTestsThatExist(t *testing.T) {
-	text, err := os.ReadFile("conformance.md")
+	text, err := os.ReadFile("../test/conformance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,11 +40,11 @@ func TestPagesForUsersNameNoTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, page := range append(pages, "../README.md") {
-		if page == "conformance.md" || page == "architecture.md" {
+		if page == "architecture.md" {
 			continue
 		}
 		if name := inText.FindString(read(t, page)); name != "" {
-			t.Errorf("%s names %s; test names belong in conformance.md", page, name)
+			t.Errorf("%s names %s; test names belong in test/conformance.md", page, name)
 		}
 	}
 }

@@ -68,7 +68,10 @@ func (c *crossbar) open(b bridge) {
 	switch {
 	case b.secret != "":
 		c.signature(r, b)
-	case r.Spec.Anonymous == nil || r.Spec.Anonymous.Role != r.roles.of(b.role):
+	case r.Spec.Anonymous != nil && r.Spec.Anonymous.Role != r.roles.of(b.role):
+		r.warn("spec.http", "Requests to %s had the role %s without credentials. Here they get the role %s of spec.anonymous, unless they send a ticket: curl -u AUTHID:TICKET",
+			b.path, b.role, r.Spec.Anonymous.Role)
+	case r.Spec.Anonymous == nil:
 		r.warn("spec.http", "Requests to %s had the role %s without credentials. Here they need a ticket: curl -u AUTHID:TICKET", b.path, b.role)
 	}
 }

@@ -43,3 +43,15 @@ func TestCrossbarRESTComponents(t *testing.T) {
 		}
 	}
 }
+
+// Requests without credentials get the anonymous role of the realm, whichever role their path had.
+func TestNoteOnPathWithAnotherRole(t *testing.T) {
+	result, _ := converted(t, node(`{"name": "agent"}, {"name": "controller"}`,
+		`{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {
+			"ws": {"type": "websocket", "auth": {"anonymous": {"type": "static", "role": "agent"}}},
+			"call": {"type": "caller", "realm": "shop", "role": "controller"}}}`, ""))
+	text := strings.Join(strings.Fields(strings.ReplaceAll(string(result.Documents), "#", "")), " ")
+	if !strings.Contains(text, "they get the role agent of spec.anonymous") || strings.Contains(text, "need a ticket") {
+		t.Errorf("the note does not say which role requests get:\n%s", result.Documents)
+	}
+}

@@ -97,7 +97,7 @@ func (p *parser) file(f file) {
 	if f.operator {
 		f.content = optional.Reveal(f.content)
 	}
-	stream := yaml.NewDecoder(bytes.NewReader(f.content))
+	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(f.content)))
 	for {
 		var doc yaml.Node
 		err := stream.Decode(&doc)

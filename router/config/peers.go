@@ -36,7 +36,7 @@ func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, 
 		return nil, err
 	}
 	var doc yaml.Node
-	if err := yaml.Unmarshal(content, &doc); err != nil {
+	if err := yaml.Unmarshal(rewriteJSONEscapes(content), &doc); err != nil {
 		return nil, syntaxProblem(path, content, err)
 	}
 	if len(doc.Content) == 0 {

@@ -36,7 +36,7 @@ func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 		return nil, err
 	}
 	var doc yaml.Node
-	if err := yaml.Unmarshal(content, &doc); err != nil {
+	if err := yaml.Unmarshal(rewriteJSONEscapes(content), &doc); err != nil {
 		return nil, syntaxProblem(path, content, err)
 	}
 	if len(doc.Content) == 0 {

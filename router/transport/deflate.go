@@ -43,6 +43,7 @@ func (c *Compression) negotiate(offer httphead.Option, accepted **deflater) http
 	answer := wsflate.Parameters{
 		ServerNoContextTakeover: want.ServerNoContextTakeover || !c.ContextTakeover,
 		ClientNoContextTakeover: want.ClientNoContextTakeover || !c.ContextTakeover,
+		ServerMaxWindowBits:     want.ServerMaxWindowBits, // an accepted offer is repeated (RFC 7692, section 7.1.2.1)
 	}
 	*accepted = &deflater{cfg: c, keepOut: !answer.ServerNoContextTakeover, keepIn: !answer.ClientNoContextTakeover}
 	return answer.Option()

@@ -91,7 +91,7 @@ func TestCompressionNegotiation(t *testing.T) {
 		{true, "permessage-deflate; server_no_context_takeover", "permessage-deflate;server_no_context_takeover"},
 		{false, "permessage-deflate; server_max_window_bits=10", none},
 		{false, "permessage-deflate; server_max_window_bits=10, permessage-deflate", "permessage-deflate;server_no_context_takeover;client_no_context_takeover"},
-		{false, "permessage-deflate; server_max_window_bits=15", "permessage-deflate;server_no_context_takeover;client_no_context_takeover"},
+		{false, "permessage-deflate; server_max_window_bits=15", "permessage-deflate;server_no_context_takeover;client_no_context_takeover;server_max_window_bits=15"},
 		{false, "permessage-deflate; unknown", none},
 		{false, "permessage-deflate; server_max_window_bits=99", none},
 		{false, "x-webkit-deflate-frame", none},

@@ -142,6 +142,7 @@ func TestWebSocketFaults(t *testing.T) {
 		"oversize in fragments":    {masked(0x01, strings.Repeat("x", 1000)) + masked(0x80, strings.Repeat("x", 25)), CloseTooBig},
 		"half a close code":        {masked(0x88, "x"), CloseProtocolError},
 		"bad close code":           {masked(0x88, "\x03\xed"), CloseProtocolError},
+		"close reason not UTF-8":   {masked(0x88, "\x03\xe8\xff"), CloseInvalidData},
 		"close":                    {masked(0x88, "\x03\xe8bye"), CloseNormal},
 		"close with own code":      {masked(0x88, "\x0b\xb8"), 3000},
 		"close without code":       {masked(0x88, ""), CloseNormal},

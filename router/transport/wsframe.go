@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"unicode/utf8"
 
 	"github.com/gobwas/ws"
 
@@ -197,6 +198,9 @@ func parseClose(b []byte) error {
 	code := CloseCode(binary.BigEndian.Uint16(b))
 	if !code.sendable() {
 		return protocolError(CloseProtocolError, "a WebSocket close frame has the code %d", code)
+	}
+	if !utf8.Valid(b[2:]) {
+		return protocolError(CloseInvalidData, "the reason in a WebSocket close frame is not UTF-8")
 	}
 	return &CloseError{Code: code, Reason: string(b[2:])}
 }

@@ -90,7 +90,7 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 // YIELD finds its invocation.
 func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Payload) error {
 	id := cl.last%wamp.MaxID + 1
-	inv := invocation{caller: d.Caller, registration: reg, period: reg.health.Period()}
+	inv := invocation{caller: d.Caller, registration: reg, period: reg.health.Period(), size: sizeClass(payload.Size())}
 	term, ok := d.Admitted()
 	if !ok {
 		if term, ok = cl.admitFinishing(d, &inv); !ok {
@@ -318,11 +318,13 @@ func (cl *Client) Error(m *wamp.Message) {
 // interrupts the session's own calls. The cluster has removed the registrations before.
 func (cl *Client) Leave() {
 	cl.mu.Lock()
+	suspect, why := cl.findSuspect()
 	lost, back := cl.abandon()
 	cl.gone, cl.registrations = true, nil
 	cl.uris.Close()
 	cl.mu.Unlock()
-	cl.answerLost(lost, back)
+	cl.answerLost(lost, suspect, why)
+	cl.returnCalls(back)
 	cl.leaveCalls()
 }
 
@@ -334,7 +336,8 @@ func (cl *Client) GoodbyeSent() {
 	cl.quiescing = true
 	lost, back := cl.abandon()
 	cl.mu.Unlock()
-	cl.answerLost(lost, back)
+	cl.answerLost(lost, nil, "")
+	cl.returnCalls(back)
 }
 
 // abandon removes all invocations and queued calls. Called with mu held.
@@ -354,13 +357,17 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 	return lost, back
 }
 
-func (cl *Client) answerLost(lost []cluster.Caller, back []*queuedCall) {
+// answerLost answers the callers of open invocations. suspect is the one whose call may have ended the
+// session, or nil.
+func (cl *Client) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, "the callee's session ended before it answered")
 		answer.Lost = true
+		if suspect != nil && caller == suspect {
+			answer.Details = why.details()
+		}
 		caller.Answer(answer)
 	}
-	cl.returnCalls(back)
 }
 
 // Pending calls f with the caller of each open invocation and of each queued call.

@@ -87,6 +87,7 @@ type invocation struct {
 	nested       bool   // see admitNested
 	callback     bool   // see admitFinishing
 	killed       bool   // the callee got INTERRUPT with mode kill
+	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth
 	// since is when it was sent; 0 if the procedure is not declared.

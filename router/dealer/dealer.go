@@ -47,6 +47,7 @@ type Dealer struct {
 	finishing   tally[wamp.ID]                  // see Finishing
 	figures     atomic.Pointer[declaredFigures] // see SetDeclared
 	tracer      *tracing.Tracer                 // nil without traces
+	log         callLog
 }
 
 // New returns the dealer of a realm. Meta answers the calls of procedures that begin with wamp.; it

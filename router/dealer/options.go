@@ -38,6 +38,10 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 			transparent = !value.IsNull()
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
+		case "runon", "runmode", "eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole":
+			if !value.IsNull() {
+				cl.logIgnoredOption(key, m.URI)
+			}
 		default:
 			custom = custom || isCustom(key)
 		}

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
 // maxLosses is how often a call to an idempotent procedure may be lost with its callee before its
-// caller gets an error. It keeps a call that crashes its callees from reaching all of them.
+// caller gets an error. A call that seems to end its callees is given up earlier; see suspect.go.
 const maxLosses = 16
 
 // maxAttempts returns the declared bound for a call of the URI, or else maxLosses.
@@ -28,6 +29,8 @@ type callCopy struct {
 	bytes  arena // holds what call refers to
 	memory reservation
 	losses int
+	// suspicions is how many of the losses the call may have caused itself.
+	suspicions int
 }
 
 // callCopies recycles copies that were never sent. The others belong to the cluster.
@@ -90,6 +93,7 @@ func (c *callState) dropCopy() {
 // resend sends a call that was lost with its callee to another callee. It returns false when the
 // call has no copy or was lost too often; then a is the answer.
 func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
+	why := takeSuspicion(a)
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return false
@@ -104,6 +108,12 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
 		return false
 	}
+	delay, again := s.suspect(why)
+	if !again {
+		s.memory.release()
+		a.Payload = textPayload(d.giveUp(s, why))
+		return false
+	}
 	d.counts.resent.Add(1)
 	call := s.call
 	call.Lost, call.Must = s.losses, true
@@ -111,6 +121,6 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 		call.Flags |= cluster.LastAttempt
 	}
 	c.storeCopy(s)
-	go d.realm.Retry(&call) // the goroutine of the answer must not block
+	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine of the answer must not block
 	return true
 }

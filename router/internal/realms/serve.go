@@ -44,6 +44,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members})
 			found.Dealer = dealer.New(name, handle, found.meta, r.Limits.Dealer)
 			found.Dealer.SetTracer(r.Tracer)
+			found.Dealer.SetLogger(r.Log.Logger)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
 			found.Broker.OnEviction(found.HTTP.Evict)
 			found.Broker.SetExport(r.Exporter(name))

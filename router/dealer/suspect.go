@@ -1,0 +1,123 @@
+package dealer
+
+import (
+	"fmt"
+	"math/bits"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A call can end the session of each callee that gets it: it is larger than their library accepts, or it
+// crashes them. If it is idempotent, it would take one callee after the other with it.
+//
+// When a callee's session ends, its router names at most one of the open calls as the suspect, in the details
+// of the answer that reports the loss. The caller's router counts the suspicions and gives the call up. Calls
+// that were merely open at the same time, or lost with a router, are not suspected.
+
+// suspicion is the reason why a call may have ended the session of its callee.
+type suspicion string
+
+const (
+	// suspectSize marks the largest open call, if it is large and was delivered recently.
+	suspectSize suspicion = "size"
+	// suspectCrash marks the oldest open call, if it was delivered just before the end.
+	suspectCrash suspicion = "crash"
+
+	suspectDetail = "_suspect"
+)
+
+const (
+	// largeCall is the size of a payload that a library may refuse. The smallest common limit is 64 KiB.
+	largeCall = 32 << 10
+	// sizeWindow and crashWindow are how soon after the delivery the session must end. A large call needs
+	// time to arrive.
+	sizeWindow  = 10 * time.Second
+	crashWindow = time.Second
+
+	// maxSizeSuspicions and maxSuspicions are the counts at which a call is given up. Two callees that
+	// are stopped at the same moment look like two crashes, so a crash gets one more attempt.
+	maxSizeSuspicions = 2
+	maxSuspicions     = 3
+	// lastAttemptDelay precedes that attempt. Callees that are stopped together have gone by then, and
+	// callees that crashed have had time to return.
+	lastAttemptDelay = time.Second
+)
+
+// sizeClass returns the binary logarithm of a size, which fits into the padding of an invocation.
+func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
+
+// findSuspect returns the open invocation that may have ended the session, or nil. Called with mu held.
+func (cl *Client) findSuspect() (cluster.Caller, suspicion) {
+	var oldest, largest invocation
+	var oldestID wamp.ID
+	for id, inv := range cl.invocations.All() {
+		if oldestID == 0 || id < oldestID {
+			oldestID = id
+			oldest = inv
+		}
+		if inv.size > largest.size && inv.deliveredWithin(sizeWindow) {
+			largest = inv
+		}
+	}
+	switch {
+	case largest.size >= sizeClass(largeCall):
+		return largest.caller, suspectSize
+	case oldest.deliveredWithin(crashWindow):
+		return oldest.caller, suspectCrash
+	}
+	return nil, ""
+}
+
+// deliveredWithin reports false for a procedure that is not declared. Its calls are never sent again.
+func (i *invocation) deliveredWithin(d time.Duration) bool {
+	return i.since != 0 && time.Duration(backlog.Now()-i.since) <= d
+}
+
+// details returns the details of the answer for a suspected call.
+func (s suspicion) details() wamp.Dict {
+	return wamp.MustDict(wamp.CBOR, map[string]any{suspectDetail: string(s)})
+}
+
+// takeSuspicion removes the suspicion from the answer for a lost call and returns it, or "".
+func takeSuspicion(a *cluster.Answer) suspicion {
+	found, ok := a.Details.Str(suspectDetail)
+	if !ok {
+		return ""
+	}
+	s := suspectCrash
+	if suspicion(found) == suspectSize {
+		s = suspectSize
+	}
+	a.Details = wamp.Dict{}
+	return s
+}
+
+// suspect counts a suspicion. It returns the delay before the call is sent again, or false if it is given up.
+func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
+	if why == "" {
+		return 0, true
+	}
+	s.suspicions++
+	switch {
+	case s.suspicions >= maxSuspicions, why == suspectSize && s.suspicions >= maxSizeSuspicions:
+		return 0, false
+	case s.suspicions == maxSuspicions-1:
+		return lastAttemptDelay, true
+	}
+	return 0, true
+}
+
+// giveUp logs a call that has ended its callees, and returns the text for its caller.
+func (d *Dealer) giveUp(s *callCopy, why suspicion) string {
+	size := s.call.Payload.Size()
+	cause := "it may crash them"
+	if why == suspectSize {
+		cause = "it may be larger than their library accepts"
+	}
+	d.log.callGivenUp(d.name, s.call.URI, size, s.suspicions, cause)
+	return fmt.Sprintf("the call of %s with %d bytes is not sent again: the sessions of %d callees ended when they got it, and %s",
+		s.call.URI, size, s.suspicions, cause)
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -96,6 +97,8 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 		NetDial:   d.NetDial,
 		Header:    ws.HandshakeHeaderHTTP(d.header()),
 	}
+	var explanation string
+	dialer.OnStatusError = func(_ int, _ []byte, response io.Reader) { explanation = refusalText(response) }
 	if d.cfg.Compression != nil {
 		dialer.Extensions = []httphead.Option{d.cfg.Compression.offer()}
 	}
@@ -107,6 +110,9 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 		}
 	}
 	nc, br, hs, err := dialer.Dial(ctx, address)
+	if err != nil && explanation != "" {
+		return nil, fmt.Errorf("WebSocket handshake: %w: %s", err, explanation)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("WebSocket handshake: %w", err)
 	}

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -97,7 +99,7 @@ func (f *logFlags) logger(otherwise slog.Level) (*slog.Logger, error) {
 	case "", "text":
 		return slog.New(slog.NewTextHandler(os.Stderr, options)), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(visible{os.Stderr}, options)), nil
+		return slog.New(slog.NewJSONHandler(printable.JSON{To: os.Stderr}, options)), nil
 	}
 	return nil, fmt.Errorf("%s %q: write text or json", from, format)
 }

@@ -50,6 +50,11 @@ func TestCommandLines(t *testing.T) {
 		{line: "call echo -k n=- --lines", in: "1\n2\n", out: "n: 1\nn: 2"},
 		{line: "call fail --lines", in: "\na\nb\n", code: 1, stderr: "line 2: app.error: a"},
 		{line: "call echo -", code: 2, stderr: "empty"},
+		{line: "pub t -", in: `{"item": "cha`, code: 2, stderr: "in the middle of a JSON value"},
+		{line: "pub t -", in: "{\"a\":1}\n{\"a\":\n", code: 2, stderr: "in the middle of a JSON value"},
+		{line: "call echo --lines", in: "[\n[1,", out: "[", code: 2, stderr: "line 2"},
+		{line: "call echo -", in: "[INFO] started\n", out: "[INFO] started", stderr: "sent as text"},
+		{line: `call fail "a\nb\u009b"`, code: 1, stderr: `wamp: app.error: a\nb\u009b` + "\n"},
 		{line: "call echo - -", code: 2, stderr: "only one"},
 		{line: "call fail 7 -k a=b -o json", code: 1, stderr: "app.error", out: `{"error":"app.error","message":"app.error","args":[7],"kwargs":{"a":"b"}}`},
 		{line: "call echo 1 --address " + host, out: "1"},
@@ -154,5 +159,17 @@ func TestProxy(t *testing.T) {
 	code, _, stderr := execute(t, "", "call", "echo", "--address", "wss://router.invalid/ws")
 	if code != 3 || !strings.Contains(stderr, "CONNECT router.invalid:443: 407") || strings.Contains(stderr, "wrong") {
 		t.Errorf("code %d: %s", code, stderr)
+	}
+}
+
+func TestRefusedConnectionIsExplained(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "this port needs TLS:\n\x1b use wss://", http.StatusBadRequest)
+	}))
+	defer server.Close()
+	start(t)
+	code, _, stderr := execute(t, "", "call", "echo", "--address", server.URL)
+	if code != 3 || !strings.Contains(stderr, "400: this port needs TLS: use wss://\n") {
+		t.Errorf("code %d: %q", code, stderr)
 	}
 }

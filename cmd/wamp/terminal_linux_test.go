@@ -77,6 +77,10 @@ func TestTerminalGetsNoControlCharacters(t *testing.T) {
 	term := inTerminal(t, "call", "echo", `"\u001b[2J\u200c"`)
 	term.until(t, `\u001b[2J`+"\u200c")
 	term.exits(t, 0)
+
+	term = inTerminal(t, "call", "echo", `"\u009b2J\u202e"`, "-o", "json")
+	term.until(t, `{"args":["\u009b2J\u202e"]}`)
+	term.exits(t, 0)
 }
 
 func TestCtrlCEndsReading(t *testing.T) {

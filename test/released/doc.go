@@ -15,6 +15,9 @@
 //	packages.apidiff.gz every importable package, for apidiff (see the package goapi)
 //	incompatible.txt   changes to those packages that a later release has made permanent
 //
+// testdata/runs has a file for each release with command lines, their standard output and their exit
+// status. Where a release broke a script of an earlier one, the earlier file has the line.
+//
 // The folder is named after the chart's version. Two releases have 0.1.0: v0.1.0 is commit fdbd8fa, and
 // v0.1.0+b61ebd5 is the later one. v0.3.0 is commit 3c1fcba.
 //

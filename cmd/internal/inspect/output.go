@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
@@ -41,8 +42,14 @@ func (o *Output) Print(w io.Writer, r Report) error {
 	case "json":
 		out, err = json.MarshalIndent(r, "", "  ")
 		out = append(out, '\n')
+		if printable.IsTerminal(w) {
+			w = printable.JSON{To: w}
+		}
 	case "yaml":
 		out, err = yaml.Marshal(r)
+		if printable.IsTerminal(w) {
+			out = []byte(printable.Text(string(out), "\n"))
+		}
 	default:
 		return r.Write(w)
 	}

@@ -3,8 +3,12 @@ package printable
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"strings"
 	"unicode"
+
+	"golang.org/x/term"
 )
 
 // Text returns the text with escapes in place of what does not print, but for the characters in keep. URIs and names are
@@ -23,4 +27,10 @@ func Text(text, keep string) string {
 		}
 	}
 	return b.String()
+}
+
+// IsTerminal reports whether w is a terminal. Files and pipes get the texts of clients unchanged.
+func IsTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }

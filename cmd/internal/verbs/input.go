@@ -146,6 +146,8 @@ func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) erro
 		return errors.New("standard input is empty")
 	case !utf8.Valid(read):
 		m.fill(read)
+	case truncatedJSON(text):
+		return errTruncated
 	case a.splitJSON && jsonLines(text):
 		return eachLine(cmd, bytes.NewReader(read), m, send)
 	default:
@@ -160,6 +162,7 @@ func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) erro
 func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxInput)
+	lines.Split(completeLines)
 	for n := 1; ; n++ {
 		more, err := Interruptible(cmd.Context(), func() (bool, error) { return lines.Scan(), lines.Err() })
 		if err != nil {
@@ -180,6 +183,32 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 			return fmt.Errorf("line %d: %w", n, err)
 		}
 	}
+}
+
+var errTruncated = errors.New("standard input ends in the middle of a JSON value")
+
+// truncatedJSON reports whether text is JSON whose last list, dictionary or string is not closed. The
+// program that wrote it has probably failed halfway, so it must not be sent as text.
+func truncatedJSON(text string) bool {
+	text = strings.TrimSpace(text)
+	if strings.IndexAny(text, `{["`) != 0 {
+		return false
+	}
+	values := json.NewDecoder(strings.NewReader(text))
+	for {
+		err := values.Decode(new(json.RawMessage))
+		if err != nil {
+			return errors.Is(err, io.ErrUnexpectedEOF)
+		}
+	}
+}
+
+// completeLines is bufio.ScanLines, but fails for a last line that has no line break and is truncated JSON.
+func completeLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
+	if atEOF && !bytes.ContainsRune(data, '\n') && truncatedJSON(string(data)) {
+		return 0, nil, errTruncated
+	}
+	return bufio.ScanLines(data, atEOF)
 }
 
 // piped reports whether in is the output of another program.

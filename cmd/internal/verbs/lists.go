@@ -245,7 +245,7 @@ func (t *tool) completeProcedures(cmd *cobra.Command, args []string, _ string) (
 	var names []string
 	for _, p := range all {
 		if p.Match == "exact" {
-			names = append(names, p.URI)
+			names = append(names, clean(p.URI))
 		}
 	}
 	return names, cobra.ShellCompDirectiveNoFileComp

@@ -165,11 +165,11 @@ func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
 func (c *content) inLine() []string {
 	words := make([]string, 0, len(c.Args)+len(c.Kwargs))
 	for _, a := range c.Args {
-		words = append(words, string(a))
+		words = append(words, compact(a))
 	}
 	for _, name := range sortedKeys(c.Kwargs) {
 		quoted, _ := json.Marshal(name)
-		words = append(words, string(quoted)+": "+string(c.Kwargs[name]))
+		words = append(words, string(quoted)+": "+compact(c.Kwargs[name]))
 	}
 	return words
 }

@@ -24,6 +24,9 @@ import (
 const (
 	// farewell is how long calls that have come may take after the command was interrupted.
 	farewell = 10 * time.Second
+	// sameStop is how long further signals count as part of the first one. timeout(1) signals its child and
+	// then its process group, so one stop arrives twice.
+	sameStop = 500 * time.Millisecond
 	// mostOutput is how many bytes of what a program prints are the result of a call.
 	mostOutput = 16 << 20
 	// errorText is how many bytes of what a program writes to standard error reach the caller.
@@ -141,12 +144,28 @@ func (a *answering) run(procedure string, options client.Options) error {
 	}
 	ending, stop := context.WithTimeout(context.Background(), farewell)
 	defer stop()
-	ending, release := signal.NotifyContext(ending, os.Interrupt, syscall.SIGTERM)
+	var watching sync.WaitGroup
+	watching.Go(func() { a.cancelOnSecondSignal(ending, stop) })
+	err = c.Shutdown(ending)
+	stop()
+	watching.Wait()
+	return err
+}
+
+// cancelOnSecondSignal calls cancel when the command is interrupted again. It returns when ctx ends.
+func (a *answering) cancelOnSecondSignal(ctx context.Context, cancel context.CancelFunc) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-time.After(sameStop):
+	}
+	interrupted, release := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer release()
 	if running := len(a.parallel); running > 0 {
 		fmt.Fprintf(a.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", plural(running, "running call"))
 	}
-	return c.Shutdown(ending)
+	<-interrupted.Done()
+	cancel()
 }
 
 // awaitPrograms waits until the programs of canceled calls have been killed, so that none outlives the command.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,8 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -165,7 +164,7 @@ func (t *tool) look(cmd *cobra.Command, c *client.Client) (*view, error) {
 const clear = "\x1b[H\x1b[2J"
 
 func (v *view) print(w io.Writer) error {
-	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if printable.IsTerminal(w) {
 		fmt.Fprint(w, clear)
 	}
 	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", plural(v.Sessions, "session"), plural(len(v.Procedures), "procedure"), millis(v.Answer))

@@ -5,12 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
-
-	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -69,7 +66,7 @@ func readable(raw json.RawMessage) string {
 // printLine writes a line of payload. Files and pipes get it unchanged. A terminal gets escapes for
 // control characters, except for the spaces and joiners that ordinary writing needs.
 func printLine(w io.Writer, line string) error {
-	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if printable.IsTerminal(w) {
 		line = printable.Text(strings.ReplaceAll(line, "\r\n", "\n"), "\n\t\u00a0\u202f\u3000\u200c\u200d")
 	}
 	_, err := fmt.Fprintln(w, line)
@@ -78,6 +75,9 @@ func printLine(w io.Writer, line string) error {
 
 // printJSON writes one line.
 func printJSON(w io.Writer, v any) error {
+	if printable.IsTerminal(w) {
+		w = printable.JSON{To: w}
+	}
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	return e.Encode(v)
@@ -89,7 +89,7 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	for _, row := range append([][]string{head}, rows...) {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			if cells[i] = strings.ReplaceAll(clean(cell), "\n", " "); cell == "" {
+			if cells[i] = clean(cell); cell == "" {
 				cells[i] = "-"
 			}
 		}
@@ -98,8 +98,18 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	return t.Flush()
 }
 
-// clean shows what would not print: texts come from other clients, and must not move the cursor of who looks at them.
-func clean(text string) string { return printable.Text(text, "\n\t") }
+// clean returns a text as one line, with escapes for what would not print. Texts come from other clients, and
+// must neither move the reader's cursor nor pass for further lines of the command.
+func clean(text string) string { return printable.Text(strings.ReplaceAll(text, "\n", `\n`), "") }
+
+// compact returns JSON without the line breaks and other white space that its sender put between values.
+func compact(raw json.RawMessage) string {
+	var b bytes.Buffer
+	if json.Compact(&b, raw) != nil {
+		return string(raw)
+	}
+	return b.String()
+}
 
 // plural writes a number of things.
 func plural(n int, one string) string {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -117,7 +118,7 @@ func (t *tool) printFailures(cmd *cobra.Command) {
 		if err == nil || t.output != "json" || cmd.Context().Err() != nil {
 			return err
 		}
-		out := failure{Message: Explained(err)}
+		out := failure{Message: printable.Text(errorMessage(err), "\n\t")}
 		if e, ok := errors.AsType[*client.Error](err); ok {
 			out.Error = e.URI
 			if p, err := wamp.NewPayload(wamp.JSON, e.Args, e.Kwargs); err == nil {
@@ -210,10 +211,17 @@ func ExitCode(err error) int {
 	return Usage
 }
 
-// Explained returns the text of an error for people.
+// Explained returns the text of an error for people. Only the program's own errors may have several lines.
 func Explained(err error) string {
+	if errors.As(err, new(*client.Error)) {
+		return clean(errorMessage(err))
+	}
+	return printable.Text(errorMessage(err), "\n\t")
+}
+
+func errorMessage(err error) string {
 	if ExitCode(err) == Late && !errors.As(err, new(*missingEventsError)) {
 		return "timed out waiting for an answer; see --timeout"
 	}
-	return clean(err.Error())
+	return err.Error()
 }

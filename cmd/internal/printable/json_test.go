@@ -1,4 +1,4 @@
-package main
+package printable
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ func TestLogsShowWhatCannotBeSeen(t *testing.T) {
 	for _, name := range []string{"alice", "müller 例え", "\u202eecila", "a\u200blice\x1b[2J\x07\x7f", "tag\U000e0041", "emoji😀", "\u2028next line"} {
 		var text, structured bytes.Buffer
 		slog.New(slog.NewTextHandler(&text, nil)).Info("x", "authid", name)
-		slog.New(slog.NewJSONHandler(visible{&structured}, nil)).Info("x", "authid", name)
+		slog.New(slog.NewJSONHandler(JSON{&structured}, nil)).Info("x", "authid", name)
 		for format, line := range map[string]string{"text": text.String(), "json": structured.String()} {
 			if strings.ContainsFunc(strings.TrimSuffix(line, "\n"), func(r rune) bool { return !unicode.IsPrint(r) }) {
 				t.Errorf("%s: %+q is logged as %+q", format, name, line)

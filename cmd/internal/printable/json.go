@@ -1,4 +1,4 @@
-package main
+package printable
 
 import (
 	"bytes"
@@ -8,17 +8,17 @@ import (
 	"unicode/utf8"
 )
 
-// visible writes JSON with escapes for the characters that JSON may leave as they are and that cannot be
-// seen: names that clients choose must not turn around or hide what stands beside them in a log. What the
-// JSON stands for stays the same. The text format has such escapes of its own.
-type visible struct{ to io.Writer }
+// JSON writes JSON with escapes for the characters that JSON may leave as they are and that cannot be
+// seen: names that clients choose must not turn around or hide what stands beside them in a log or on a
+// terminal. What the JSON stands for stays the same.
+type JSON struct{ To io.Writer }
 
 func unseen(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
 
 // Write implements io.Writer.
-func (v visible) Write(line []byte) (int, error) {
+func (v JSON) Write(line []byte) (int, error) {
 	if !bytes.ContainsFunc(line, unseen) {
-		return v.to.Write(line)
+		return v.To.Write(line)
 	}
 	out := make([]byte, 0, len(line)+16)
 	for _, r := range string(line) {
@@ -32,7 +32,7 @@ func (v visible) Write(line []byte) (int, error) {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		}
 	}
-	if _, err := v.to.Write(out); err != nil {
+	if _, err := v.To.Write(out); err != nil {
 		return 0, err
 	}
 	return len(line), nil

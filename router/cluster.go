@@ -14,6 +14,7 @@ import (
 // join starts the replica's part of the cluster.
 func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
+	c.AwaitDeclarations = true
 	if spec := r.cfg.Configuration.Cluster; spec != nil {
 		c.Cluster, c.Replica = spec.Name, spec.Replica
 		c.Network = &cluster.Network{Gossip: spec.Gossip, Links: spec.Links, Advertise: spec.Advertise, Join: spec.Join}

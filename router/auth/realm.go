@@ -106,6 +106,9 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 // specification. It is false for a nil Realm.
 func (r *Realm) Crossbar() bool { return r != nil && r.crossbar }
 
+// OwnIDs reports whether each session gets its own registration and subscription ids. It is false for a nil Realm.
+func (r *Realm) OwnIDs() bool { return r != nil && r.crossbar }
+
 // HTTP reports whether the realm can be used by HTTP requests. It is false for a nil Realm.
 func (r *Realm) HTTP() bool { return r != nil && r.http }
 

@@ -50,7 +50,7 @@ type Broker struct {
 	topics       sync.Map // string: *topic
 	patterns     pattern.Index[*topic]
 	patternCount atomic.Int32
-	byID         map[wamp.ID]*topic // patterns
+	byPattern    map[topicName]*topic
 
 	// watched are the topics of Watch.
 	watched    atomic.Pointer[watched]
@@ -58,6 +58,7 @@ type Broker struct {
 	evict      func(Eviction)                       // see OnEviction
 	retained   retained
 	history    atomic.Pointer[history]
+	historyIDs atomic.Pointer[historyIDs]
 	memory     *budget.Budget // of retained events and history
 	clock      clock
 	journal    journal
@@ -69,7 +70,7 @@ type Broker struct {
 
 // New returns the broker of a realm.
 func New(c Config) *Broker {
-	b := &Broker{name: c.Name, realm: c.Realm, access: c.Access, limits: c.Limits.withDefaults(), byID: map[wamp.ID]*topic{}, log: c.Logger}
+	b := &Broker{name: c.Name, realm: c.Realm, access: c.Access, limits: c.Limits.withDefaults(), byPattern: map[topicName]*topic{}, log: c.Logger}
 	if b.log == nil {
 		b.log = slog.New(slog.DiscardHandler)
 	}
@@ -116,7 +117,8 @@ type Client struct {
 	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets
 	// those of one session in order.
 	mu            sync.Mutex
-	subscriptions map[wamp.ID]*subscription
+	subscriptions map[topicName]*subscription
+	byID          map[wamp.ID]*subscription
 	uris          *budget.URIs // of the subscriptions; nil before the first
 
 	late lateAnswers
@@ -138,6 +140,7 @@ func (c *Client) EndSubscriptions() {
 		c.broker.end(s, true)
 	}
 	c.subscriptions = nil
+	c.byID = nil
 	c.uris.Close()
 	c.uris = nil
 }

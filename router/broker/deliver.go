@@ -110,7 +110,6 @@ func (d *delivery) to(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
 	}
-	d.m.ID = t.id
 	subscribers := t.list()
 	if len(subscribers)*(1+d.event.Payload.Size()>>10) > manySubscribers {
 		d.event.Via.BeforeLongWork()
@@ -123,15 +122,16 @@ func (d *delivery) to(t *topic) {
 			d.writeToFollower(s)
 			continue
 		}
-		d.write(s, t.match != wamp.Exact, len(subscribers) > 1)
+		d.write(s, t.match != wamp.Exact, len(subscribers) > 1 && s.id == t.id)
 	}
 }
 
-// write sends the event to one subscriber. An event for several subscribers is encoded only once.
+// write sends the event to one subscriber. An event for several subscribers with one id is encoded only once.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
 	said := d.encodedIn(to.Format())
 	err := said.err
+	d.m.ID = s.id
 	s.mu.Lock()
 	switch {
 	case s.ended || !pattern && !s.permitted():

@@ -154,7 +154,7 @@ func (b *Broker) reportGaps() {
 		return
 	}
 	b.mu.Lock()
-	topics := slices.Collect(maps.Values(b.byID))
+	topics := slices.Collect(maps.Values(b.byPattern))
 	b.mu.Unlock()
 	for _, t := range b.topics.Range {
 		topics = append(topics, t.(*topic))

@@ -52,6 +52,7 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 	defer b.limits.Store.makeRoom()
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
+	b.historyIDs.Store(newHistoryIDs(b.name, rules))
 	next := &history{memory: b.memory}
 	if len(rules) > 0 {
 		next.bytes = b.limits.HistoryBytes / len(rules)
@@ -229,27 +230,6 @@ type Filter struct {
 	// Answer is the authorizer's answer about the topic or pattern. Without it only topics that a
 	// permission allows are selected.
 	Answer *access.Answer
-}
-
-// HistoryID returns the subscription id of a topic or pattern with its own history rule. Its
-// history can be read even when it has no subscribers.
-func (b *Broker) HistoryID(match wamp.Match, uri string) (wamp.ID, bool) {
-	for _, t := range b.history.Load().topics {
-		if t.rule.Match == match && t.rule.URI == uri {
-			return cluster.SubscriptionID(b.name, match, uri), true
-		}
-	}
-	return 0, false
-}
-
-// HistoryTopic is the inverse of HistoryID.
-func (b *Broker) HistoryTopic(subscription wamp.ID) (match wamp.Match, uri string, ok bool) {
-	for _, t := range b.history.Load().topics {
-		if cluster.SubscriptionID(b.name, t.rule.Match, t.rule.URI) == subscription {
-			return t.rule.Match, t.rule.URI, true
-		}
-	}
-	return 0, "", false
 }
 
 // History returns the stored events that a session would have got with a subscription to this topic

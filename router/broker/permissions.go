@@ -2,7 +2,6 @@ package broker
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -74,5 +73,5 @@ func (c *Client) RecheckGrant(r access.Request) {
 func (c *Client) subscriptionTo(match wamp.Match, uri string) *subscription {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.subscriptions[cluster.SubscriptionID(c.broker.name, match, uri)]
+	return c.subscriptions[topicName{match, uri}]
 }

@@ -23,7 +23,8 @@ type subscription struct {
 	client *Client
 	uri    string
 	match  wamp.Match
-	id     wamp.ID
+	// id is what the client knows: publicID, unless the session has ids of its own.
+	id, publicID wamp.ID
 
 	answer   atomic.Pointer[access.Answer] // of the authorizer; nil where permissions decided
 	revoking atomic.Bool
@@ -71,7 +72,7 @@ func (c *Client) Subscribe(m *wamp.Message) {
 	asked := access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}
 	decision, answer := s.Decide(asked, m.Dict)
 	if !decision.Allows(auth.Subscribe) {
-		c.cancelPrepared(cluster.SubscriptionID(c.broker.name, o.match, m.URI))
+		c.cancelPrepared(o.match, m.URI)
 		s.NotAuthorized(wamp.Subscribe, m.Request, auth.Subscribe, m.URI)
 		return
 	}
@@ -88,13 +89,12 @@ func (c *Client) Subscribe(m *wamp.Message) {
 // subscribe adds a subscription; a session has one for each topic and pattern. It returns an error
 // when the session may not have another one.
 func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
-	id := cluster.SubscriptionID(c.broker.name, match, uri)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.subscriptions[id]
+	s := c.subscriptions[topicName{match, uri}]
 	if s == nil {
 		var err error
-		if s, err = c.begin(id, uri, match, &r); err != nil {
+		if s, err = c.begin(uri, match, &r); err != nil {
 			return err
 		}
 	} else {
@@ -119,14 +119,15 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 
 // begin adds a subscription, for a SUBSCRIBE or, when r is nil, for one that was read ahead. Called
 // with c.mu held.
-func (c *Client) begin(id wamp.ID, uri string, match wamp.Match, r *request) (*subscription, error) {
+func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription, error) {
 	limits := &c.broker.limits
 	if len(c.subscriptions) >= limits.Subscriptions {
 		return nil, fmt.Errorf("this session has %d subscriptions, the maximum (limits.subscriptions): unsubscribe from some, or subscribe to a pattern",
 			limits.Subscriptions)
 	}
 	if c.subscriptions == nil {
-		c.subscriptions = map[wamp.ID]*subscription{}
+		c.subscriptions = map[topicName]*subscription{}
+		c.byID = map[wamp.ID]*subscription{}
 		most := limits.Subscriptions
 		if most == math.MaxInt { // no limit
 			most = 0
@@ -136,8 +137,10 @@ func (c *Client) begin(id wamp.ID, uri string, match wamp.Match, r *request) (*s
 	if err := c.uris.Take(uri); err != nil {
 		return nil, err
 	}
-	s := &subscription{client: c, uri: strings.Clone(uri), match: match, id: id, beginning: true}
-	c.subscriptions[id] = s
+	s := &subscription{client: c, uri: strings.Clone(uri), match: match, beginning: true}
+	c.giveID(s)
+	c.subscriptions[s.name()] = s
+	c.byID[s.id] = s
 	if r != nil {
 		c.broker.addRequest(s, *r)
 	} else {
@@ -145,7 +148,7 @@ func (c *Client) begin(id wamp.ID, uri string, match wamp.Match, r *request) (*s
 		c.broker.addSubscriber(s)
 		s.mu.Unlock()
 	}
-	c.broker.realm.Subscribe(cluster.Subscription{Topic: s.uri, Match: match, Session: c.session.ID},
+	c.broker.realm.Subscribe(cluster.Subscription{Topic: s.uri, Match: match, Session: c.session.ID, PublicID: s.publicID},
 		func(wamp.ID) { c.confirmed(s) })
 	return s, nil
 }
@@ -239,11 +242,12 @@ func (c *Client) Revoke(subscription wamp.ID, reason string) bool {
 func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.subscriptions[id]
+	s := c.byID[id]
 	if s == nil || !c.broker.end(s, always) {
 		return false
 	}
-	delete(c.subscriptions, id)
+	delete(c.subscriptions, s.name())
+	delete(c.byID, id)
 	c.uris.Give(s.uri)
 	c.broker.realm.Unsubscribe(cluster.Subscription{Topic: s.uri, Match: s.match, Session: c.session.ID})
 	return true
@@ -278,21 +282,18 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	if d.Ask != nil || !d.Allows(auth.Subscribe) {
 		return
 	}
-	id := cluster.SubscriptionID(c.broker.name, o.match, m.URI)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.subscriptions[id] == nil {
-		_, _ = c.begin(id, m.URI, o.match, nil)
+	if c.subscriptions[topicName{o.match, m.URI}] == nil {
+		_, _ = c.begin(m.URI, o.match, nil)
 	}
 }
 
 // cancelPrepared ends a subscription that was prepared and is then refused.
-func (c *Client) cancelPrepared(id wamp.ID) {
-	c.mu.Lock()
-	s := c.subscriptions[id]
-	c.mu.Unlock()
+func (c *Client) cancelPrepared(match wamp.Match, uri string) {
+	s := c.subscriptionTo(match, uri)
 	if s != nil && s.beginning {
-		c.unsubscribe(id, true)
+		c.unsubscribe(s.id, true)
 	}
 }
 

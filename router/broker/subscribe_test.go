@@ -107,7 +107,7 @@ func TestManySubscribersComeAndGo(t *testing.T) {
 		}
 		c.Client.Leave()
 	}
-	if b.Topics() != 0 || b.HasSubscribers(topicURI) || len(b.byID) != 0 {
+	if b.Topics() != 0 || b.HasSubscribers(topicURI) || len(b.byPattern) != 0 {
 		t.Errorf("%d topics are left", b.Topics())
 	}
 	if s := b.Stats(); s.Delivered != 80 {

@@ -11,7 +11,7 @@ import (
 type topic struct {
 	uri   string
 	match wamp.Match
-	id    wamp.ID
+	id    wamp.ID // the public id; a subscription may have another one
 
 	// subscribers is read without a lock. Elements within the length of a published slice never
 	// change. Broker.mu guards appends.
@@ -35,13 +35,13 @@ func (t *topic) list() []*subscription {
 func (b *Broker) addSubscriber(s *subscription) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	t := b.topic(s)
+	t := b.topic(s.name())
 	if t == nil {
-		t = &topic{uri: s.uri, match: s.match, id: s.id}
+		t = &topic{uri: s.uri, match: s.match, id: s.publicID}
 		if s.match == wamp.Exact {
 			b.topics.Store(t.uri, t)
 		} else {
-			b.byID[t.id] = t
+			b.byPattern[s.name()] = t
 			b.patterns.Add(t.match, t.uri, t)
 			b.patternCount.Add(1)
 		}
@@ -66,7 +66,7 @@ func (b *Broker) removeSubscriber(s *subscription) {
 		if t.match == wamp.Exact {
 			b.topics.Delete(t.uri)
 		} else {
-			delete(b.byID, t.id)
+			delete(b.byPattern, s.name())
 			b.patterns.Remove(t.match, t.uri)
 			b.patternCount.Add(-1)
 		}
@@ -77,13 +77,12 @@ func (b *Broker) removeSubscriber(s *subscription) {
 	}
 }
 
-// topic returns the topic or pattern of a subscription, if it has other subscribers. Called with mu
-// held.
-func (b *Broker) topic(s *subscription) *topic {
-	if s.match == wamp.Exact {
-		return b.exact(s.uri)
+// topic returns the topic or pattern with a name, if it has subscribers. Called with mu held.
+func (b *Broker) topic(name topicName) *topic {
+	if name.match == wamp.Exact {
+		return b.exact(name.uri)
 	}
-	return b.byID[s.id]
+	return b.byPattern[name]
 }
 
 func (b *Broker) exact(uri string) *topic {

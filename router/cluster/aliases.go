@@ -70,13 +70,14 @@ func ParsePolicy(s string) (Policy, error) { return registry.ParsePolicy(s) }
 // ParseMatch parses the option `match`. An empty value is Exact.
 func ParseMatch(s string) (Match, error) { return registry.ParseMatch(s) }
 
-// RegistrationID returns the registration id of a procedure. It is the same on every replica.
+// RegistrationID returns the hash of a procedure's name. It is the same on every replica, and the meta API
+// accepts it as a registration id. Different names can have the same hash; see Node.ProcedureID.
 func RegistrationID(realm string, match Match, uri string) wamp.ID {
 	return registry.RegistrationID(realm, match, uri)
 }
 
-// SubscriptionID returns the subscription id of a topic or pattern. It is the same on every
-// replica.
+// SubscriptionID returns the hash of the name of a topic or pattern. It is the same on every replica. Different
+// names can have the same hash.
 func SubscriptionID(realm string, match Match, topic string) wamp.ID {
 	return registry.SubscriptionID(realm, match, topic)
 }

@@ -276,9 +276,11 @@ type Event struct {
 
 // Subscription is the subscription of a session to a topic or a pattern of topics.
 type Subscription struct {
-	Topic   string
-	Match   registry.Match
-	Session wamp.ID
+	// PublicID is the id that clients see; 0 for SubscriptionID. Unsubscribe ignores it.
+	PublicID wamp.ID
+	Topic    string
+	Match    registry.Match
+	Session  wamp.ID
 }
 
 // Testament is an event that is published when a session has ended (WAMP advanced profile,

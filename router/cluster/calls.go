@@ -200,7 +200,7 @@ func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 
 func (r *Realm) routing(c *Call) routing {
 	route := routing{
-		via: c.Via, procedure: registry.RegistrationID(r.name, registry.Exact, c.URI), realm: r.name, uri: c.URI,
+		via: c.Via, procedure: r.node.table.LikelyID(r.key(registry.Exact, c.URI)), realm: r.name, uri: c.URI,
 		caller: c.Caller, details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout,
 		lost: c.Lost, must: c.Must, skip: registry.Skip{Random: r.node.calls.random, Key: c.Key}, order: c.Order,
 	}
@@ -265,9 +265,11 @@ func (x *calls) attempt(r *routing) verdict {
 // pattern. It returns nil if this replica knows neither.
 func (x *calls) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
-	if r.pattern && (!ok || len(p.Callees().Entries) == 0) { // it is gone
-		r.procedure, r.pattern = registry.RegistrationID(r.realm, registry.Exact, r.uri), false
+	other := ok && !r.isFor(p)
+	if other || r.pattern && (!ok || len(p.Callees().Entries) == 0) { // it is gone, or another name has the id
+		r.procedure, r.pattern = x.table.IDOf(r.called()), false
 		p, ok = x.table.Procedures.Get(r.procedure)
+		ok = ok && r.isFor(p)
 	}
 	if ok && len(p.Callees().Entries) > 0 {
 		return p
@@ -294,7 +296,12 @@ func (x *calls) callFrame(kind frameKind, p *registry.Procedure, r *routing) fra
 	if r.caller != nil {
 		f.setRole(r.caller.Role())
 	}
-	if p != nil && p.Key.Match != registry.Exact {
+	if p == nil {
+		f.name = r.called()
+		return f
+	}
+	f.name = p.Key
+	if p.Key.Match != registry.Exact {
 		f.text = r.uri
 	}
 	return f
@@ -313,7 +320,10 @@ func (x *calls) sendToOwner(s *registry.Slot, r *routing) refusal {
 	if l := r.line(); owner.Full() || l != nil && l.awaitsOwner(owner) {
 		return refusedNotOwner
 	}
-	p, _ := x.table.Procedures.Get(r.procedure)
+	p, ok := x.table.Procedures.Get(r.procedure)
+	if !ok || !r.isFor(p) {
+		p = nil
+	}
 	f := x.callFrame(frameDeal, p, r)
 	if !x.sendCall(r, owner, &f) {
 		return refusedNotOwner
@@ -334,7 +344,7 @@ func (x *calls) askOwner(r *routing) refusal {
 		}
 		return x.sendToOwner(s, r)
 	}
-	if p, ok := x.table.Procedures.Get(r.procedure); ok && len(p.Callees().Entries) > 0 {
+	if p, ok := x.table.Find(r.called()); ok && len(p.Callees().Entries) > 0 {
 		return refusedChanged
 	}
 	x.failNoProcedure(r)

@@ -70,7 +70,7 @@ func (x *calls) onCancel(from *registry.Member, f *frame) {
 	if x.interrupt(remoteCall{origin, f.call}, f.cancelMode(), f.text) || from != origin || at != nil {
 		return
 	}
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok {
 		return
 	}

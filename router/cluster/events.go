@@ -9,13 +9,13 @@ import (
 // Subscribe announces a subscription to the other replicas. done is called when every live replica
 // forwards events here. Like Register, it blocks while too many requests are waiting.
 func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
-	id := registry.SubscriptionID(r.name, s.Match, s.Topic)
 	r.node.barriers.subscribing.Add(1)
 	r.node.intake.add(r.node.ctx, request{s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
 		if _, ok := m.OwnRecord(k); !ok {
-			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro())}, nil)
+			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro()), PublicID: s.PublicID}, nil)
 		}
+		id := m.Table.Topics.FindOrAdd(k).ID
 		m.Confirm(func() {
 			done(id)
 			r.node.barriers.subscribing.Add(-1)

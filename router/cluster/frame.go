@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -34,8 +35,10 @@ type frame struct {
 	// the number of a fence.
 	call uint64
 	// origin is the caller's replica, by registry.Member.Hash.
-	origin    uint64
+	origin uint64
+	// procedure is the local id of a procedure, and name its name; see names.go.
 	procedure uint64
+	name      registry.ProcedureKey
 	// stamp identifies the callee, or is the time of an event.
 	stamp uint64
 	// epoch is the epoch of the owner for a turn, and Call.Key for other calls.
@@ -116,6 +119,7 @@ const (
 	markProgress = 1 << iota
 	markLost
 	markCredited
+	markNamed
 )
 
 const frameHeader = 1 + 1 + 1 + 1 + 1 + 1 + 6*8
@@ -124,7 +128,7 @@ var errFrame = errors.New("frame is cut short or has lengths that do not fit")
 
 // frameSize returns an upper estimate of the encoded size.
 func frameSize(f *frame) int {
-	return frameHeader + 8*binary.MaxVarintLen32 + len(f.realm) + len(f.text) + len(f.details.Raw) + len(f.options.Raw) +
+	return frameHeader + 11*binary.MaxVarintLen32 + len(f.name.Realm) + len(f.name.URI) + len(f.realm) + len(f.text) + len(f.details.Raw) + len(f.options.Raw) +
 		len(f.skips) + len(f.Args) + len(f.Kwargs)
 }
 
@@ -140,6 +144,9 @@ func appendFrame(dst []byte, f *frame) []byte {
 	if f.credited {
 		marks |= markCredited
 	}
+	if f.named() {
+		marks |= markNamed
+	}
 	dst = append(dst, byte(f.kind), byte(f.reason), marks, byte(f.Format),
 		byte(f.details.Format)|byte(f.options.Format)<<4, byte(f.flags))
 	for _, v := range [...]uint64{f.call, f.origin, f.procedure, f.stamp, f.epoch, f.seq} {
@@ -147,6 +154,9 @@ func appendFrame(dst []byte, f *frame) []byte {
 	}
 	dst = append(binary.AppendUvarint(dst, uint64(len(f.realm))), f.realm...)
 	dst = append(binary.AppendUvarint(dst, uint64(len(f.text))), f.text...)
+	if f.named() {
+		dst = appendName(dst, &f.name)
+	}
 	dst = binary.AppendUvarint(dst, uint64(f.timeout))
 	dst = appendOptional(dst, f.details.Raw)
 	dst = appendOptional(dst, f.options.Raw)
@@ -180,6 +190,9 @@ func parseFrame(b []byte, f *frame) error {
 	r := frameReader{b: b[frameHeader:]}
 	f.realm = string(r.bytes(false))
 	f.text = string(r.bytes(false))
+	if b[2]&markNamed != 0 {
+		f.name = r.name()
+	}
 	f.timeout = r.uint32()
 	f.details.Raw = r.bytes(true)
 	f.options.Raw = r.bytes(true)
@@ -197,6 +210,7 @@ func (f *frame) clone() *frame {
 	c := *f
 	c.via = nil
 	c.details, c.options, c.Payload = f.details.Clone(), f.options.Clone(), f.Clone()
+	c.name = cloneName(f.name)
 	c.skips = bytes.Clone(f.skips)
 	return &c
 }

@@ -13,6 +13,7 @@ import (
 // receive handles a frame from the link for calls. It never blocks: calls that cannot be delivered
 // are returned to the caller's replica. The frame is valid only during the call.
 func (x *calls) receive(from *registry.Member, f *frame) {
+	x.useLocalID(f)
 	switch f.kind {
 	case frameCall:
 		x.onCall(from, f)
@@ -108,7 +109,7 @@ func (x *calls) onCall(from *registry.Member, f *frame) {
 
 // deliver delivers a call to the callee with this stamp, if it is still connected here.
 func (x *calls) deliver(origin *registry.Member, f *frame, caller Caller) refusal {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok {
 		return refusedGone
 	}
@@ -160,7 +161,7 @@ func (x *calls) onDeal(from *registry.Member, f *frame) {
 
 // dealFor deals a call of another replica.
 func (x *calls) dealFor(from *registry.Member, f *frame) refusal {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok {
 		// Only the owner can decide that there is no callee.
 		if x.ownedEpoch(&x.table.Slots[registry.SlotOf(wamp.ID(f.procedure))]) == 0 {
@@ -208,7 +209,7 @@ func (x *calls) onTurn(f *frame) {
 }
 
 func (x *calls) deliverTurn(origin *registry.Member, f *frame, caller Caller) refusal {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok {
 		return refusedGone
 	}

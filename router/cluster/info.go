@@ -110,9 +110,9 @@ func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	return turn.Stamp, deals
 }
 
-// Turn returns the last turn of the rotation of a registration, as LastTurn does.
+// Turn returns the last turn of the rotation of a registration, by its public id, as LastTurn does.
 func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
-	p, found := n.table.Procedures.Get(registration)
+	p, found := n.table.FindPublic(registration)
 	if !found {
 		return registry.Turn{}, false
 	}
@@ -182,7 +182,11 @@ func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 
 // SubscriptionOf describes the subscribers of exactly this topic or pattern.
 func (r *Realm) SubscriptionOf(match registry.Match, topic string) (registry.SubscriptionInfo, bool) {
-	return r.Subscription(registry.SubscriptionID(r.name, match, topic))
+	if t, ok := r.node.table.Topics.Find(r.key(match, topic)); ok {
+		info := t.Info()
+		return info, len(info.Sessions) > 0
+	}
+	return registry.SubscriptionInfo{}, false
 }
 
 // Subscription describes the topic or pattern with this subscription id.
@@ -209,7 +213,7 @@ func (r *Realm) MatchSubscriptions(topicURI string) []wamp.ID {
 // Subscriptions yields all topics and patterns of the realm that have subscribers, in no order.
 func (r *Realm) Subscriptions(yield func(registry.SubscriptionInfo) bool) {
 	more := true
-	r.node.table.Topics.ByID.Each(func(_ wamp.ID, t *registry.Topic) {
+	r.node.table.Topics.Each(func(t *registry.Topic) {
 		if !more || t.Realm != r.name {
 			return
 		}

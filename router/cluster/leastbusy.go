@@ -101,7 +101,7 @@ func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, 
 
 // skipTurn handles a turn whose call is over: the owner counts it until it gets a report.
 func (x *calls) skipTurn(f *frame) {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok || !f.wantsLoad() {
 		return
 	}
@@ -125,7 +125,7 @@ func (x *calls) isIdle(p *registry.Procedure, stamp uint64) bool {
 
 // onLoad handles a report of another replica, or the question of an owner.
 func (x *calls) onLoad(from *registry.Member, f *frame) {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.procedure))
+	p, ok := x.procedureOf(f)
 	if !ok {
 		return
 	}

@@ -192,7 +192,7 @@ func (w *waitingRoom) enter(r *routing) {
 	if r.order != nil {
 		r.order.waiting.Add(1)
 	}
-	if held := w.lines[registry.RegistrationID(r.realm, registry.Exact, r.uri)]; held != nil {
+	if held := w.find(r.called()); held != nil {
 		held.touch() // its calls may have to move to a pattern first
 	}
 	l := w.lineFor(r)
@@ -254,17 +254,20 @@ func (x *calls) withWaiting(number uint64, f func(*place)) {
 // lineFor returns the line of the procedure that gets a call now.
 func (w *waitingRoom) lineFor(r *routing) *line {
 	key := registry.ProcedureKey{Realm: w.realm, Match: registry.Exact, URI: r.uri}
-	r.procedure, r.pattern = registry.RegistrationID(key.Realm, key.Match, key.URI), false
+	r.procedure, r.pattern = w.x.table.LikelyID(key), false
 	if p := w.x.resolve(r); p != nil {
 		key = p.Key
 	}
-	return w.line(r.procedure, key)
+	l := w.line(key)
+	r.procedure = l.id
+	return l
 }
 
-func (w *waitingRoom) line(id wamp.ID, key registry.ProcedureKey) *line {
-	l := w.lines[id]
+func (w *waitingRoom) line(key registry.ProcedureKey) *line {
+	l := w.find(key)
 	if l == nil {
 		key.URI = strings.Clone(key.URI)
+		id := w.x.table.Hold(key)
 		l = &line{room: w, id: id, key: key}
 		w.lines[id] = l
 		w.x.lines.byID.Set(id, l)
@@ -314,6 +317,7 @@ func (w *waitingRoom) advance() {
 			delete(w.lines, l.id)
 			w.x.lines.byID.Delete(l.id)
 			w.x.lines.n.Add(-1)
+			w.x.table.Release(l.id)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	declared := n.table.Declarations()
 	all := make(map[registry.ProcedureKey]*ProcedureLoad, len(declared))
 	for key := range declared {
-		load := &ProcedureLoad{ProcedureKey: key, ID: registry.RegistrationID(key.Realm, key.Match, key.URI)}
+		load := &ProcedureLoad{ProcedureKey: key, ID: n.table.IDOf(key)}
 		if p, ok := n.table.Find(key); ok {
 			for _, e := range p.Callees().Entries {
 				if e.Handle != nil {

@@ -41,6 +41,8 @@ type Config struct {
 	// CallHeld is called, if it is not nil, when a call begins to wait for a callee and no other call of
 	// its URI waits here. It must not block, nor call the node.
 	CallHeld func()
+	// AwaitDeclarations keeps the replica from joining the owners of procedures until SetDeclared is called.
+	AwaitDeclarations bool
 	// Fabric replaces the sockets of the operating system in the tests of this module.
 	Fabric fabric.Network
 
@@ -122,6 +124,7 @@ func Start(c Config) (*Node, error) {
 		ctx: ctx, stop: stop, m: control.New(self, t, c.Logger, randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
 	}
 	n.m.Now, n.calls.memory, n.calls.lines.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
+	n.starting.AwaitsDeclarations = c.AwaitDeclarations
 	if c.Network == nil {
 		n.calls.alone = true
 		n.step((*control.Machine).AllowReady)
@@ -269,7 +272,7 @@ func (n *Node) perform() control.Output {
 		}
 		n.callbacks.add(out.Callbacks...)
 		for _, k := range out.Revoked {
-			n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, k.Registration()) })
+			n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
 		}
 		for _, t := range out.SessionMessages {
 			n.callbacks.add(func() { n.host.Message(t.Realm, t.Session, t.Content) })
@@ -378,7 +381,10 @@ func (n *Node) GossipAddress() string {
 // SetDeclared replaces the declarations of WampProcedures. Existing callee lists follow the new
 // policies at once. No callee is removed.
 func (n *Node) SetDeclared(declared map[registry.ProcedureKey]registry.Declaration) {
-	n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+	n.step(func(m *control.Machine) {
+		m.SetDeclared(declared)
+		n.starting.AwaitsDeclarations = false
+	})
 }
 
 // Drain gives this replica's slots to others and makes them route elsewhere. It returns when that

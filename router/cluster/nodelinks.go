@@ -52,9 +52,13 @@ func (n *Node) onMessages(from *registry.Member, received [][]byte) error {
 }
 
 // frameLink sends frames on a link.
-type frameLink struct{ *link.Link }
+type frameLink struct {
+	*link.Link
+	table *registry.Table
+}
 
 func (l frameLink) send(f *frame) bool {
+	f.setNameFor(l.table, int(l.Version()))
 	return l.SendFrame(f.via, frameSize(f), func(dst []byte) ([]byte, error) { return appendFrame(dst, f), nil })
 }
 
@@ -69,7 +73,7 @@ func (n *Node) useLink(l *link.Link) *registry.Member {
 			}
 			n.active[l.To] = l
 			used = m.AddPeer(l.To, l.Replica).Member
-			var calls registry.Link = frameLink{l}
+			var calls registry.Link = frameLink{l, n.table}
 			used.Link.Store(&calls)
 			used.SupportsTickets.Store(l.Version() >= protocolTickets)
 			used.LastConfirmed.Store(0)

@@ -47,11 +47,11 @@ func (x *calls) lastSent() uint64 {
 func (x *calls) onRefused(from *registry.Member, f *frame) {
 	if c, ok := x.open.take(f.call); ok {
 		x.takeReturned(from, f, &c)
-	} else if p, ok := x.table.Procedures.Get(wamp.ID(f.procedure)); ok { // it is over, but its bar is not
+	} else if p, ok := x.procedureOf(f); ok { // it is over, but its bar is not
 		w := x.room(p.Key.Realm)
 		w.lock(f.via)
 		defer w.unlock()
-		w.line(p.ID, p.Key).recallFrom(from)
+		w.line(p.Key).recallFrom(from)
 	}
 }
 
@@ -237,7 +237,7 @@ func (x *calls) onRecall(from *registry.Member, f *frame) {
 	if to := x.table.Member(f.recallFor()); to != nil && to != x.self && sendTo(to, f) {
 		return
 	}
-	answer := frame{via: f.via, kind: frameRecalled, procedure: f.procedure, call: f.call, origin: from.Hash, stamp: f.stamp}
+	answer := frame{via: f.via, kind: frameRecalled, procedure: f.procedure, name: f.name, call: f.call, origin: from.Hash, stamp: f.stamp}
 	if from.Hash == f.origin {
 		answer.origin = x.self.Hash
 	}

@@ -455,6 +455,7 @@ func (l *simLink) send(f *frame) bool {
 	if s.sent != nil {
 		s.sent(l, f)
 	}
+	f.setNameFor(l.from.m.Table, linkProtocol)
 	b := appendFrame(nil, f)
 	l.deliver(&l.frames, nil, func() {
 		var f frame

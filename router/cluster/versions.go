@@ -8,7 +8,7 @@ const (
 	//
 	// Gossip compares the ranges of all members at once, and assumes that each uses its oldest
 	// version. So every release must support the oldest version of all releases that run beside it.
-	linkProtocol      = 5
+	linkProtocol      = 6
 	linkProtocolLeast = 3
 	// protocolMarks is the first version with frameMark.
 	protocolMarks = 4

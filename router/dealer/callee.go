@@ -114,7 +114,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 		details = cl.traceInvocation(&inv, d, details)
 	}
 	if err := send(cl.session, d.Via, wamp.Message{
-		Type: wamp.Invocation, Request: id, ID: d.Registration, Dict: details, Payload: payload,
+		Type: wamp.Invocation, Request: id, ID: reg.given, Dict: details, Payload: payload,
 	}); err != nil {
 		inv.span.End("refused")
 		inv.copy.release()
@@ -320,7 +320,10 @@ func (cl *Client) Leave() {
 	cl.mu.Lock()
 	suspect, why := cl.findSuspect()
 	lost, back := cl.abandon()
-	cl.gone, cl.registrations = true, nil
+	for id := range cl.registrations {
+		cl.dealer.ids.ReleaseProcedureID(id)
+	}
+	cl.gone, cl.registrations, cl.byGivenID = true, nil, nil
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)

@@ -36,6 +36,7 @@ type Realm interface {
 // Dealer is the dealer of one realm on this replica.
 type Dealer struct {
 	realm       Realm
+	ids         procedureIDs
 	name        string
 	meta        MetaProcedures
 	limits      Limits
@@ -53,7 +54,7 @@ type Dealer struct {
 // New returns the dealer of a realm. Meta answers the calls of procedures that begin with wamp.; it
 // may be nil.
 func New(name string, realm Realm, meta MetaProcedures, limits Limits) *Dealer {
-	return &Dealer{realm: realm, name: name, meta: meta, limits: limits}
+	return &Dealer{realm: realm, ids: idsOf(name, realm), name: name, meta: meta, limits: limits}
 }
 
 // counts are the totals of rare events, which all sessions of the realm share.
@@ -147,9 +148,10 @@ type Client struct {
 	last          wamp.ID   // of the invocations: 1, 2, 3 … (WAMP basic profile, "IDs")
 	invocations   ring.Ring[wamp.ID, invocation]
 	registrations map[wamp.ID]*registration
-	uris          *budget.URIs  // of the registrations; nil before the first
-	queuedCalls   int           // calls that wait for REGISTERED or for the concurrency of a registration
-	room          chan struct{} // closed when a queue has room again; nil while nothing waits
+	byGivenID     map[wamp.ID]*registration // those that are confirmed
+	uris          *budget.URIs              // of the registrations; nil before the first
+	queuedCalls   int                       // calls that wait for REGISTERED or for the concurrency of a registration
+	room          chan struct{}             // closed when a queue has room again; nil while nothing waits
 }
 
 // Forget drops all references to the last message.

@@ -109,12 +109,12 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 	}
 	now := &declaredFigures{byID: make(map[wamp.ID]*Figures, len(declared)), exact: map[string]*Figures{}}
 	for _, p := range declared {
-		id := cluster.RegistrationID(d.name, p.Match, p.URI)
+		id := d.ids.ProcedureID(p.Match, p.URI)
 		var f *Figures
 		if before != nil {
 			f = before.byID[id]
 		}
-		if f == nil {
+		if f == nil || f.Match != p.Match || f.URI != p.URI {
 			f, changed = &Figures{Match: p.Match, URI: p.URI, Since: time.Now()}, true
 		}
 		f.target.Store(int64(p.Target))

@@ -2,7 +2,6 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -27,7 +26,7 @@ func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
 
 // RecheckGrant is Recheck for one of Grants.
 func (cl *Client) RecheckGrant(r access.Request) {
-	cl.Recheck(cluster.RegistrationID(cl.dealer.name, r.Match, r.URI), r.Match, r.URI)
+	cl.Recheck(cl.dealer.ids.ProcedureID(r.Match, r.URI), r.Match, r.URI)
 }
 
 // Grants returns the registrations of the session. It may be called from any goroutine.

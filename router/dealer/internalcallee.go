@@ -10,8 +10,8 @@ import (
 func (cl *Client) RegisterInternal(match cluster.Match, uri string, invoke cluster.Policy, concurrency uint64) {
 	const request = 1
 	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency}
-	id := cluster.RegistrationID(cl.dealer.name, match, uri)
-	if err := cl.beginRegister(id, uri, &options); err != nil {
+	id, err := cl.beginRegister(uri, &options)
+	if err != nil {
 		cl.refuseRequest(wamp.Register, request, err)
 		return
 	}

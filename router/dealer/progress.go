@@ -229,6 +229,6 @@ func (cl *Client) invokeNext(id wamp.ID, inv *invocation, payload wamp.Payload, 
 	d := inv.copy.delivery
 	d.Flags = d.Flags&^cluster.Progress | flags&cluster.Progress
 	return send(cl.session, nil, wamp.Message{
-		Type: wamp.Invocation, Request: id, ID: d.Registration, Dict: cl.invocationDetails(&d, inv.copy.registration), Payload: payload,
+		Type: wamp.Invocation, Request: id, ID: inv.registration.given, Dict: cl.invocationDetails(&d, inv.copy.registration), Payload: payload,
 	})
 }

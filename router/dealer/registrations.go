@@ -18,7 +18,8 @@ import (
 // registration is a procedure that the session has registered or is registering. The cluster may
 // route calls to it shortly before it confirms the registration.
 type registration struct {
-	id             wamp.ID
+	id             wamp.ID // of this replica, held until the registration is removed
+	given          wamp.ID // the id that the client knows; 0 until confirmed
 	uri            string
 	match          wamp.Match
 	answer         atomic.Pointer[access.Answer]
@@ -80,8 +81,8 @@ func (cl *Client) Register(m *wamp.Message) {
 	reg := cluster.Registration{
 		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl,
 	}
-	id := cluster.RegistrationID(cl.dealer.name, reg.Match, reg.URI)
-	if err := cl.beginRegister(id, reg.URI, &options); err != nil {
+	id, err := cl.beginRegister(reg.URI, &options)
+	if err != nil {
 		refuse(wamp.ErrUnavailable, err.Error())
 		return
 	}
@@ -93,12 +94,19 @@ func (cl *Client) Register(m *wamp.Message) {
 	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.finishRegister(id, request, &reg, &options, err) })
 }
 
-// beginRegister adds a registration before the cluster can route calls to it. It returns an error
-// when the session may not have another one.
-func (cl *Client) beginRegister(id wamp.ID, uri string, options *registerOptions) error {
+// beginRegister adds a registration before the cluster can route calls to it, and returns its id. It returns an
+// error when the session may not have another one.
+func (cl *Client) beginRegister(uri string, options *registerOptions) (wamp.ID, error) {
+	id := cl.dealer.ids.HoldProcedureID(options.match, uri)
+	defer cl.dealer.ids.ReleaseProcedureID(id)
+	return id, cl.addRegistration(id, uri, options)
+}
+
+// addRegistration implements beginRegister.
+func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptions) error {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if cl.quiescing {
+	if cl.quiescing || cl.gone {
 		return errors.New("the router is stopping: register at another replica")
 	}
 	reg := cl.registrations[id]
@@ -119,7 +127,7 @@ func (cl *Client) beginRegister(id wamp.ID, uri string, options *registerOptions
 			}
 			return err
 		}
-		reg = &registration{id: id, uri: uri, match: options.match}
+		reg = &registration{id: cl.dealer.ids.HoldProcedureID(options.match, uri), uri: uri, match: options.match}
 		cl.applyOptions(id, reg, options)
 		cl.registrations[id] = reg
 	}
@@ -159,8 +167,9 @@ func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err 
 		cl.refuseRequest(wamp.Register, request, err)
 	} else {
 		reg.confirmed = true
+		cl.giveID(reg)
 		cl.applyOptions(id, reg, options)
-		_ = send(cl.session, nil, wamp.Message{Type: wamp.Registered, Request: request, ID: id})
+		_ = send(cl.session, nil, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
 	}
 	failed := cl.dispatch(reg)
 	var back []*queuedCall
@@ -181,6 +190,8 @@ func (cl *Client) remove(id wamp.ID) []*queuedCall {
 		return nil
 	}
 	delete(cl.registrations, id)
+	delete(cl.byGivenID, reg.given)
+	cl.dealer.ids.ReleaseProcedureID(id)
 	reg.removed = true
 	cl.dealer.finishing.add(id, reg.open)
 	cl.uris.Give(reg.uri)
@@ -189,7 +200,12 @@ func (cl *Client) remove(id wamp.ID) []*queuedCall {
 
 // Unregister handles UNREGISTER.
 func (cl *Client) Unregister(m *wamp.Message) {
-	id, request := m.ID, m.Request
+	request := m.Request
+	id, ok := cl.findGiven(m.ID)
+	if !ok {
+		cl.session.Refuse(wamp.Unregister, request, wamp.ErrNoSuchRegistration, fmt.Sprintf("this session has no registration %d", m.ID))
+		return
+	}
 	if realm, ok := cl.dealer.realm.(waitingRealm); ok && cl.callsOpen.Load() > 0 {
 		realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.order, id)
 	}

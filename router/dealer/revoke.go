@@ -31,10 +31,11 @@ func (cl *Client) revoked(registration wamp.ID, reason string) {
 		cl.mu.Unlock()
 		return
 	}
+	reg := cl.registrations[registration]
 	back := cl.remove(registration)
-	if cl.session.Has(session.CalleeRevocation) {
+	if reg != nil && cl.session.Has(session.CalleeRevocation) {
 		w := wamp.StartDict(cl.session.Format(), nil)
-		w.Uint("registration", uint64(registration))
+		w.Uint("registration", uint64(reg.given))
 		if reason != "" {
 			w.Str("reason", reason)
 		}

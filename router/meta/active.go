@@ -40,10 +40,10 @@ func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activ
 }
 
 // registrationOrURI returns the registration that the first argument names by its id or its URI, and that name.
-func (a *arguments) registrationOrURI() (wamp.ID, string, error) {
+func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 	if _, isURI, _ := a.str(0, "registration", false); !isURI {
 		id, err := a.id(0, "registration", true)
-		return id, strconv.FormatUint(uint64(id), 10), err
+		return m.findRegistration(a, id), strconv.FormatUint(uint64(id), 10), err
 	}
 	name, _, err := a.str(named, "match", false)
 	if err != nil {
@@ -54,12 +54,12 @@ func (a *arguments) registrationOrURI() (wamp.ID, string, error) {
 		return 0, "", a.invalid("match", "must be exact, prefix or wildcard")
 	}
 	uri, err := a.uri("registration", match)
-	return cluster.RegistrationID(a.caller.Realm, match, uri), uri, err
+	return m.procedureID(a.caller.Realm, match, uri), uri, err
 }
 
 // activation returns the procedure in the first argument and its active callee.
 func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
-	id, name, err := a.registrationOrURI()
+	id, name, err := m.registrationOrURI(a)
 	if err != nil {
 		return p, active, err
 	}
@@ -78,7 +78,7 @@ func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control
 
 func (m *Meta) getActive(a *arguments) (result, error) {
 	p, active, err := m.activation(a)
-	return single(activeDetails(p.Registration, p.URI, p.Match, &active)), err
+	return single(activeDetails(m.registrationID(a.caller.ID, &p), p.URI, p.Match, &active)), err
 }
 
 // Start begins a call of a procedure that waits for other calls to end, and reports false for all others. The

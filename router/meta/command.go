@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,12 +19,18 @@ type command struct {
 	Do      string
 	Reason  string
 	Message string
-	ID      wamp.ID // of the registration or subscription
+	// With Named, Match and URI name the registration or subscription. Replicas of link protocol 5 have only ID,
+	// the hash of that name.
+	Named bool
+	Match wamp.Match
+	URI   string
+	ID    wamp.ID
 }
 
 func (o *command) encode() []byte {
 	return wamp.MustDict(wamp.CBOR, map[string]any{
 		"do": o.Do, "reason": o.Reason, "message": o.Message, "id": uint64(o.ID),
+		"named": o.Named, "match": uint64(o.Match), "uri": o.URI,
 	}).Raw
 }
 
@@ -34,6 +41,10 @@ func decodeCommand(message []byte) (o command) {
 	o.Message, _ = d.Str("message")
 	id, _ := d.Uint("id")
 	o.ID = wamp.ID(id)
+	match, _ := d.Uint("match")
+	o.Match = wamp.Match(match)
+	o.URI, _ = d.Str("uri")
+	o.Named, _ = d.Bool("named")
 	return o
 }
 
@@ -58,8 +69,15 @@ func (m *Meta) Message(id wamp.ID, message []byte) {
 	case doMove:
 		m.move(id)
 	case doRevoke:
+		if o.Named {
+			o.ID = m.procedureID(s.Realm, o.Match, o.URI)
+		}
 		callee.Revoke(o.ID, o.Reason)
 	case doUnsubscribe:
-		subscriber.Revoke(o.ID, o.Reason)
+		for _, g := range subscriber.Grants() {
+			if o.Named && g.Match == o.Match && g.URI == o.URI || !o.Named && cluster.SubscriptionID(s.Realm, g.Match, g.URI) == o.ID {
+				subscriber.Revoke(subscriber.GivenID(g.Match, g.URI), o.Reason)
+			}
+		}
 	}
 }

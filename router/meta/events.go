@@ -42,6 +42,9 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 	if e.Kind == cluster.SessionJoined { // it may have subscribed before this event came
 		own = []wamp.ID{e.Info.Session}
 	}
+	if e.ID != 0 {
+		own = m.publishWithGivenIDs(topic, e)
+	}
 	m.broker.PublishLocal(topic, wamp.MustPayload(wamp.MessagePack, args, nil), own...)
 }
 

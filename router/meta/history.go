@@ -19,13 +19,12 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	var match wamp.Match
-	var uri string
-	if s, ok := m.realm.Subscription(id); ok {
-		match, uri = s.Match, s.Topic
-	} else if match, uri, ok = m.broker.HistoryTopic(id); !ok {
+	s, ok := m.findSubscription(a, id)
+	if !ok {
 		return result{}, noSuchSubscription(id)
 	}
+	match := s.Match
+	uri := s.Topic
 	decision, answer := a.caller.Decide(access.Request{Action: auth.Subscribe, Match: match, URI: uri}, wamp.Dict{})
 	if !decision.Allows(auth.Subscribe) {
 		errorURI, text := a.caller.Denial(auth.Subscribe, uri)

@@ -41,7 +41,7 @@ func (m *Meta) registrationList(a *arguments) (result, error) {
 	list := newByMatch()
 	for p := range m.realm.Procedures {
 		if callee == 0 || slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) {
-			list.add(p.Match, p.Registration)
+			list.add(p.Match, m.registrationID(a.caller.ID, &p))
 		}
 	}
 	return single(list.sorted()), nil
@@ -57,7 +57,7 @@ func (m *Meta) registrationLookup(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if p, ok := m.realm.Procedure(match, uri); ok {
-		return single(p.Registration), nil
+		return single(m.registrationID(a.caller.ID, &p)), nil
 	}
 	return single(nil), nil
 }
@@ -68,7 +68,7 @@ func (m *Meta) registrationMatch(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if p, ok := m.realm.BestMatch(uri); ok {
-		return single(p.Registration), nil
+		return single(m.registrationID(a.caller.ID, &p)), nil
 	}
 	return single(nil), nil
 }
@@ -79,7 +79,7 @@ func (m *Meta) registration(a *arguments) (cluster.ProcedureInfo, error) {
 	if err != nil {
 		return cluster.ProcedureInfo{}, err
 	}
-	p, ok := m.realm.Registration(id)
+	p, ok := m.realm.Registration(m.findRegistration(a, id))
 	if !ok {
 		return p, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no registration %d", id)}
 	}
@@ -88,7 +88,7 @@ func (m *Meta) registration(a *arguments) (cluster.ProcedureInfo, error) {
 
 func (m *Meta) registrationGet(a *arguments) (result, error) {
 	p, err := m.registration(a)
-	return single(registrationDetails(p.Registration, p.Created, p.URI, p.Match, p.Invoke)), err
+	return single(registrationDetails(m.registrationID(a.caller.ID, &p), p.Created, p.URI, p.Match, p.Invoke)), err
 }
 
 func (m *Meta) listCallees(a *arguments) (result, error) {
@@ -128,7 +128,11 @@ func (m *Meta) removeCallee(a *arguments) (result, error) {
 }
 
 func (m *Meta) remove(registration, callee wamp.ID, reason string) bool {
-	o := command{Do: doRevoke, ID: registration, Reason: reason}
+	p, ok := m.realm.Registration(registration)
+	if !ok {
+		return false
+	}
+	o := command{Do: doRevoke, Named: true, Match: p.Match, URI: p.URI, ID: p.Hash(), Reason: reason}
 	return m.realm.SendToSession(callee, o.encode())
 }
 

@@ -21,7 +21,7 @@ func (m *Meta) subscriptionList(a *arguments) (result, error) {
 	list := newByMatch()
 	for s := range m.realm.Subscriptions {
 		if subscriber == 0 || slices.Contains(s.Sessions, subscriber) {
-			list.add(s.Match, s.ID)
+			list.add(s.Match, m.subscriptionID(a.caller.ID, &s))
 		}
 	}
 	return single(list.sorted()), nil
@@ -39,7 +39,7 @@ func (m *Meta) subscriptionLookup(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if s, ok := m.realm.SubscriptionOf(match, uri); ok {
-		return single(s.ID), nil
+		return single(m.subscriptionID(a.caller.ID, &s)), nil
 	}
 	if id, ok := m.broker.HistoryID(match, uri); ok {
 		return single(id), nil
@@ -53,6 +53,11 @@ func (m *Meta) subscriptionMatch(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if ids := m.realm.MatchSubscriptions(uri); len(ids) > 0 {
+		for i, id := range ids {
+			if s, ok := m.realm.Subscription(id); ok {
+				ids[i] = m.subscriptionID(a.caller.ID, &s)
+			}
+		}
 		return single(ids), nil
 	}
 	return single(nil), nil
@@ -64,8 +69,8 @@ func (m *Meta) subscription(a *arguments) (cluster.SubscriptionInfo, error) {
 	if err != nil {
 		return cluster.SubscriptionInfo{}, err
 	}
-	s, ok := m.realm.Subscription(id)
-	if !ok {
+	s, ok := m.findSubscription(a, id)
+	if !ok || len(s.Sessions) == 0 {
 		return s, noSuchSubscription(id)
 	}
 	return s, nil
@@ -77,7 +82,7 @@ func noSuchSubscription(id wamp.ID) error {
 
 func (m *Meta) subscriptionGet(a *arguments) (result, error) {
 	s, err := m.subscription(a)
-	return single(subscriptionDetails(s.ID, s.Created, s.Topic, s.Match)), err
+	return single(subscriptionDetails(m.subscriptionID(a.caller.ID, &s), s.Created, s.Topic, s.Match)), err
 }
 
 func (m *Meta) listSubscribers(a *arguments) (result, error) {
@@ -105,7 +110,7 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	o := command{Do: doUnsubscribe, ID: s.ID, Reason: reason}
+	o := command{Do: doUnsubscribe, Named: true, Match: s.Match, URI: s.Topic, ID: cluster.SubscriptionID(a.caller.Realm, s.Match, s.Topic), Reason: reason}
 	if !slices.Contains(s.Sessions, subscriber) || !m.evictStream(subscriber) && !m.realm.SendToSession(subscriber, o.encode()) {
 		return result{}, &cluster.Error{URI: m.notAMember(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}

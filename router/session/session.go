@@ -124,6 +124,8 @@ type Session struct {
 	ID       wamp.ID
 	Realm    string
 	Identity auth.Identity
+	// OwnIDs reports that the session gets registration and subscription ids that no other session has.
+	OwnIDs bool
 	// Access is the current rules of the realm. It is replaced when they are reloaded.
 	Access *atomic.Pointer[auth.Realm]
 	// Authorize replaces Config.Authorizers when it is set. It may take some seconds.

@@ -31,7 +31,7 @@ type pendingAsk struct {
 // Register asks the owner of the procedure's slot for a place in the callee list. done is called
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
-	id := registry.RegistrationID(k.Realm, k.Match, k.URI)
+	id := m.Table.IDOf(k.Procedure())
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
 		return
 	}
@@ -272,7 +272,6 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		}
 		return
 	}
-	id := registry.RegistrationID(a.key.Realm, a.key.Match, a.key.URI)
 	switch {
 	case g.NotOwner:
 		m.queueAsk(a, m.Now.Add(AskRetry))
@@ -281,32 +280,27 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		m.endAsk(a)
 		m.failAsk(a, &registry.Error{URI: g.Error, Message: g.Text})
 		return
-	case m.Table.Slots[registry.SlotOf(id)].Promised.Load() != g.Epoch && !m.Table.Flaw.Is(registry.FlawNoFence):
+	case a.slot.Promised.Load() != g.Epoch && !m.Table.Flaw.Is(registry.FlawNoFence):
 		m.queueAsk(a, time.Time{})
 		return
 	}
 	m.endAsk(a)
-	switch {
-	case a.closed:
+	if a.closed {
 		m.declinePlace(from, a.key)
-		return
-	case !m.InsertOwn(registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags}, a.callee):
-		m.declinePlace(from, a.key)
-		m.failAsk(a, &registry.Error{URI: wamp.ErrInvalidArgument, Message: fmt.Sprintf(
-			"%q has the same registration id as another procedure; choose another URI", a.key.URI)})
 		return
 	}
+	m.InsertOwn(registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()}, a.callee)
 	if from == m.Self {
-		m.settleGrant(id, m.Self.ID, a.key)
+		m.settleGrant(m.Self.ID, a.key)
 	}
-	m.ConfirmRegistration(a.key, registrationAnswer(id, a.done))
+	m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
 	m.startFollowers(a)
 }
 
 // declinePlace informs an owner that a granted place will not be used.
 func (m *Machine) declinePlace(to *registry.Member, k registry.RecordKey) {
 	if to == m.Self {
-		m.settleGrant(registry.RegistrationID(k.Realm, k.Match, k.URI), m.Self.ID, k)
+		m.settleGrant(m.Self.ID, k)
 	} else if p := m.ownerPeer(to); p != nil {
 		m.Send(p, &decline{Key: k})
 	}

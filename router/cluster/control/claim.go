@@ -22,7 +22,7 @@ type pendingClaim struct {
 	missing map[member.ID]bool // members whose answer is missing
 	// versions are the versions of the members' lists that the claimant needs before it acts.
 	versions map[member.ID]uint64
-	turns    map[wamp.ID]registry.Turn
+	turns    map[procedureRef]registry.Turn
 }
 
 // pendingSeal is a seal whose answer waits for a fence.
@@ -106,7 +106,7 @@ func (m *Machine) startClaim() {
 	m.lastClaim++
 	c := &pendingClaim{
 		number: m.lastClaim, slots: slots, missing: map[member.ID]bool{},
-		versions: map[member.ID]uint64{}, turns: map[wamp.ID]registry.Turn{},
+		versions: map[member.ID]uint64{}, turns: map[procedureRef]registry.Turn{},
 	}
 	m.claiming = c
 	for _, p := range m.Peers {
@@ -191,7 +191,7 @@ func (m *Machine) promiseSelf(c *pendingClaim) {
 	m.collectTurns(&c.slots, c.addTurn)
 }
 
-func (c *pendingClaim) addTurn(id wamp.ID, t registry.Turn) {
+func (c *pendingClaim) addTurn(id procedureRef, t registry.Turn) {
 	if t.After(c.turns[id]) {
 		c.turns[id] = t
 	}
@@ -199,7 +199,7 @@ func (c *pendingClaim) addTurn(id wamp.ID, t registry.Turn) {
 
 // collectTurns calls add with the last turn known here for each procedure in the slots. It acquires
 // each RotationMu, so that it sees the turns that passed before the promised epoch was raised.
-func (m *Machine) collectTurns(slots *registry.SlotSet, add func(wamp.ID, registry.Turn)) {
+func (m *Machine) collectTurns(slots *registry.SlotSet, add func(procedureRef, registry.Turn)) {
 	m.Table.InSlots(slots, func(p *registry.Procedure) {
 		var last registry.Turn
 		p.RotationMu.Lock()
@@ -208,20 +208,20 @@ func (m *Machine) collectTurns(slots *registry.SlotSet, add func(wamp.ID, regist
 		}
 		p.RotationMu.Unlock()
 		if last != (registry.Turn{}) {
-			add(p.ID, last)
+			add(procedureRef{name: p.Key}, last)
 		}
 	})
 	for id, r := range m.savedRotations {
-		if slots.Has(registry.SlotOf(id)) {
+		if slots.Has(id.slot()) {
 			add(id, r.Last())
 		}
 	}
 }
 
-func (m *Machine) turnRecords(slots *registry.SlotSet) []turnRecord {
+func (m *Machine) turnRecords(to *Peer, slots *registry.SlotSet) []turnRecord {
 	var turns []turnRecord
-	m.collectTurns(slots, func(id wamp.ID, t registry.Turn) {
-		turns = append(turns, turnRecord{Procedure: id, Epoch: t.Epoch, Seq: t.Seq, Stamp: t.Stamp})
+	m.collectTurns(slots, func(id procedureRef, t registry.Turn) {
+		turns = append(turns, turnRecord{Procedure: id.to(to), Epoch: t.Epoch, Seq: t.Seq, Stamp: t.Stamp})
 	})
 	return turns
 }
@@ -238,14 +238,17 @@ func (m *Machine) becomeOwner(c *pendingClaim) {
 	})
 	m.dropGrants(func(id wamp.ID, _ *pendingGrant) bool { return c.slots.Has(registry.SlotOf(id)) })
 	for id, t := range c.turns {
-		if !c.slots.Has(registry.SlotOf(id)) {
+		if !c.slots.Has(id.slot()) {
 			continue
 		}
 		m.maxStamp = max(m.maxStamp, t.Stamp)
-		p, ok := m.Table.Procedures.Get(id)
+		p, ok := m.findProcedure(id)
 		if !ok {
 			m.saveTurn(id, t)
 			continue
+		}
+		if c.turns[procedureRef{name: p.Key}].After(t) || c.turns[procedureRef{hash: p.ID}].After(t) {
+			continue // members of different protocols have each reported a turn
 		}
 		if m.Table.Flaw.Is(registry.FlawRotationReset) {
 			t.Stamp = 0
@@ -280,7 +283,7 @@ func (m *Machine) onSeal(p *Peer, s *seal) {
 			m.claiming.slots.Remove(id) // this member must not start to deal after it has answered
 		}
 	})
-	reply := &sealed{Claim: s.Claim, Turns: m.turnRecords(&s.Slots)}
+	reply := &sealed{Claim: s.Claim, Turns: m.turnRecords(p, &s.Slots)}
 	m.startFence(&pendingSeal{to: p.ID, slots: s.Slots, reply: reply})
 }
 
@@ -349,7 +352,7 @@ func (m *Machine) onClaim(p *Peer, c *claim) {
 		}
 		m.promiseTo(p, slot, c.Epoch)
 	})
-	reply.Turns = m.turnRecords(&c.Slots)
+	reply.Turns = m.turnRecords(p, &c.Slots)
 	m.FlushOwn()
 	reply.Version = m.Own.Version
 	m.Send(p, reply)

@@ -16,7 +16,7 @@ import (
 //
 //	change:  from, to, number of records, records, number of keys, keys
 //	list:    version, number of records, records
-//	record:  key, stamp, invoke, flags, detail; that of a callee is empty, or EjectedUntil and the standing
+//	record:  key, stamp, invoke, flags, public id if invoke has hasPublicID, detail; that of a callee is empty, or EjectedUntil and the standing
 //	key:     kind and match in one octet, session, realm, URI
 //	realm:   0 if it is that of the previous key, else its length plus one, and the string
 
@@ -25,6 +25,9 @@ const (
 	minKeySize    = 4
 	minRecordSize = minKeySize + 4
 )
+
+// hasPublicID is a bit in the octet of the policy.
+const hasPublicID = 0x80
 
 var errMalformedList = errors.New("list is cut short or has values that do not exist")
 
@@ -58,7 +61,12 @@ func (w *recordWriter) records(b []byte, entries []registry.Record) []byte {
 		e := &entries[i]
 		b = w.key(b, &e.Key)
 		b = binary.AppendUvarint(b, e.Stamp)
-		b = append(b, byte(e.Invoke), byte(e.Flags))
+		if e.PublicID == 0 {
+			b = append(b, byte(e.Invoke), byte(e.Flags))
+		} else {
+			b = append(b, byte(e.Invoke)|hasPublicID, byte(e.Flags))
+			b = binary.AppendUvarint(b, uint64(e.PublicID))
+		}
 		detail := string(e.Detail)
 		if e.EjectedUntil != 0 || detail != "" && e.Key.Kind == registry.RegistrationRecord {
 			detail = string(binary.AppendUvarint(nil, uint64(e.EjectedUntil))) + detail
@@ -163,6 +171,10 @@ func (r *recordReader) records() []registry.Record {
 		r.key(&e.Key)
 		e.Stamp = r.number()
 		e.Invoke, e.Flags = registry.Policy(r.octet()), registry.RegistrationFlags(r.octet())
+		if e.Invoke&hasPublicID != 0 {
+			e.Invoke &^= hasPublicID
+			e.PublicID = wamp.ID(r.number())
+		}
 		detail := r.text(r.number())
 		if e.Key.Kind == registry.RegistrationRecord {
 			until, n := binary.Uvarint([]byte(detail))

@@ -49,9 +49,10 @@ type memberSummary struct {
 
 // watch is the state of one procedure.
 type watch struct {
-	id    wamp.ID
-	key   registry.ProcedureKey
-	seats map[uint64]*seat // by stamp
+	id       wamp.ID // held while the watch exists
+	publicID wamp.ID // the last one that the procedure had
+	key      registry.ProcedureKey
+	seats    map[uint64]*seat // by stamp
 	observed
 }
 
@@ -59,6 +60,7 @@ type watch struct {
 type seat struct {
 	instance, authID string
 	identity         uint64
+	principal        string
 	nameTaken        bool // another principal had the preferred name first; it stays set when that one fails
 	healthySince     time.Time
 	closedAt         time.Time // when the session of a callee that is away ended
@@ -89,7 +91,7 @@ func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
 		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) {
 			return nil
 		}
-		w = &watch{id: p.ID, key: p.Key}
+		w = &watch{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
 		w.start(m.Table, p.Callees())
 		m.failover.watches[p.ID] = w
 	}
@@ -165,6 +167,7 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 	v := registry.NoCallees
 	if p, ok := m.Table.Procedures.Get(w.id); ok {
 		v = p.Callees()
+		w.publicID = p.PublicID()
 		declared := m.declaredFailover(p.Key) != nil
 		for i := range v.Entries {
 			if e := &v.Entries[i]; e.Handle != nil && (declared || v.Held || w.seats[e.Stamp] != nil) {
@@ -183,6 +186,7 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
 	if plain && !v.Guarded && !m.declaresActive(w.key) {
 		delete(m.failover.watches, w.id)
+		m.Table.Release(w.id)
 	}
 }
 
@@ -199,6 +203,7 @@ func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *ca
 	if s == nil {
 		s = &seat{}
 		s.instance, s.authID, s.identity = m.Table.InstanceOf(e.Session)
+		s.principal = m.Table.PrincipalOf(e.Session)
 		if w.seats == nil {
 			w.seats = map[uint64]*seat{}
 		}

@@ -23,6 +23,7 @@ type pendingGrant struct {
 	key       registry.RecordKey
 	stamp     uint64
 	invoke    registry.Policy
+	publicID  wamp.ID
 }
 
 // policyMismatch returns the error for a registration with another policy than the existing one.
@@ -43,7 +44,7 @@ func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, false) }
 // decideAsk implements onAsk. sure means that the list is as new as the ask, so that a callee that
 // has left causes no refusal.
 func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
-	id := registry.RegistrationID(a.Key.Realm, a.Key.Match, a.Key.URI)
+	id := m.Table.IDOf(a.Key.Procedure())
 	slot := &m.Table.Slots[registry.SlotOf(id)]
 	epoch := m.Table.ActingEpoch(slot, m.Now)
 	if epoch == 0 || m.Merging() {
@@ -54,10 +55,10 @@ func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
 		m.answerAsk(from, &grant{Ask: a.Ask, NotOwner: true})
 		return
 	}
-	if p, ok := m.Table.Procedures.Get(id); ok {
+	if p, ok := m.Table.Find(a.Key.Procedure()); ok {
 		m.removeDropped(p)
 	}
-	g := m.decideGrant(from, id, a)
+	g := m.decideGrant(from, a)
 	if g.Error != "" && !sure && m.mayHaveEnded(id, from) {
 		m.Refresh(func() { m.decideAsk(from, a, true) })
 		return
@@ -76,29 +77,25 @@ func (m *Machine) answerAsk(from *Peer, g *grant) {
 
 // decideGrant applies the rules of shared registrations. Only the owner does this, so they hold for
 // the whole cluster.
-func (m *Machine) decideGrant(from *Peer, id wamp.ID, a *ask) *grant {
+func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	to := m.Self
 	if from != nil {
 		to = from.Member
 	}
 	key := a.Key.Procedure()
-	if other, ok := m.Table.Procedures.Get(id); ok && other.Key != key {
-		return &grant{Error: wamp.ErrInvalidArgument, Text: fmt.Sprintf(
-			"%q has the same registration id as %q; choose another URI", key.URI, other.Key.URI)}
-	}
 	v := registry.NoCallees
-	if p, ok := m.Table.Procedures.Get(id); ok {
+	if p, ok := m.Table.Find(key); ok {
 		v = p.Callees()
 	}
-	given := m.pendingGrants[id]
+	given := m.pendingGrants[key]
 	for _, e := range v.Entries {
 		if e.Member == to && e.Session == a.Key.Session {
-			return &grant{Stamp: e.Stamp, Invoke: e.Invoke}
+			return granted(e.Stamp, e.Invoke, e.PublicID)
 		}
 	}
 	for _, g := range given {
 		if g.to == to.ID && g.key == a.Key {
-			return &grant{Stamp: g.stamp, Invoke: g.invoke}
+			return granted(g.stamp, g.invoke, g.publicID)
 		}
 	}
 
@@ -135,26 +132,27 @@ func (m *Machine) decideGrant(from *Peer, id wamp.ID, a *ask) *grant {
 		return &grant{Error: refused.URI, Text: refused.Message}
 	}
 	m.maxStamp = stamp
-	place := pendingGrant{to: to.ID, key: a.Key, stamp: stamp, invoke: invoke}
+	place := pendingGrant{to: to.ID, key: a.Key, stamp: stamp, invoke: invoke, publicID: m.choosePublicID(v, given)}
 	if from != nil {
 		place.linkCount = from.linkCount
 	}
-	m.pendingGrants[id] = append(given, place)
-	return &grant{Stamp: stamp, Invoke: invoke}
+	m.pendingGrants[key] = append(given, place)
+	return granted(stamp, invoke, place.publicID)
 }
 
 // settleGrant removes a pending grant whose record is in the list or will never arrive.
-func (m *Machine) settleGrant(id wamp.ID, to member.ID, k registry.RecordKey) {
-	rest := slices.DeleteFunc(m.pendingGrants[id], func(g pendingGrant) bool { return g.to == to && g.key == k })
+func (m *Machine) settleGrant(to member.ID, k registry.RecordKey) {
+	key := k.Procedure()
+	rest := slices.DeleteFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == to && g.key == k })
 	if len(rest) == 0 {
-		delete(m.pendingGrants, id)
+		delete(m.pendingGrants, key)
 	} else {
-		m.pendingGrants[id] = rest
+		m.pendingGrants[key] = rest
 	}
 }
 
 func (m *Machine) onDecline(p *Peer, g *decline) {
-	m.settleGrant(registry.RegistrationID(g.Key.Realm, g.Key.Match, g.Key.URI), p.ID, g.Key)
+	m.settleGrant(p.ID, g.Key)
 }
 
 // dropAsksFrom removes the asks and grants of a member that is gone.
@@ -167,12 +165,12 @@ func (m *Machine) dropAsksFrom(p *Peer) {
 // list, or cannot arrive any more: the member is gone, its links broke before the list was copied
 // again, or every member has promised to refuse the epoch.
 func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
-	for id, given := range m.pendingGrants {
-		rest := slices.DeleteFunc(given, func(g pendingGrant) bool { return which(id, &g) })
+	for key, given := range m.pendingGrants {
+		rest := slices.DeleteFunc(given, func(g pendingGrant) bool { return which(key.Hash(), &g) })
 		if len(rest) == 0 {
-			delete(m.pendingGrants, id)
+			delete(m.pendingGrants, key)
 		} else {
-			m.pendingGrants[id] = rest
+			m.pendingGrants[key] = rest
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -21,6 +22,7 @@ type ownList struct {
 	// registrationOf).
 	records  map[registry.RecordKey]registry.Record
 	sessions map[wamp.ID]*sessionKeys
+	table    *registry.Table // has the ids of the registrations
 
 	// Flushed is the version that was sent last. add and remove are the changes since then.
 	Flushed uint64
@@ -35,8 +37,8 @@ type sessionKeys struct {
 	others        map[registry.RecordKey]struct{}
 }
 
-func newOwnList() ownList {
-	return ownList{records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
+func newOwnList(t *registry.Table) ownList {
+	return ownList{table: t, records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
 }
 
 func (l *ownList) insert(e registry.Record) {
@@ -52,7 +54,7 @@ func (l *ownList) insert(e registry.Record) {
 		if of.registrations == nil {
 			of.registrations = map[wamp.ID]struct{}{}
 		}
-		of.registrations[e.Key.Registration()] = struct{}{}
+		of.registrations[l.table.IDOf(e.Key.Procedure())] = struct{}{}
 		return
 	case registry.SessionRecord:
 	default:
@@ -64,13 +66,14 @@ func (l *ownList) insert(e registry.Record) {
 	l.records[e.Key] = e
 }
 
+// drop removes a record. A registration must still be in the table.
 func (l *ownList) drop(k registry.RecordKey) {
 	l.Version++
 	l.remove = append(l.remove, k)
 	of := l.sessions[k.Session]
 	switch k.Kind {
 	case registry.RegistrationRecord:
-		delete(of.registrations, k.Registration())
+		delete(of.registrations, l.table.IDOf(k.Procedure()))
 	case registry.SessionRecord:
 		delete(l.records, k)
 		return
@@ -164,24 +167,25 @@ func (m *Machine) FlushOwn() {
 	}
 	l.Flushed, l.add, l.remove = l.Version, nil, nil
 	d.encode() // once for all receivers
-	previous := d.forPreviousRelease()
+	withoutIDs := sync.OnceValue(d.withoutPublicIDs)
+	withoutEjections := sync.OnceValue(func() *RecordsChange { return withoutIDs().forPreviousRelease() })
 	for _, p := range m.Peers {
 		switch {
 		case !p.greeted:
-		case p.supportsEjections():
+		case p.supportsNames():
 			m.sendAfterTransfer(p, d)
+		case p.supportsEjections():
+			m.sendAfterTransfer(p, withoutIDs())
 		default:
-			m.sendAfterTransfer(p, previous)
+			m.sendAfterTransfer(p, withoutEjections())
 		}
 	}
 }
 
 // InsertOwn adds a record to the own list. It is visible here at once, and elsewhere after the next
-// flush. It reports false if the registration id belongs to another procedure.
+// flush. It always reports true.
 func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
-	if !m.addRecord(m.Self, &e, c) {
-		return false
-	}
+	m.addRecord(m.Self, &e, c)
 	m.Own.insert(e)
 	return true
 }
@@ -189,8 +193,8 @@ func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
 // RemoveOwn removes a record from the own list, if it is there.
 func (m *Machine) RemoveOwn(k registry.RecordKey) {
 	if e, ok := m.OwnRecord(k); ok {
-		m.removeRecord(m.Self, &e, false)
 		m.Own.drop(k)
+		m.removeRecord(m.Self, &e, false)
 	}
 }
 
@@ -209,7 +213,7 @@ func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, most int) int {
 	for _, k := range removed {
 		m.removeCopy(p, k, false)
 		if k.Kind == registry.RegistrationRecord {
-			m.settleGrant(k.Registration(), p.ID, k)
+			m.settleGrant(p.ID, k)
 		}
 	}
 	added := d.Add[:min(most-len(removed), len(d.Add))]
@@ -291,11 +295,9 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 		}
 		m.removeCopiedRecord(p, &old, false)
 	}
-	if !m.addRecord(p.Member, &e, nil) {
-		return
-	}
+	m.addRecord(p.Member, &e, nil)
 	if e.Key.Kind == registry.RegistrationRecord {
-		m.settleGrant(e.Key.Registration(), p.ID, e.Key)
+		m.settleGrant(p.ID, e.Key)
 	} else {
 		p.records[e.Key] = e
 	}

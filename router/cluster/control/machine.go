@@ -6,7 +6,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -87,8 +86,8 @@ type Machine struct {
 	// followers is the number of requests that wait for an ask of the same session for the same
 	// procedure.
 	followers     int
-	queuedAsks    []queuedAsk                // asks for slots that this member is claiming
-	pendingGrants map[wamp.ID][]pendingGrant // granted places whose record has not arrived yet
+	queuedAsks    []queuedAsk                              // asks for slots that this member is claiming
+	pendingGrants map[registry.ProcedureKey][]pendingGrant // granted places whose record has not arrived yet
 
 	confirmations  []confirmation  // by version
 	started        time.Time       // the time of the first step
@@ -99,7 +98,7 @@ type Machine struct {
 	rivals         rivals          // by procedure
 	failover       failoverState
 	// savedRotations are the rotations of procedures without callees.
-	savedRotations     map[wamp.ID]savedRotation
+	savedRotations     map[procedureRef]savedRotation
 	nextRotationExpiry time.Time
 	lastProbe          uint64
 	// unrefreshed are the callbacks that wait for the next refresh.
@@ -147,16 +146,16 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 	self.Up.Store(true)
 	return &Machine{
 		Self: self, Table: t, logger: logger, random: random,
-		Own:            newOwnList(),
+		Own:            newOwnList(t),
 		pendingSeals:   map[uint64]*pendingSeal{},
 		fenceCallbacks: map[uint64]func(){},
 		asks:           map[uint64]*pendingAsk{},
 		askOf:          map[registry.RecordKey]*pendingAsk{},
-		pendingGrants:  map[wamp.ID][]pendingGrant{},
+		pendingGrants:  map[registry.ProcedureKey][]pendingGrant{},
 		KeptRealms:     map[string]bool{},
 
 		failover:       newFailoverState(),
-		savedRotations: map[wamp.ID]savedRotation{},
+		savedRotations: map[procedureRef]savedRotation{},
 		MaxStepSize:    256, MaxScan: 8192,
 	}
 }

@@ -115,7 +115,7 @@ type sealed struct {
 // turnRecord is the last known turn of a procedure.
 type turnRecord struct {
 	_         struct{} `cbor:",toarray"`
-	Procedure wamp.ID
+	Procedure procedureRef
 	Epoch     uint64
 	Seq       uint64
 	Stamp     uint64
@@ -172,7 +172,7 @@ type grant struct {
 	Stamp    uint64
 	Invoke   registry.Policy
 	Error    string
-	Text     string
+	Text     string // of an error; see granted
 }
 
 // decline informs the owner that a granted place will not be used.

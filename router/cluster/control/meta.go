@@ -60,7 +60,7 @@ func (m *Machine) emit(e MetaEvent) {
 func (m *Machine) emitProcedure(kind MetaKind, p *registry.Procedure, e *registry.Record) {
 	m.emit(MetaEvent{
 		Kind: kind, Realm: p.Key.Realm, Session: e.Key.Session, URI: p.Key.URI, Match: p.Key.Match,
-		ID: p.ID, Created: registry.StampTime(e.Stamp), Invoke: e.Invoke,
+		ID: p.PublicID(), Created: registry.StampTime(e.Stamp), Invoke: e.Invoke,
 	})
 }
 

@@ -119,7 +119,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 			m.recordChange(w, now, 0)
 		}
 		if announced := now; now.Stamp != 0 || w.current.Stamp != 0 {
-			m.emit(MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.id, Active: &announced})
+			m.emit(MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.publicID, Active: &announced})
 		}
 		w.current = now
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
@@ -170,7 +170,7 @@ func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 // ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all
 // changes by cause.
 func (m *Machine) ActiveChanges(key registry.ProcedureKey) ([]ActiveChange, map[string]uint64) {
-	if w := m.failover.watches[registry.RegistrationID(key.Realm, key.Match, key.URI)]; w != nil {
+	if w := m.failover.watches[m.Table.IDOf(key)]; w != nil {
 		return slices.Clone(w.changes), maps.Clone(w.counts)
 	}
 	return nil, nil

@@ -59,11 +59,12 @@ func (m *Machine) healthySince(session wamp.ID) time.Time {
 // deriveName sets identity and rank. A name belongs to the oldest callee that has it.
 func (m *Machine) deriveName(c *callee) {
 	twin := false
+	name := standing.Standing{Instance: c.instance, Identity: c.identity, Principal: c.principal}
 	for i := range c.list.Entries {
 		e := &c.list.Entries[i]
 		if o := e.Standing(); o.Instance == c.instance && o.Identity != 0 && e.Place() < c.entry.Place() {
-			twin = twin || o.Identity == c.identity && !o.Left
-			c.nameTaken = c.nameTaken || o.Identity != c.identity && o.Rank > 0
+			twin = twin || o.SameInstance(&name) && !o.Left
+			c.nameTaken = c.nameTaken || !o.SameInstance(&name) && o.Rank > 0
 		}
 	}
 	s := &c.next
@@ -76,6 +77,7 @@ func (m *Machine) deriveName(c *callee) {
 		return
 	}
 	s.Identity = c.identity
+	s.Principal = c.principal
 	at := slices.IndexFunc(c.declared.Prefer, func(preferred string) bool {
 		instance, authID, qualified := strings.Cut(preferred, "@")
 		return instance == c.instance && (qualified && authID == c.authID || !qualified && !c.nameTaken)
@@ -90,7 +92,7 @@ func (m *Machine) deriveName(c *callee) {
 func (m *Machine) inheritPlace(c *callee) {
 	s := &c.next
 	old := c.list.Find(func(e *registry.Entry) bool {
-		return e.Standing().Away && e.Standing().Identity == s.Identity && e.Place() < c.entry.Place()
+		return e.Standing().Away && e.Standing().SameInstance(s) && e.Place() < c.entry.Place()
 	})
 	switch {
 	case old != nil:
@@ -105,7 +107,7 @@ func (m *Machine) inheritPlace(c *callee) {
 // heir returns the new registration of a callee that is away, or nil.
 func (c *callee) heir() *registry.Entry {
 	return c.list.Best(func(e *registry.Entry) bool {
-		return e.Standing().Identity == c.next.Identity && e.Place() <= c.entry.Place() && !e.Standing().Returning
+		return e.Standing().SameInstance(&c.next) && e.Place() <= c.entry.Place() && !e.Standing().Returning
 	})
 }
 
@@ -215,9 +217,10 @@ func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 	if !v.Guarded {
 		return len(v.Entries) > 0
 	}
-	_, _, identity := m.Table.InstanceOf(session)
+	instance, _, identity := m.Table.InstanceOf(session)
+	name := standing.Standing{Instance: instance, Identity: identity, Principal: m.Table.PrincipalOf(session)}
 	return v.Find(func(e *registry.Entry) bool {
-		return !e.Left() || e.Standing().Away && e.Standing().Identity != identity
+		return !e.Left() || e.Standing().Away && !e.Standing().SameInstance(&name)
 	}) != nil
 }
 

@@ -31,14 +31,11 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 }
 
 // addRecord adds a record of a member's list to the table, where calls, publications and lookups
-// see it. It reports false if the registration id belongs to another procedure.
-func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) bool {
+// see it.
+func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) {
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
-		if p == nil {
-			return false
-		}
 		if m.removeDropped(p) {
 			p = m.Table.FindOrAdd(e.Key.Procedure()) // it was removed with its last callee
 		}
@@ -50,13 +47,14 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		entry := registry.Entry{
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
+			PublicID: e.PublicID,
 		}
 		if w := m.touch(p, e); w != nil && c != nil {
 			m.describeOwn(w, p, entry, e)
 		}
 		entry.SetStanding(e.Detail, nil)
 		m.noteTerms(0, entry.Standing().Term)
-		m.Table.UpdateCallees(p, &entry, nil)
+		m.updateCallees(p, e, &entry, nil)
 		m.noteRivals(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
@@ -66,7 +64,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 			m.emitProcedure(RegistrationRegistered, p, e)
 		}
 	case registry.SubscriptionRecord:
-		t := m.Table.Topics.FindOrAdd(e.Key)
+		t := m.Table.Topics.AddRecord(e)
 		if t.Add(registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who}, who != m.Self) {
 			m.emitTopic(SubscriptionCreated, t, e)
 		}
@@ -75,7 +73,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		info, err := parseSession(who, e)
 		if err != nil {
 			m.logger.Warn("cannot decode a session of another replica", "member", who.ID, "error", err)
-			return true
+			return
 		}
 		if old, ok := m.Table.Sessions.Get(e.Key.Session); ok { // two members used the same session id
 			m.Table.Principals.Remove(old)
@@ -84,7 +82,6 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		m.Table.Principals.Add(info)
 		m.emit(MetaEvent{Kind: SessionJoined, Realm: e.Key.Realm, Session: e.Key.Session, Info: &info.SessionInfo})
 	}
-	return true
 }
 
 // updateRecord applies the ejection and the standing in a record to its callee, which keeps its place.
@@ -102,7 +99,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	next.EjectedUntil = e.EjectedUntil
 	next.SetStanding(e.Detail, votes)
 	m.noteTerms(old.Standing().Term, next.Standing().Term)
-	m.Table.UpdateCallees(p, &next, func(o *registry.Entry) bool { return o == old })
+	m.updateCallees(p, e, &next, func(o *registry.Entry) bool { return o == old })
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)
@@ -125,7 +122,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 			w.forget(entry)
 		}
 		m.noteTerms(entry.Standing().Term, 0)
-		m.Table.UpdateCallees(p, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
+		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, e)

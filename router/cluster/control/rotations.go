@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // keepRotationFor is how long a rotation is saved after the last callee has left the list. So it
@@ -22,16 +21,22 @@ func (m *Machine) saveRotation(p *registry.Procedure) {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	if p.Rotation != nil {
-		m.savedRotations[p.ID] = savedRotation{*p.Rotation, m.Now}
+		m.savedRotations[procedureRef{name: p.Key}] = savedRotation{*p.Rotation, m.Now}
 	}
 }
 
 // restoreRotation restores the saved rotation of a procedure that has got its first callee.
 func (m *Machine) restoreRotation(p *registry.Procedure) {
-	if r, ok := m.savedRotations[p.ID]; ok {
-		delete(m.savedRotations, p.ID)
+	for _, id := range [...]procedureRef{{name: p.Key}, {hash: p.ID}} {
+		r, ok := m.savedRotations[id]
+		if !ok {
+			continue
+		}
+		delete(m.savedRotations, id)
 		p.RotationMu.Lock()
-		p.Rotation = &r.Rotation
+		if id.named() || p.Rotation == nil || r.Last().After(p.Rotation.Last()) {
+			p.Rotation = new(r.Rotation)
+		}
 		p.RotationMu.Unlock()
 	}
 }
@@ -50,7 +55,7 @@ func (m *Machine) expireRotations() {
 }
 
 // saveTurn saves the last turn of a procedure that has no callee here.
-func (m *Machine) saveTurn(id wamp.ID, t registry.Turn) {
+func (m *Machine) saveTurn(id procedureRef, t registry.Turn) {
 	r, ok := m.savedRotations[id]
 	if !ok {
 		r.since = m.Now

@@ -9,6 +9,10 @@ import (
 
 // Startup is what a replica that does not serve yet has seen of the others that are starting.
 type Startup struct {
+	// AwaitsDeclarations keeps the replica from serving. As an owner without declarations it would refuse
+	// registrations that they allow, and grant those that they forbid.
+	AwaitsDeclarations bool
+
 	met map[member.ID]bool
 	// since is when the last of them was met. contacts is the value of Findings.Contacts at that
 	// time.
@@ -22,6 +26,9 @@ type Startup struct {
 func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why string) {
 	if m.State != Joining {
 		return ""
+	}
+	if start.AwaitsDeclarations {
+		return "the documents are not loaded, so the declarations of procedures are unknown"
 	}
 	if start.since.IsZero() {
 		start.since, start.met = m.Now, map[member.ID]bool{}

@@ -35,6 +35,8 @@ type Switched struct {
 type switchoverAsk struct {
 	Number  uint64
 	Request Switchover
+	// Procedure replaces Request.Registration, the id at the sender. Members without ProtocolNames omit it.
+	Procedure *registry.ProcedureKey
 }
 
 // switchoverAnswer answers a switchoverAsk.
@@ -80,7 +82,7 @@ func (m *Machine) Switchover(s Switchover, done func(Switched)) {
 			peer := m.ownerPeer(e.Member)
 			m.lastAsk++
 			m.failover.requests = append(m.failover.requests, &switchoverRequest{m.lastAsk, peer, peer.linkCount, answer})
-			m.Send(peer, &switchoverAsk{Number: m.lastAsk, Request: s})
+			m.Send(peer, &switchoverAsk{Number: m.lastAsk, Request: s, Procedure: &p.Key})
 			return
 		}
 	}
@@ -88,6 +90,9 @@ func (m *Machine) Switchover(s Switchover, done func(Switched)) {
 }
 
 func (m *Machine) onSwitchoverAsk(from *Peer, a *switchoverAsk) {
+	if a.Procedure != nil {
+		a.Request.Registration = m.Table.IDOf(*a.Procedure)
+	}
 	m.startSwitchover(a.Request, func(outcome Switched) { m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome}) })
 }
 

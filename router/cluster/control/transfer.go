@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Whole lists have hundreds of thousands of records. They are built, compared and searched outside
@@ -38,6 +37,9 @@ func (m *Machine) sendWholeList(p *Peer) {
 func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member) {
 	l := f.list
 	l.Records = append(l.Records, t.Registrations(self)...)
+	if !f.to.supportsNames() {
+		clearPublicIDs(l.Records)
+	}
 	if !f.to.supportsEjections() {
 		clearEjections(l.Records)
 	}
@@ -78,20 +80,19 @@ type comparison struct {
 // of the machine, by the goroutine that reads the member's messages.
 func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	f.comparison = &comparison{others: map[registry.RecordKey]struct{}{}}
-	type callee struct{ registration, session wamp.ID }
-	old := map[callee]registry.RecordKey{}
+	old := map[registry.RecordKey]struct{}{}
 	for _, e := range t.Registrations(who) {
-		old[callee{e.Key.Registration(), e.Key.Session}] = e.Key
+		old[e.Key] = struct{}{}
 	}
 	for i := range f.Records {
 		k := &f.Records[i].Key
 		if k.Kind != registry.RegistrationRecord {
 			f.comparison.others[*k] = struct{}{}
 		} else if len(old) > 0 {
-			delete(old, callee{k.Registration(), k.Session})
+			delete(old, *k)
 		}
 	}
-	for _, k := range old {
+	for k := range old {
 		f.comparison.stale = append(f.comparison.stale, k)
 	}
 }

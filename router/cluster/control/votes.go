@@ -6,7 +6,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // A claim is a record in phase Claiming. A member votes for it only if it has that record, and no other that
@@ -20,7 +19,7 @@ const voteWait = 2 * AckTimeout
 // voteRequest asks for a vote. It is sent behind the record that it is about.
 type voteRequest struct {
 	_         struct{} `cbor:",toarray"`
-	Procedure wamp.ID
+	Procedure procedureRef
 	Stamp     uint64
 	Term      uint64
 }
@@ -84,7 +83,7 @@ func (m *Machine) requestVotes(c *callee) (missing bool) {
 		if !slices.Contains(c.asked, p.vote()) && !m.Now.Before(c.askAt) {
 			c.asked = append(c.asked, p.vote())
 			m.FlushOwn()
-			m.sendAfterTransfer(p, &voteRequest{Procedure: c.p.ID, Stamp: c.entry.Stamp, Term: c.next.Term})
+			m.sendAfterTransfer(p, &voteRequest{Procedure: procedureRef{name: c.p.Key}.to(p), Stamp: c.entry.Stamp, Term: c.next.Term})
 		}
 	}
 	return missing
@@ -138,7 +137,7 @@ func (m *Machine) contested(v *registry.CalleeList, e *registry.Entry) bool {
 
 // claimed returns the callee of a member that a request is about, or nil.
 func (m *Machine) claimed(who *registry.Member, r *voteRequest) (*registry.Procedure, *registry.Entry) {
-	p, ok := m.Table.Procedures.Get(r.Procedure)
+	p, ok := m.findProcedure(r.Procedure)
 	if !ok {
 		return nil, nil
 	}

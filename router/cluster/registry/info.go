@@ -55,7 +55,9 @@ type CalleeInfo struct {
 // ProcedureInfo describes a procedure for administration.
 type ProcedureInfo struct {
 	ProcedureKey
+	// Registration is the id that this replica uses, and PublicID the one that clients see.
 	Registration wamp.ID
+	PublicID     wamp.ID
 	Invoke       Policy
 	Created      time.Time    // of the oldest registration
 	Callees      []CalleeInfo // by stamp

@@ -60,3 +60,14 @@ func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity u
 	}
 	return instance, authID, xxhash.Sum64String(strconv.Quote(s.AuthRole)+strconv.Quote(authID)+instance) | 1
 }
+
+// PrincipalOf returns the role and the authid that InstanceOf hashes, as one string. It is empty for a session
+// without a name.
+func (t *Table) PrincipalOf(session wamp.ID) string {
+	instance, authID, _ := t.InstanceOf(session)
+	s, ok := t.Sessions.Get(session)
+	if !ok || instance == "" {
+		return ""
+	}
+	return strconv.Quote(s.AuthRole) + authID
+}

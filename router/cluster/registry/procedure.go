@@ -13,8 +13,10 @@ import (
 // stamps, and its rotation.
 type Procedure struct {
 	Key  ProcedureKey
-	ID   wamp.ID
+	ID   wamp.ID // local to this replica; see names.go
 	Slot *Slot
+
+	publicID atomic.Uint64 // see PublicID
 
 	// view is replaced and never modified, so that readers need no lock.
 	view atomic.Pointer[CalleeList]
@@ -99,8 +101,10 @@ type CalleeList struct {
 type Entry struct {
 	Stamp   uint64
 	Session wamp.ID
-	Invoke  Policy
-	Flags   RegistrationFlags
+	// PublicID is that of the Record.
+	PublicID wamp.ID
+	Invoke   Policy
+	Flags    RegistrationFlags
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970. It is 0 for the
 	// others. The callee's replica changes it, so that no other clock matters.
 	EjectedUntil uint32
@@ -361,7 +365,7 @@ func (v *CalleeList) after(cursor uint64) int {
 // Info describes the procedure for administration.
 func (p *Procedure) Info() ProcedureInfo {
 	v := p.Callees()
-	info := ProcedureInfo{ProcedureKey: p.Key, Registration: p.ID, Invoke: v.Invoke}
+	info := ProcedureInfo{ProcedureKey: p.Key, Registration: p.ID, PublicID: p.PublicID(), Invoke: v.Invoke}
 	if e := v.Target(); e != nil {
 		if info.Active = e.Stamp; e.Standing().Phase.Holds() {
 			info.Term = e.Standing().Term

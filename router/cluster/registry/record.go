@@ -24,6 +24,9 @@ type Record struct {
 	Detail cbor.ByteString
 	// EjectedUntil is that of the callee; see Entry.
 	EjectedUntil uint32
+	// PublicID is the id that clients see for a registration or subscription; see publicids.go. It never
+	// changes. It is 0 if it is the hash of the name.
+	PublicID wamp.ID
 }
 
 // RecordKey identifies a record in its member's list. A session has no URI, and the URI of a
@@ -53,7 +56,7 @@ func (k RecordKey) Procedure() ProcedureKey {
 	return ProcedureKey{Realm: k.Realm, Match: k.Match, URI: k.URI}
 }
 
-// Registration returns the id of a registration.
+// Registration returns the RegistrationID of a registration.
 func (k RecordKey) Registration() wamp.ID { return RegistrationID(k.Realm, k.Match, k.URI) }
 
 // CompareKeys orders records so that those that belong to a session come before it: registrations,
@@ -86,7 +89,7 @@ func (p *Procedure) Record(e *Entry) Record {
 	}
 	return Record{
 		Key:   RecordKey{Kind: RegistrationRecord, Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: e.Session},
-		Stamp: e.Stamp, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Detail: detail,
+		Stamp: e.Stamp, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Detail: detail, PublicID: e.PublicID,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,24 +17,15 @@ const SlotCount = 1024
 // SlotID is the number of a slot, less than SlotCount.
 type SlotID uint16
 
-// RegistrationID returns the registration id of a procedure. It is a hash of the key. So it is the
-// same on every replica, for every callee, and after a split of the cluster has healed.
+// RegistrationID returns the hash of a procedure's name, which determines its slot on every replica. Different
+// names can have the same hash: Table.IDOf returns an id that identifies the procedure.
 func RegistrationID(realm string, match Match, uri string) wamp.ID {
-	return hashID('r', realm, match, uri)
+	return namehash.Sum('r', realm, match, uri)
 }
 
-// SubscriptionID returns the subscription id of a topic or pattern. It is the same on every
-// replica.
+// SubscriptionID returns the hash of the name of a topic or pattern. Different names can have the same hash.
 func SubscriptionID(realm string, match Match, topic string) wamp.ID {
-	return hashID('s', realm, match, topic)
-}
-
-// hashID maps a key to 1..2^53, the range of WAMP ids. Among 100,000 keys the probability that any
-// two have the same id is below 10^-6. The owner refuses a REGISTER that would cause that.
-func hashID(kind byte, realm string, match Match, uri string) wamp.ID {
-	key := append(make([]byte, 0, 128), kind, byte(match))
-	key = append(append(append(key, realm...), 0), uri...)
-	return wamp.ID(xxhash.Sum64(key)&(1<<53-1) | 1)
+	return namehash.Sum('s', realm, match, topic)
 }
 
 // SlotOf returns the slot of the procedure with this registration id.

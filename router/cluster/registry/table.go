@@ -15,7 +15,9 @@ import (
 // Calls read it, and each call locks one shard only.
 type Table struct {
 	Slots          [SlotCount]Slot
-	Procedures     Shards[wamp.ID, *Procedure]
+	Procedures     Shards[wamp.ID, *Procedure] // by local id; see names.go
+	byPublicID     Shards[wamp.ID, *Procedure]
+	names          names
 	ProcedureCount atomic.Int64 // number of procedures
 	ListChanges    atomic.Int64 // number of changes of callee lists since the start
 	patterns       sync.Map     // by realm: *pattern.Index[*Procedure]
@@ -70,7 +72,11 @@ func New() *Table {
 	for i := range t.Slots {
 		t.Slots[i].ID = SlotID(i)
 	}
+	t.names.held = map[wamp.ID]heldName{}
+	t.names.displaced = map[wamp.ID]map[ProcedureKey]wamp.ID{}
 	t.Procedures.Init()
+	t.byPublicID.Init()
+	t.Topics.byName.Init()
 	t.Topics.ByID.Init()
 	t.Sessions.Init()
 	return t
@@ -98,24 +104,20 @@ func (t *Table) AllMembers() []*Member {
 
 // Find returns the procedure with this key.
 func (t *Table) Find(key ProcedureKey) (*Procedure, bool) {
-	p, ok := t.Procedures.Get(RegistrationID(key.Realm, key.Match, key.URI))
+	p, ok := t.Procedures.Get(t.LikelyID(key))
 	if !ok || p.Key != key {
 		return nil, false
 	}
 	return p, true
 }
 
-// FindOrAdd returns the procedure with this key, and adds it if there is none. It returns nil if
-// another procedure has the same registration id.
+// FindOrAdd returns the procedure with this key, and adds it if there is none.
 func (t *Table) FindOrAdd(key ProcedureKey) *Procedure {
-	id := RegistrationID(key.Realm, key.Match, key.URI)
-	if p, ok := t.Procedures.Get(id); ok {
-		if p.Key != key {
-			return nil
-		}
+	if p, ok := t.Find(key); ok {
 		return p
 	}
 	key.Realm = t.internRealm(key.Realm)
+	id := t.Hold(key)
 	p := &Procedure{Key: key, ID: id, Slot: &t.Slots[SlotOf(id)]}
 	t.Procedures.Set(id, p)
 	t.ProcedureCount.Add(1)
@@ -160,6 +162,7 @@ func (t *Table) MatchPattern(realm, uri string) *Procedure {
 func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) {
 	v := p.Callees().with(add, drop, t.Declaration(p.Key))
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0
+	t.indexPublicIDs(p, p.Callees(), v)
 	p.view.Store(v)
 	t.ListChanges.Add(1)
 	if t.OnCalleesChange != nil && len(v.Entries) > 0 {
@@ -167,6 +170,7 @@ func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) 
 	}
 	if len(v.Entries) == 0 {
 		t.Procedures.Delete(p.ID)
+		t.Release(p.ID)
 		t.ProcedureCount.Add(-1)
 		if p.Key.Match != Exact {
 			t.patternsOf(p.Key.Realm).Remove(p.Key.Match, p.Key.URI)
@@ -177,9 +181,15 @@ func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) 
 // SetDeclared replaces all declarations and returns the previous ones. Existing callee lists follow
 // them from their next UpdateCallees on.
 func (t *Table) SetDeclared(declared map[ProcedureKey]*Declaration) (previous map[ProcedureKey]*Declaration) {
+	for key := range declared {
+		t.Hold(key)
+	}
 	t.declaredMu.Lock()
 	previous, t.declared = t.declared, declared
 	t.declaredMu.Unlock()
+	for key := range previous {
+		t.Release(t.IDOf(key))
+	}
 	t.CallLimits.Store(NewCallLimits(declared))
 	return previous
 }

@@ -12,8 +12,10 @@ import (
 // topics contains the subscribers of the whole cluster. Package control writes it. Publications
 // read which other replicas need an event, and lookups read the subscribers.
 type topics struct {
-	ByID     Shards[wamp.ID, *Topic]
-	patterns sync.Map // by realm: *pattern.Index[*Topic]
+	byName   Shards[ProcedureKey, *Topic]
+	ByID     Shards[wamp.ID, *Topic] // by Topic.ID and Topic.otherIDs
+	patterns sync.Map                // by realm: *pattern.Index[*Topic]
+	attempts uint64                  // counts the ids that were tried for topics whose own id was taken
 }
 
 // Topic is a topic, or a pattern of topics, with its subscribers on all replicas.
@@ -21,7 +23,11 @@ type Topic struct {
 	Realm string
 	URI   string
 	Match Match
-	ID    wamp.ID
+	// ID is the public id in the first record that this replica got. No other topic has it.
+	ID wamp.ID
+	// otherIDs are the public ids of subscribers that came at the same time at other replicas. Only package
+	// control uses it.
+	otherIDs []wamp.ID
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
 	remote atomic.Pointer[[]*Member]
@@ -37,13 +43,50 @@ type Subscriber struct {
 	Member  *Member
 }
 
+// Find returns the topic or pattern with a name.
+func (s *topics) Find(name ProcedureKey) (*Topic, bool) { return s.byName.Get(name) }
+
+// Each calls f for each topic and pattern, in no order.
+func (s *topics) Each(f func(*Topic)) { s.byName.Each(func(_ ProcedureKey, t *Topic) { f(t) }) }
+
 // FindOrAdd returns the topic of a subscription, and adds it if there is none.
 func (s *topics) FindOrAdd(k RecordKey) *Topic {
-	id := SubscriptionID(k.Realm, k.Match, k.URI)
-	if t, ok := s.ByID.Get(id); ok {
+	if t, ok := s.byName.Get(k.Procedure()); ok {
 		return t
 	}
+	return s.add(k, SubscriptionID(k.Realm, k.Match, k.URI))
+}
+
+// AddRecord is FindOrAdd for a new record. From then on the topic is also found by the record's public id.
+func (s *topics) AddRecord(e *Record) *Topic {
+	id := e.PublicID
+	if id == 0 {
+		id = SubscriptionID(e.Key.Realm, e.Key.Match, e.Key.URI)
+	}
+	t, ok := s.byName.Get(e.Key.Procedure())
+	if !ok {
+		return s.add(e.Key, id)
+	}
+	if !s.taken(id) {
+		t.otherIDs = append(t.otherIDs, id)
+		s.ByID.Set(id, t)
+	}
+	return t
+}
+
+func (s *topics) taken(id wamp.ID) bool {
+	_, ok := s.ByID.Get(id)
+	return ok
+}
+
+// add adds a topic with an id, or with another one if that is taken.
+func (s *topics) add(k RecordKey, id wamp.ID) *Topic {
+	for s.taken(id) {
+		s.attempts++
+		id = wamp.ID(mix(s.attempts))%wamp.MaxID + 1
+	}
 	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id}
+	s.byName.Set(k.Procedure(), t)
 	s.ByID.Set(id, t)
 	if k.Match != Exact {
 		s.patternsOf(k.Realm).Add(k.Match, k.URI, t)
@@ -88,7 +131,11 @@ func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 	last = len(t.subscribers) == 0
 	t.mu.Unlock()
 	if last {
+		s.byName.Delete(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
 		s.ByID.Delete(t.ID)
+		for _, id := range t.otherIDs {
+			s.ByID.Delete(id)
+		}
 		if t.Match != Exact {
 			s.patternsOf(t.Realm).Remove(t.Match, t.URI)
 		}
@@ -107,7 +154,7 @@ func (t *Topic) remoteMembers() []*Member {
 // Receivers returns the other replicas with subscribers that an event on the topic must reach.
 func (s *topics) Receivers(realm, uri string) []*Member {
 	var to []*Member
-	if t, ok := s.ByID.Get(SubscriptionID(realm, Exact, uri)); ok {
+	if t, ok := s.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
 		to = t.remoteMembers()
 	}
 	shared := true

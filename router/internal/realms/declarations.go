@@ -84,7 +84,7 @@ func remembered(history []v1alpha1.EventHistory) []broker.HistoryRule {
 }
 
 // concurrencies returns the declared concurrency limits of each realm, by registration id.
-func concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
+func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
 	all := map[string]map[wamp.ID]int{}
 	for _, p := range procedures {
 		if p.Spec.Concurrency == nil {
@@ -96,7 +96,7 @@ func concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]
 			all[p.Spec.Realm] = in
 		}
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		in[cluster.RegistrationID(p.Spec.Realm, match, p.Spec.URI)] = int(*p.Spec.Concurrency)
+		in[r.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
 	}
 	return all
 }

@@ -26,7 +26,7 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	for _, realm := range docs.Realms {
 		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
 	}
-	r.serve(rules, history, concurrencies(docs.Procedures), measured(docs.Procedures))
+	r.serve(rules, history, r.concurrencies(docs.Procedures), measured(docs.Procedures))
 	r.watchAuthorizers(rules)
 	r.describeProcedures(docs.Procedures)
 }

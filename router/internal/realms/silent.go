@@ -26,7 +26,7 @@ func (r *Set) declareSilences(declared map[cluster.ProcedureKey]cluster.Declarat
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
 		if f := d.Failover; f != nil {
-			limits[cluster.RegistrationID(key.Realm, key.Match, key.URI)] = liveness.Limits{Unreachable: f.UnreachableAfter, Unresponsive: f.UnresponsiveAfter}
+			limits[r.Node.ProcedureID(key)] = liveness.Limits{Unreachable: f.UnreachableAfter, Unresponsive: f.UnresponsiveAfter}
 		}
 	}
 	r.silent.limits.Store(&limits)

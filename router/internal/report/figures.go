@@ -22,7 +22,7 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 	}
 	for _, p := range load {
 		figures := v1alpha1.RouterProcedureFigures{RouterProcedureLoad: p}
-		id := registrationOf(&p)
+		id := r.registrationOf(&p)
 		if realm := r.realms.Get(p.Realm); realm != nil {
 			if f := realm.Dealer.FiguresOf(id); f != nil {
 				c := f.Counts()
@@ -40,9 +40,13 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 // FiguresOf implements admin.Source.
 func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
+	var ids []wamp.ID // the request has hashes of names, and the answer has names
+	for _, hash := range registrations {
+		ids = append(ids, r.realms.Node.ProcedureIDsWithHash(wamp.ID(hash))...)
+	}
 	for in := range r.realms.All {
-		for _, id := range registrations {
-			f := in.Dealer.FiguresOf(wamp.ID(id))
+		for _, id := range ids {
+			f := in.Dealer.FiguresOf(id)
 			if f == nil {
 				continue
 			}
@@ -52,7 +56,7 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 				Outcomes:            outcomes(&c), Times: times(&c.Answered),
 			}
 			if callees {
-				one.Sessions = r.calleeFigures(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, wamp.ID(id))
+				one.Sessions = r.calleeFigures(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
 			}
 			out.Procedures = append(out.Procedures, one)
 		}
@@ -60,9 +64,9 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 	return out
 }
 
-func registrationOf(p *v1alpha1.RouterProcedureLoad) wamp.ID {
+func (r *Reporter) registrationOf(p *v1alpha1.RouterProcedureLoad) wamp.ID {
 	match, _ := cluster.ParseMatch(string(p.Match))
-	return cluster.RegistrationID(p.Realm, match, p.URI)
+	return r.realms.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Realm, Match: match, URI: p.URI})
 }
 
 func outcomes(c *dealer.FigureCounts) map[string]uint64 {

@@ -39,7 +39,7 @@ func (r *Reporter) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterPro
 		URI:           info.URI,
 		Match:         v1alpha1.MatchPolicy(info.Match.String()),
 		Invoke:        v1alpha1.InvocationPolicy(info.Invoke.String()),
-		Registration:  uint64(info.Registration),
+		Registration:  uint64(info.PublicID),
 		Active:        info.Active,
 		Term:          info.Term,
 		ActiveChanges: r.activeChanges(info.ProcedureKey),

@@ -50,6 +50,8 @@ type Standing struct {
 	// and while an older callee has the same one.
 	Instance string `cbor:"4,keyasint,omitempty"`
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
+	// Principal is the role and the authid in Identity. Replicas of link protocol 5 do not set it.
+	Principal string `cbor:"40,keyasint,omitempty"`
 	// Rank is higher for callees that are preferred more. Settled reports that failbackAfter is over.
 	Rank    int  `cbor:"6,keyasint,omitempty"`
 	Settled bool `cbor:"7,keyasint,omitempty"`
@@ -87,6 +89,15 @@ type Tenure struct {
 	CutOff bool `cbor:"21,keyasint,omitempty"`
 	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
+}
+
+// SameInstance reports whether two registrations are of the same instance of the same principal. A client can choose
+// its instance so that Identity is that of another callee, so the names are compared too.
+func (s *Standing) SameInstance(other *Standing) bool {
+	if s.Identity != other.Identity || s.Instance != other.Instance {
+		return false
+	}
+	return s.Principal == other.Principal || s.Principal == "" || other.Principal == ""
 }
 
 // Encode returns the standing as the detail of a record, which is empty for the zero value.

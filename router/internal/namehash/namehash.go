@@ -1,0 +1,33 @@
+// Package namehash hashes the names of procedures and topics.
+//
+// The hash has no key, because all routers and all releases must compute the same one. So anyone can
+// find two names with the same hash. It spreads names over slots and tables, and never identifies one.
+package namehash
+
+import (
+	"sync/atomic"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// dropped are the bits that Cut has removed from every hash.
+var dropped atomic.Uint64
+
+// Sum returns the hash of a name in 1..2^53, the range of WAMP ids. kind separates procedures from topics.
+func Sum(kind byte, realm string, match wamp.Match, uri string) wamp.ID {
+	name := append(make([]byte, 0, 128), kind, byte(match))
+	name = append(name, realm...)
+	name = append(name, 0)
+	name = append(name, uri...)
+	return wamp.ID(xxhash.Sum64(name)&(1<<53-1)&^dropped.Load() | 1)
+}
+
+// Cut reduces all hashes of the process to a few bits, so that a test has collisions everywhere. The bits that
+// remain are the lowest ones of the slot. No router may run while Cut or restore is called.
+func Cut(bits int) (restore func()) {
+	const lowestBitOfSlot = 3
+	before := dropped.Swap(^(uint64(1<<bits-1) << lowestBitOfSlot))
+	return func() { dropped.Store(before) }
+}

@@ -34,6 +34,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/metrics"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
@@ -165,9 +166,13 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 	if err := mgr.Add(namespaces); err != nil {
 		return fmt.Errorf("adding the owner of namespaces: %w", err)
 	}
+	services, err := servicekind.Add(mgr, options.Namespaces, options.Retry)
+	if err != nil {
+		return fmt.Errorf("adding the reader of WampServices: %w", err)
+	}
 	snapshots := snapshot.NewStore()
 	resolver := &attachment.Resolver{
-		Client: mgr.GetClient(), Snapshots: snapshots, Watcher: watcher, Namespaces: namespaces,
+		Client: mgr.GetClient(), Snapshots: snapshots, Watcher: watcher, Namespaces: namespaces, Services: services,
 		Watches: func(namespace string) bool {
 			return len(options.Namespaces) == 0 || slices.Contains(options.Namespaces, namespace)
 		},
@@ -190,6 +195,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 	}
 	err = options.Metrics.Register(&metrics.Collector{
 		Client: mgr.GetClient(), Snapshots: snapshots, Watcher: watcher, Events: recorder, Namespaces: namespaces, Elected: mgr.Elected(),
+		Services: services,
 	})
 	if err != nil {
 		return fmt.Errorf("registering metrics: %w", err)
@@ -205,6 +211,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 				firstRetry, cmp.Or(options.Retry, maxRetry)),
 		}
 	}
+	declarations := &procedure.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Watcher: watcher, Events: recorder, Now: time.Now}
 	for _, r := range []struct {
 		kind  string
 		setup func() error
@@ -212,7 +219,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		{v1alpha1.KindWampCluster, func() error {
 			return (&cluster.Reconciler{
 				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Snapshots: snapshots, Watcher: watcher, Secrets: secretWatcher, Events: recorder,
-				Issuers: tokenIssuers, Namespaces: namespaces,
+				Issuers: tokenIssuers, Namespaces: namespaces, Services: services,
 				Image: options.RouterImage, Resync: options.Resync, Now: time.Now,
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
 		}},
@@ -221,8 +228,10 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 				SetupWithManager(mgr, concurrency(v1alpha1.KindWampRealm, 2))
 		}},
 		{v1alpha1.KindWampProcedure, func() error {
-			return (&procedure.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Watcher: watcher, Events: recorder, Now: time.Now}).
-				SetupWithManager(mgr, concurrency(v1alpha1.KindWampProcedure, 8))
+			return declarations.SetupWithManager(mgr, concurrency(v1alpha1.KindWampProcedure, 8))
+		}},
+		{v1alpha1.KindWampService, func() error {
+			return declarations.SetupServicesWithManager(mgr, concurrency(v1alpha1.KindWampService, 4))
 		}},
 	} {
 		if err := r.setup(); err != nil {

@@ -46,7 +46,7 @@ serviceAccount:
   annotations: {}
 
 rbac:
-  # -- Add WampClusters, WampRealms and WampProcedures to the default view and edit roles.
+  # -- Add WampClusters, WampRealms, WampProcedures and WampServices to the default view and edit roles.
   aggregate: true
 
 # -- Number of operator replicas. One is the leader; the others stand by.
@@ -176,3 +176,5 @@ cluster:
   realms: {}
   # -- WampProcedures: a spec for each name, without clusterRef.
   procedures: {}
+  # -- WampServices: a spec for each name, without clusterRef.
+  services: {}

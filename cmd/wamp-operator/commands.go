@@ -30,7 +30,7 @@ type command struct {
 
 var commands = []command{
 	{
-		name: "apply", about: "applies the WampCluster, WampRealms and WampProcedures in a ConfigMap, which becomes their owner",
+		name: "apply", about: "applies the WampCluster, WampRealms, WampProcedures and WampServices in a ConfigMap, which becomes their owner",
 		flag: "configmap", flagAbout: "NAMESPACE/NAME of the ConfigMap, with the manifests under the key manifests.yaml", timeout: time.Minute,
 		run: installation.Apply,
 	},

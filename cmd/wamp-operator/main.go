@@ -1,4 +1,4 @@
-// Command wamp-operator runs the controllers of WampCluster, WampRealm and WampProcedure.
+// Command wamp-operator runs the controllers of WampCluster, WampRealm, WampProcedure and WampService.
 package main
 
 import (

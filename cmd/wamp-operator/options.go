@@ -47,7 +47,7 @@ func parse(args []string) (options, error) {
 	flags.StringVar(&o.logLevel, "log-level", "info", "log level: debug, info or error")
 	flags.BoolVar(&o.showVersion, "version", false, "print the version and exit")
 	flags.Usage = func() {
-		fmt.Fprintf(os.Stdout, "wamp-operator runs the controllers of WampCluster, WampRealm and WampProcedure.\n\n%s\n", flags.FlagUsages())
+		fmt.Fprintf(os.Stdout, "wamp-operator runs the controllers of WampCluster, WampRealm, WampProcedure and WampService.\n\n%s\n", flags.FlagUsages())
 		for _, k := range commands {
 			fmt.Fprintf(os.Stdout, "wamp-operator %s %s; see wamp-operator %s --help.\n", k.name, k.about, k.name)
 		}

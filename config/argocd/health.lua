@@ -1,4 +1,4 @@
--- Health of a WampCluster, WampRealm or WampProcedure for Argo CD.
+-- Health of a WampCluster, WampRealm, WampProcedure or WampService for Argo CD.
 local health = {status = "Progressing", message = "The operator has not looked at it yet."}
 local status = obj.status
 if status == nil or status.conditions == nil then

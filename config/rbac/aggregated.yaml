@@ -7,7 +7,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [wamp-operator.io]
-  resources: [wampclusters, wamprealms, wampprocedures]
+  resources: [wampclusters, wamprealms, wampprocedures, wampservices]
   verbs: [get, list, watch]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -23,5 +23,5 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [wamp-operator.io]
-  resources: [wampclusters, wamprealms, wampprocedures, wampclusters/scale]
+  resources: [wampclusters, wamprealms, wampprocedures, wampservices, wampclusters/scale]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]

@@ -142,6 +142,7 @@ rules:
   - wampclusters
   - wampprocedures
   - wamprealms
+  - wampservices
   verbs:
   - get
   - list
@@ -152,5 +153,6 @@ rules:
   - wampclusters/status
   - wampprocedures/status
   - wamprealms/status
+  - wampservices/status
   verbs:
   - patch

@@ -1,4 +1,4 @@
-// Package attachment has what realms and procedures have in common as things attached to a
+// Package attachment has what realms, procedures and services have in common as things attached to a
 // cluster: how it is found out what became of them, and what wakes their reconcilers.
 package attachment
 
@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
@@ -43,6 +44,9 @@ type Facts struct {
 	Serving, Current int
 	// Decided is when the cluster's reconciler last decided about anything anew.
 	Decided time.Time
+	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
+	Service       string
+	ServiceInvoke v1alpha1.InvocationPolicy
 
 	// Deprecated: Use Reachability. Find copies it here.
 	Hearing routerstate.Reachability
@@ -61,7 +65,7 @@ func (f Facts) DelayStatus(observed, generation int64, now time.Time) time.Durat
 	return max(0, UsualDelay-now.Sub(f.Decided))
 }
 
-// Resolver finds the Facts about realms and procedures.
+// Resolver finds the Facts about realms, procedures and services.
 type Resolver struct {
 	Client    client.Reader
 	Snapshots *snapshot.Store
@@ -70,6 +74,8 @@ type Resolver struct {
 	Watches func(namespace string) bool
 	// Namespaces knows which namespaces belong to other operators.
 	Namespaces *ownership.Namespaces
+	// Services reads WampServices. Without it there are none.
+	Services *servicekind.Gate
 
 	// Deprecated: Use Snapshots.
 	Book *snapshot.Store
@@ -103,6 +109,8 @@ func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapsh
 		return facts, false, nil
 	}
 	facts.Accepted, facts.ResolvedRefs = entry.Accepted, entry.ResolvedRefs
+	facts.Service = entry.Service
+	facts.ServiceInvoke = entry.ServiceInvoke
 	facts.Decided = r.snapshots().Decided(facts.Cluster)
 	view := r.Watcher.View(facts.Cluster)
 	facts.Reachability = view.Reachability

@@ -57,13 +57,14 @@ func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, r
 
 // concerned returns the objects of a kind in a namespace, and those that refer to a cluster there.
 func (r *Resolver) concerned(ctx context.Context, kind, namespace string, all Lister) (out []types.NamespacedName) {
-	objects := map[string]client.ObjectList{v1alpha1.KindWampRealm: &v1alpha1.WampRealmList{}, v1alpha1.KindWampProcedure: &v1alpha1.WampProcedureList{}}[kind]
 	clusters := &v1alpha1.WampClusterList{}
-	for _, list := range []client.ObjectList{objects, clusters} {
-		if err := r.Client.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "listing the objects of a namespace that has another owner", "namespace", namespace)
-			return nil
-		}
+	objects, err := r.list(ctx, kind, namespace)
+	if err == nil {
+		err = r.Client.List(ctx, clusters, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	}
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "listing the objects of a namespace that has another owner", "namespace", namespace)
+		return nil
 	}
 	_ = meta.EachListItem(objects, func(o runtime.Object) error {
 		out = append(out, client.ObjectKeyFromObject(o.(client.Object)))
@@ -73,6 +74,19 @@ func (r *Resolver) concerned(ctx context.Context, kind, namespace string, all Li
 		out = append(out, all(ctx, client.ObjectKeyFromObject(&clusters.Items[i]))...)
 	}
 	return out
+}
+
+// list returns the objects of a kind in a namespace.
+func (r *Resolver) list(ctx context.Context, kind, namespace string) (client.ObjectList, error) {
+	var list client.ObjectList = &v1alpha1.WampProcedureList{}
+	switch kind {
+	case v1alpha1.KindWampService:
+		services, err := r.Services.List(ctx, namespace)
+		return &v1alpha1.WampServiceList{Items: services}, err
+	case v1alpha1.KindWampRealm:
+		list = &v1alpha1.WampRealmList{}
+	}
+	return list, r.Client.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
 }
 
 // ClusterGone lets only the creation and the deletion of a WampCluster pass: whatever is between

@@ -77,14 +77,19 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	if err := r.Client.List(ctx, &procedures, selector, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("listing WampProcedures: %w", err)
 	}
+	services, err := r.Services.OfCluster(ctx, s.name)
+	if err != nil {
+		return nil, err
+	}
 	elsewhere := r.ownedElsewhere(ctx, s.name.Namespace)
 	realms.Items = slices.DeleteFunc(realms.Items, func(o v1alpha1.WampRealm) bool { return elsewhere(o.Namespace) })
 	procedures.Items = slices.DeleteFunc(procedures.Items, func(o v1alpha1.WampProcedure) bool { return elsewhere(o.Namespace) })
+	services = slices.DeleteFunc(services, func(o v1alpha1.WampService) bool { return elsewhere(o.Namespace) })
 	info := snapshot.ClusterInfo{Cluster: s.cluster, Routers: routers, NamespaceLabels: func(name string) (map[string]string, bool) {
 		return r.namespaceLabels(ctx, name)
 	}}
 	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
-	compiled := s.memory.compiler.Compile(info, realms.Items, procedures.Items)
+	compiled := s.memory.compiler.CompileWithServices(info, realms.Items, procedures.Items, services)
 	secrets, err := r.secretsOf(ctx, s, compiled)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -55,6 +56,8 @@ type Reconciler struct {
 	Events  events.EventRecorder
 	// Namespaces knows which namespaces belong to other operators.
 	Namespaces *ownership.Namespaces
+	// Services reads WampServices. Without it there are none.
+	Services *servicekind.Gate
 	// Image is the router image of clusters that name none.
 	Image string
 	// Resync is how often a cluster is looked at when nothing happens: the Secrets that it owns

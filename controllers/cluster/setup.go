@@ -54,6 +54,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofPod)).
 		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.ofRealm), attached).
 		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.ofProcedure), attached).
+		WatchesRawSource(r.Services.Source(handler.EnqueueRequestsFromMapFunc(r.ofService), predicate.GenerationChangedPredicate{})).
 		WatchesMetadata(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(r.ofNamespace),
 			builder.WithPredicates(predicate.LabelChangedPredicate{})).
 		WatchesRawSource(r.routers()).
@@ -90,6 +91,10 @@ func (r *Reconciler) ofRealm(_ context.Context, o client.Object) []ctrl.Request 
 
 func (r *Reconciler) ofProcedure(_ context.Context, o client.Object) []ctrl.Request {
 	return r.attachedTo(o.(*v1alpha1.WampProcedure).Spec.ClusterRef.Key(o.GetNamespace()))
+}
+
+func (r *Reconciler) ofService(_ context.Context, o client.Object) []ctrl.Request {
+	return r.attachedTo(o.(*v1alpha1.WampService).Spec.ClusterRef.Key(o.GetNamespace()))
 }
 
 func (r *Reconciler) attachedTo(cluster types.NamespacedName) []ctrl.Request {

@@ -35,6 +35,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 	}
 	if compiled := s.memory.compiled; compiled != nil {
 		out.Realms, out.Procedures = int32(compiled.Realms), int32(compiled.Procedures)
+		out.Services = int32(compiled.Services)
 	}
 	if done := s.memory.gossip.state.done; done != "" {
 		out.GossipKey = &v1alpha1.GossipKeyStatus{Rotated: done}

@@ -78,10 +78,12 @@ func (r *Recorder) Eventf(regarding, related runtime.Object, kind, reason, actio
 	r.To.Eventf(r.reference(regarding), r.reference(related), kind, reason, action, note, args...)
 }
 
-// attachedTo returns the cluster that a realm or a procedure refers to.
+// attachedTo returns the cluster that a realm, a procedure or a service refers to.
 func attachedTo(object runtime.Object) (types.NamespacedName, bool) {
 	switch o := object.(type) {
 	case *v1alpha1.WampRealm:
+		return o.Spec.ClusterRef.Key(o.Namespace), true
+	case *v1alpha1.WampService:
 		return o.Spec.ClusterRef.Key(o.Namespace), true
 	case *v1alpha1.WampProcedure:
 		return o.Spec.ClusterRef.Key(o.Namespace), true
@@ -190,7 +192,7 @@ func (a *allowance) summary() Event {
 		parts = append(parts, fmt.Sprintf("%d %s", a.untold[reason], reason))
 	}
 	e.Note = fmt.Sprintf("%d events about its realms and procedures were omitted because too many occurred at once (%s): "+
-		"see kubectl get wamprealms,wampprocedures -A, and their conditions.", total, strings.Join(parts, ", "))
+		"see kubectl get wamprealms,wampprocedures,wampservices -A, and their conditions.", total, strings.Join(parts, ", "))
 	return e
 }
 

@@ -12,6 +12,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -31,7 +32,7 @@ const (
 )
 
 // kinds that Apply takes, in the order in which it applies them.
-var kinds = []string{"WampCluster", "WampRealm", "WampProcedure"}
+var kinds = []string{"WampCluster", "WampRealm", "WampService", "WampProcedure"}
 
 // ManifestsKey is the key of the ConfigMap that has all manifests. They are one value, since helm leaves
 // keys in a ConfigMap that came with an upgrade that failed.
@@ -103,7 +104,7 @@ func manifests(owner *corev1.ConfigMap) ([]*unstructured.Unstructured, error) {
 			continue
 		}
 		if object.GetAPIVersion() != v1alpha1.GroupVersion.String() || !slices.Contains(kinds, object.GetKind()) {
-			return nil, fmt.Errorf("document %d of %s has the kind %s of %s: use WampCluster, WampRealm or WampProcedure of %s",
+			return nil, fmt.Errorf("document %d of %s has the kind %s of %s: use WampCluster, WampRealm, WampProcedure or WampService of %s",
 				n, ManifestsKey, object.GetKind(), object.GetAPIVersion(), v1alpha1.GroupVersion)
 		}
 		if object.GetName() == "" {
@@ -154,7 +155,11 @@ func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
 		err := until(ctx, func(ctx context.Context) error {
-			return c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
+			err := c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
+			if kind == v1alpha1.KindWampService && meta.IsNoMatchError(err) {
+				return nil // CRDs that are managed apart from the chart may be those of an earlier release
+			}
+			return err
 		})
 		if err != nil {
 			return fmt.Errorf("listing the applied objects: %w", err)

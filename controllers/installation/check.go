@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Check returns nil as soon as the API server takes the three kinds and the operator works: all
+// Check returns nil as soon as the API server takes the four kinds and the operator works: all
 // replicas of the Deployment are of its newest template and ready, and one of them holds the lease, in
 // the Deployment's namespace, that lets it work. It makes nothing. When the context ends first it says
 // what was missing.
@@ -23,7 +23,7 @@ func Check(ctx context.Context, c client.Client, deployment types.NamespacedName
 		what string
 		try  func(context.Context) error
 	}{
-		{"WampCluster, WampRealm and WampProcedure are served", func(ctx context.Context) error { return served(ctx, c, deployment.Namespace) }},
+		{"WampCluster, WampRealm, WampProcedure and WampService are served", func(ctx context.Context) error { return served(ctx, c, deployment.Namespace) }},
 		{"the Deployment " + deployment.Name + " is ready", func(ctx context.Context) error { return ready(ctx, c, deployment) }},
 		{"an operator is active", func(ctx context.Context) error {
 			return held(ctx, c, types.NamespacedName{Namespace: deployment.Namespace, Name: lease}, time.Now())
@@ -47,6 +47,9 @@ func served(ctx context.Context, c client.Client, namespace string) error {
 		"WampCluster":   &v1alpha1.WampCluster{ObjectMeta: meta},
 		"WampRealm":     &v1alpha1.WampRealm{ObjectMeta: meta, Spec: v1alpha1.WampRealmSpec{ClusterRef: reference, Realm: "realm1"}},
 		"WampProcedure": &v1alpha1.WampProcedure{ObjectMeta: meta, Spec: v1alpha1.WampProcedureSpec{ClusterRef: reference, Realm: "realm1", URI: "com.example.check"}},
+		"WampService": &v1alpha1.WampService{ObjectMeta: meta, Spec: v1alpha1.WampServiceSpec{
+			ClusterRef: reference, Realm: "realm1", Procedures: []v1alpha1.ServiceProcedure{{URI: "com.example.check"}},
+		}},
 	} {
 		if err := c.Create(ctx, object, client.DryRunAll); err != nil {
 			return fmt.Errorf("the API server rejected a %s: %w", kind, err)

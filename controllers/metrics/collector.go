@@ -18,6 +18,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -36,6 +37,8 @@ type Collector struct {
 	Events    *conditions.Recorder
 	// Namespaces knows which namespaces belong to other operators: those have the metrics of the clusters there.
 	Namespaces *ownership.Namespaces
+	// Services reads WampServices. Without it there are none.
+	Services *servicekind.Gate
 	// Elected is closed when this operator is the one that works. Before that it shows nothing: the
 	// sums over several operators are right.
 	Elected <-chan struct{}
@@ -62,6 +65,8 @@ var (
 		"WampRealms that refer to a WampCluster, by their condition Ready: True, False or Unknown.", "ready")
 	proceduresDesc = desc("procedures",
 		"WampProcedures that refer to a WampCluster, by their condition Ready: True, False or Unknown.", "ready")
+	servicesDesc = desc("services",
+		"WampServices that refer to a WampCluster, by their condition Ready: True, False or Unknown.", "ready")
 	bytesDesc = desc("snapshot_bytes",
 		"Size of what the routers of a WampCluster are told to serve, in bytes, without credentials.")
 	partsDesc = desc("snapshot_parts",
@@ -74,7 +79,10 @@ var (
 
 // Describe implements prometheus.Collector.
 func (c *Collector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{elsewhereDesc, routersDesc, conditionDesc, streamsDesc, realmsDesc, proceduresDesc, bytesDesc, partsDesc, publishDesc, leftOutDesc} {
+	for _, d := range []*prometheus.Desc{
+		elsewhereDesc, routersDesc, conditionDesc, streamsDesc, realmsDesc, proceduresDesc, servicesDesc,
+		bytesDesc, partsDesc, publishDesc, leftOutDesc, standbyMissingDesc, takeoversDesc,
+	} {
 		out <- d
 	}
 }
@@ -97,16 +105,16 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	for namespace, owner := range elsewhere {
 		out <- prometheus.MustNewConstMetric(elsewhereDesc, prometheus.GaugeValue, 1, namespace, owner)
 	}
-	realms, procedures := c.readiness(ctx)
+	attached := c.readAttached(ctx)
 	for i := range clusters.Items {
 		if elsewhere[clusters.Items[i].Namespace] != "" {
 			continue
 		}
-		c.cluster(&clusters.Items[i], series{out, clusters.Items[i].Namespace, clusters.Items[i].Name}, realms, procedures)
+		c.cluster(&clusters.Items[i], series{out, clusters.Items[i].Namespace, clusters.Items[i].Name}, attached)
 	}
 }
 
-func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, realms, procedures tally) {
+func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, attached attachedObjects) {
 	status, name := cluster.Status, client.ObjectKeyFromObject(cluster)
 	s.gauge(routersDesc, float64(resource.Replicas(cluster)), "wanted")
 	s.gauge(routersDesc, float64(status.Replicas), "created")
@@ -135,9 +143,12 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, realms, pro
 	s.gauge(streamsDesc, float64(broken), "broken")
 	s.emit(leftOutDesc, prometheus.CounterValue, float64(c.Events.LeftOut(name)))
 	for _, ready := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown} {
-		s.gauge(realmsDesc, float64(realms[name][ready]), string(ready))
-		s.gauge(proceduresDesc, float64(procedures[name][ready]), string(ready))
+		s.gauge(realmsDesc, float64(attached.realms[name][ready]), string(ready))
+		s.gauge(proceduresDesc, float64(attached.procedures[name][ready]), string(ready))
+		s.gauge(servicesDesc, float64(attached.services[name][ready]), string(ready))
 	}
+	attached.standbyMissing.emit(s, standbyMissingDesc, name)
+	attached.takeovers.emit(s, takeoversDesc, name)
 	if size, known := c.snapshots().Size(name); known {
 		s.gauge(bytesDesc, float64(size.Bytes))
 		s.gauge(partsDesc, float64(size.Parts))
@@ -160,26 +171,6 @@ func (t tally) count(cluster types.NamespacedName, generation int64, conditions 
 		return
 	}
 	of[ready.Status]++
-}
-
-// readiness reads all realms and procedures, which are in the cache, without copying what is in them.
-func (c *Collector) readiness(ctx context.Context) (realms, procedures tally) {
-	realms, procedures = tally{}, tally{}
-	var r v1alpha1.WampRealmList
-	if c.Client.List(ctx, &r, client.UnsafeDisableDeepCopy) == nil {
-		for i := range r.Items {
-			o := &r.Items[i]
-			realms.count(o.Spec.ClusterRef.Key(o.Namespace), o.Generation, o.Status.Conditions)
-		}
-	}
-	var p v1alpha1.WampProcedureList
-	if c.Client.List(ctx, &p, client.UnsafeDisableDeepCopy) == nil {
-		for i := range p.Items {
-			o := &p.Items[i]
-			procedures.count(o.Spec.ClusterRef.Key(o.Namespace), o.Generation, o.Status.Conditions)
-		}
-	}
-	return realms, procedures
 }
 
 // series are those of one cluster.

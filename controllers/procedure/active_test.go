@@ -16,16 +16,16 @@ func TestFailoverConditions(t *testing.T) {
 		change                     func(*observation)
 		ready, redundant, instance string
 	}{
-		"router without names": {func(*observation) {}, ReasonReady, ReasonStandbysThere, "demo-1/10"},
-		"after a switchover":   {func(o *observation) { o.live.ActiveStamp, o.live.Callees[1].Instance = 101, "b" }, ReasonReady, ReasonStandbysThere, "b"},
+		"router without names": {func(*observation) {}, ReasonReady, ReasonSharedRouter, "demo-1/10"},
+		"after a switchover":   {func(o *observation) { o.live.ActiveStamp, o.live.Callees[1].Instance = 101, "b" }, ReasonReady, ReasonSharedRouter, "b"},
 		"one unreachable":      {func(o *observation) { o.live.Callees[0].Unreachable = true }, ReasonReady, ReasonStandbyMissing, "demo-1/11"},
 		"all unreachable": {
 			func(o *observation) { o.live.Callees[0].Unreachable, o.live.Callees[1].Unreachable = true, true },
 			ReasonCalleesUnreachable, ReasonCalleesUnreachable, "demo-1/10",
 		},
-		"old router":                 {func(o *observation) { exclusive(o); o.failoverIgnored = true }, ReasonFailoverIgnored, ReasonStandbysThere, "demo-1/10"},
-		"exclusive without majority": {exclusive, ReasonMajorityRequired, ReasonStandbysThere, "demo-1/10"},
-		"exclusive":                  {func(o *observation) { exclusive(o); o.majority = true }, ReasonReady, ReasonStandbysThere, "demo-1/10"},
+		"old router":                 {func(o *observation) { exclusive(o); o.failoverIgnored = true }, ReasonFailoverIgnored, ReasonSharedRouter, "demo-1/10"},
+		"exclusive without majority": {exclusive, ReasonMajorityRequired, ReasonSharedRouter, "demo-1/10"},
+		"exclusive":                  {func(o *observation) { exclusive(o); o.majority = true }, ReasonReady, ReasonSharedRouter, "demo-1/10"},
 	} {
 		s := status(observed(v1alpha1.InvokeFirst, 2, c.change), now)
 		ready, redundant := meta.FindStatusCondition(s.Conditions, "Ready"), meta.FindStatusCondition(s.Conditions, "Redundant")

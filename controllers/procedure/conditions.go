@@ -1,9 +1,10 @@
 package procedure
 
 import (
+	"cmp"
 	"fmt"
-
-	"k8s.io/utils/ptr"
+	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
@@ -21,6 +22,7 @@ const (
 	ReasonStandbyMissing     = "StandbyMissing"
 	ReasonSingleCallee       = "SingleCallee"
 	ReasonCalleesUnreachable = "CalleesUnreachable"
+	ReasonCalleesDrained     = "CalleesDrained"
 	ReasonFailoverIgnored    = "FailoverIgnored"
 	ReasonMajorityRequired   = "MajorityRequired"
 	ReasonReady              = "Ready"
@@ -29,33 +31,35 @@ const (
 // ReasonCalleeEjected is the reason of an event; see ejection.
 const ReasonCalleeEjected = "CalleeEjected"
 
-// observation is what the status is decided from.
-type observation struct {
-	attachment.Facts
-	procedure *v1alpha1.WampProcedure
-	live      routerstate.Procedure
-	// These are set for a procedure with spec.failover: a router does not know that field, and the cluster
-	// has partitionPolicy Majority.
-	failoverIgnored, majority bool
-}
-
 // programmed returns whether every router that is ready serves this generation, and the callees have
 // the declared policy.
 func programmed(o observation) conditions.State {
 	state := o.Programmed()
-	if declared := o.procedure.Spec.Invoke; state.IsTrue() && len(o.live.Callees) > 0 && o.live.Invoke != declared {
+	if !state.IsTrue() {
+		return state
+	}
+	if ignored := outdated(o); ignored != nil {
+		return *ignored
+	}
+	declared := o.procedure.Spec.Invoke
+	if o.Service != "" && (o.live.Invoke == o.ServiceInvoke || !o.lacks(v1alpha1.FeatureServices)) {
+		declared = o.ServiceInvoke
+	}
+	if len(o.live.Callees) > 0 && o.live.Invoke != declared {
 		return conditions.False(ReasonPolicyDiffers, fmt.Sprintf(
 			"The callees registered with invoke: %s: register them again with invoke: %s, or declare invoke: %s.",
 			o.live.Invoke, declared, o.live.Invoke))
 	}
 	switch f := o.procedure.Spec.Failover; {
-	case f == nil || !state.IsTrue():
+	case f == nil:
 	case o.failoverIgnored:
 		return conditions.False(ReasonFailoverIgnored, fmt.Sprintf(
 			"A router ignores spec.failover: upgrade the routers of WampCluster %s to 0.3.0 or later.", o.Cluster))
 	case f.Exclusive && !o.majority:
 		return conditions.False(ReasonMajorityRequired, fmt.Sprintf(
 			"failover.exclusive does not hold in a split: set partitionPolicy: Majority in WampCluster %s.", o.Cluster))
+	case o.service != nil && len(o.service.Limitations) > 0:
+		return conditions.False(ReasonLimited, strings.Join(o.service.Limitations, " "))
 	}
 	return state
 }
@@ -80,16 +84,25 @@ func available(o observation) conditions.State {
 		return o.NoRouters()
 	case o.Reachability != routerstate.Reachable:
 		return o.Silent()
+	case len(o.live.Callees) == 0 && o.service != nil && o.lacks(v1alpha1.FeatureServices):
+		return conditions.Unknown(ReasonRoutersOutdated, "Routers before 0.4.0 do not report the instances of a WampService: see the condition Programmed.")
+	case len(o.live.Callees) == 0 && o.service != nil:
+		return conditions.False(ReasonNoCallee, fmt.Sprintf(
+			"No instance has registered a procedure of spec.procedures in the realm %s: start one.", o.procedure.Spec.Realm))
 	case len(o.live.Callees) == 0 && o.procedure.Spec.HTTP != nil:
 		return conditions.False(ReasonNoCallee,
 			"No router has registered the HTTP service: see the condition ResolvedRefs, and upgrade routers that are older than spec.http.")
 	case len(o.live.Callees) == 0:
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
 			"No callee has registered %s in the realm %s: start a callee that registers it with %sinvoke: %s.",
-			o.procedure.Spec.URI, o.procedure.Spec.Realm, matchOption(o.procedure), o.procedure.Spec.Invoke))
+			o.procedure.Spec.URI, o.procedure.Spec.Realm, matchOption(o.procedure), cmp.Or(o.ServiceInvoke, o.procedure.Spec.Invoke)))
 	case o.live.Unreachable() == len(o.live.Callees):
 		return conditions.False(ReasonCalleesUnreachable,
-			"No callee's host acknowledges TCP: check the nodes and the network of the callees in status.calleeList.")
+			"No callee's host acknowledges TCP: check the nodes and the network of the callees in "+o.calleeList()+".")
+	case !slices.ContainsFunc(o.live.Callees, func(c v1alpha1.RouterCalleeState) bool { return !c.Drained && !c.Unreachable }):
+		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees: start another one, or run kubectl wamp undrain.")
+	case o.service != nil:
+		return serviceAvailable(o.service)
 	}
 	return conditions.True(ReasonCalleeRegistered, "A callee is registered.")
 }
@@ -103,29 +116,6 @@ func matchOption(p *v1alpha1.WampProcedure) string {
 	return ""
 }
 
-// redundant returns whether there are as many standbys as declared. With invoke: single there can be
-// none, so standbys is ignored.
-func redundant(o observation) conditions.State {
-	standbys := int(ptr.Deref(o.procedure.Spec.Standbys, 1))
-	callees := len(o.live.Callees)
-	if state := available(o); !state.IsTrue() {
-		return state
-	}
-	if o.live.Invoke == v1alpha1.InvokeSingle {
-		return conditions.True(ReasonSingleCallee,
-			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
-	}
-	if silent := o.live.Unreachable(); silent > 0 && callees-silent <= standbys {
-		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
-			"%d of %d callees are reachable: find the unreachable ones in status.calleeList.", callees-silent, 1+standbys))
-	}
-	if missing := 1 + standbys - callees; missing > 0 {
-		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
-			"%d of %d callees are registered: start %d more.", callees, 1+standbys, missing))
-	}
-	return conditions.True(ReasonStandbysThere, "If a callee fails, another one takes over.")
-}
-
 // stalled returns whether only a change by the user helps: the procedure is not accepted, a
 // reference is not resolved, its callees keep another policy, or exclusive lacks its partition policy.
 func stalled(accepted, resolved, programmed conditions.State) conditions.State {
@@ -137,8 +127,10 @@ func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 }
 
 // ready returns the first of the conditions that does not hold, or that the procedure is ready.
-func ready(accepted, resolved, programmed, available conditions.State) conditions.State {
-	return conditions.FirstNot(
-		conditions.True(ReasonReady, "The procedure is declared on all routers and has a callee."),
-		accepted, resolved, programmed, available)
+func ready(o observation, resolved, programmed, available conditions.State) conditions.State {
+	message := "The procedure is declared on all routers and has a callee."
+	if o.service != nil {
+		message = "The service is declared on all routers and its procedures have a callee."
+	}
+	return conditions.FirstNot(conditions.True(ReasonReady, message), o.Accepted, resolved, programmed, available)
 }

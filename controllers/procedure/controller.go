@@ -60,13 +60,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if facts.Accepted.IsTrue() && (facts.Reachability == routerstate.Reachable) {
 		o.live, _ = r.Watcher.Procedure(facts.Cluster, snapshot.ProcedureKeyOf(p))
 	}
-	if p.Spec.Failover != nil && facts.Accepted.IsTrue() {
-		var cluster v1alpha1.WampCluster
-		if err := r.Client.Get(ctx, facts.Cluster, &cluster); err != nil {
-			return ctrl.Result{}, client.IgnoreNotFound(err)
-		}
-		o.majority = cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority
-		o.failoverIgnored = r.Watcher.View(facts.Cluster).IgnoresFailover()
+	if err := r.observeCluster(ctx, &o); err != nil {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	next := status(o, r.Now())
 	wait := conditions.AwaitReferences(p.Status.Conditions, next.Conditions, r.Now())
@@ -81,13 +76,29 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if err != nil || !result.IsZero() {
 		return result, err
 	}
-	if e := ejection(&p.Status, &next); e != nil {
-		conditions.Emit(r.Events, p, nil, *e)
-	}
-	for _, e := range activeEvents(&p.Status, o.live.ActiveChanges) {
+	for _, e := range statusEvents(o, &next) {
 		conditions.Emit(r.Events, p, nil, e)
 	}
 	return result, nil
+}
+
+// observeCluster adds what the cluster and its routers support to the observation of an accepted declaration.
+func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
+	if !o.Accepted.IsTrue() {
+		return nil
+	}
+	view := r.Watcher.View(o.Cluster)
+	o.missingFeatures = view.MissingFeatures()
+	if o.procedure.Spec.Failover == nil {
+		return nil
+	}
+	var cluster v1alpha1.WampCluster
+	if err := r.Client.Get(ctx, o.Cluster, &cluster); err != nil {
+		return err
+	}
+	o.majority = cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority
+	o.failoverIgnored = view.IgnoresFailover()
+	return nil
 }
 
 // clusterChanged passes the creation and the deletion of a WampCluster, and a change of its partition policy.
@@ -103,16 +114,19 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// Its own writes wake it, too: what it decided from a status that was not the last one, because the
 		// cache lags, is decided again.
 		For(&v1alpha1.WampProcedure{}).
-		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(clusterChanged)).
+		Watches(&v1alpha1.WampCluster{}, ofCluster(r.all), builder.WithPredicates(clusterChanged)).
 		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
 		Complete(r)
 }
 
-func (r *Reconciler) ofCluster(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
-	for _, name := range r.all(ctx, client.ObjectKeyFromObject(cluster)) {
-		out = append(out, ctrl.Request{NamespacedName: name})
-	}
-	return out
+// ofCluster returns a handler that wakes the reconciler for all objects of a WampCluster.
+func ofCluster(all attachment.Lister) handler.EventHandler {
+	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
+		for _, name := range all(ctx, client.ObjectKeyFromObject(cluster)) {
+			out = append(out, ctrl.Request{NamespacedName: name})
+		}
+		return out
+	})
 }
 
 // all returns the procedures of a cluster.

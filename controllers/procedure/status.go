@@ -3,6 +3,7 @@ package procedure
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
 // status returns the status of a procedure for what was observed.
@@ -21,8 +21,7 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	out := v1alpha1.WampProcedureStatus{ObservedGeneration: p.Generation, ActiveCallee: "none"}
 
 	declared, answered, backed := programmed(o), available(o), redundant(o)
-	if o.Reachability == routerstate.Unknown && o.Accepted.IsTrue() {
-		// No router has reported yet, so the last status stays.
+	if o.awaitsReport() {
 		out = *p.Status.DeepCopy()
 		out.ObservedGeneration = p.Generation
 		if out.ActiveCallee == "" {
@@ -32,13 +31,14 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 		answered = keep(p, v1alpha1.ConditionAvailable, answered)
 		backed = keep(p, v1alpha1.ConditionRedundant, backed)
 	} else {
-		listCallees(&out, o.live)
+		listCallees(&out, o)
 		out.ActiveInstance = cmp.Or(out.ActiveInstance, out.ActiveCallee)
 		out.LastActiveChange = p.Status.LastActiveChange.DeepCopy()
 		if changes := newChanges(&p.Status, o.live.ActiveChanges); len(changes) > 0 {
 			out.LastActiveChange = activeChange(changes[len(changes)-1])
 		}
 	}
+	out.Service = o.Service
 	resolved := resolvedRefs(o)
 	out.Conditions = conditions.Merge(p.Status.Conditions, p.Generation, now,
 		conditions.Typed{Type: v1alpha1.ConditionAccepted, State: o.Accepted},
@@ -46,7 +46,7 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 		conditions.Typed{Type: v1alpha1.ConditionAvailable, State: answered},
 		conditions.Typed{Type: v1alpha1.ConditionRedundant, State: backed},
 		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o.Accepted, resolved, declared)},
-		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o.Accepted, resolved, declared, answered)},
+		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o, resolved, declared, answered)},
 	)
 	if p.Spec.HTTP != nil {
 		out.Conditions = append(out.Conditions, conditions.Merge(p.Status.Conditions, p.Generation, now,
@@ -55,7 +55,8 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	return out
 }
 
-func listCallees(out *v1alpha1.WampProcedureStatus, live routerstate.Procedure) {
+func listCallees(out *v1alpha1.WampProcedureStatus, o observation) {
+	live := o.live
 	if len(live.Callees) == 0 {
 		return
 	}
@@ -73,17 +74,32 @@ func listCallees(out *v1alpha1.WampProcedureStatus, live routerstate.Procedure) 
 			Address:     callee.Address,
 			Unreachable: callee.Unreachable,
 			Away:        callee.Away,
+			Drained:     callee.Drained,
 		}
 		if callee.EjectedUntil != 0 {
 			one.EjectedUntil = ptr.To(metav1.Unix(callee.EjectedUntil, 0))
 		}
 		out.CalleeList = append(out.CalleeList, one)
 	}
-	out.ActiveCallee = "all"
-	if active := live.Active(); active != nil {
+	if !live.Invoke.HasActiveCallee() {
+		out.ActiveCallee = "all"
+	}
+	if active := o.active(); active != nil {
 		out.ActiveCallee = fmt.Sprintf("%s/%d", active.Replica, active.Session)
 		out.ActiveInstance, out.Term = active.Name(), int64(live.Term)
 	}
+}
+
+// statusEvents returns the events for a new status, apart from those for its conditions.
+func statusEvents(o observation, next *v1alpha1.WampProcedureStatus) (all []conditions.Event) {
+	if e := ejection(&o.procedure.Status, next); e != nil {
+		e.Note = strings.Replace(e.Note, "status.calleeList", o.calleeList(), 1)
+		all = append(all, *e)
+	}
+	if o.Service != "" {
+		return all // the WampService has one event for the change of all its procedures
+	}
+	return append(all, activeEvents(&o.procedure.Status, o.live.ActiveChanges)...)
 }
 
 // ejection returns the event for a procedure that has ejected callees since the last status, or nil. Its

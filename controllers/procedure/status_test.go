@@ -46,8 +46,8 @@ func TestStatus(t *testing.T) {
 		o                                                               observation
 		programmed, available, redundant, ready, active, says, mentions string
 	}{
-		{"first with a standby", observed(first, 2, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "demo-1/10", "Redundant", "takes over"},
-		{"last", observed(v1alpha1.InvokeLast, 3, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "demo-1/12", "", ""},
+		{"first with a standby", observed(first, 2, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/10", "Redundant", "connected to the router demo-1"},
+		{"last", observed(v1alpha1.InvokeLast, 3, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/12", "", ""},
 		{"single", observed(v1alpha1.InvokeSingle, 1, nil), "True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "Redundant", "declare invoke: first"},
 		{"single that asks for no standby", observed(v1alpha1.InvokeSingle, 1, func(o *observation) { o.procedure.Spec.Standbys = ptr.To[int32](0) }),
 			"True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "", ""},

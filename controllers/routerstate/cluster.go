@@ -55,6 +55,7 @@ func (c *cluster) watch(targets []Target, token string) {
 				r.cancel()
 				if r.report != nil {
 					change.Procedures = append(change.Procedures, slices.Collect(maps.Keys(r.report.procedures))...)
+					change.Services = slices.AppendSeq(change.Services, maps.Keys(r.report.services))
 				}
 				delete(c.routers, name)
 				change.Replicas = true
@@ -118,6 +119,7 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 			if r.report != nil && line.Complete {
 				// The report of the broken stream is still there to compare with.
 				next.procedures = r.report.procedures
+				next.services = r.report.services
 			}
 		}
 		before := next.replica
@@ -125,9 +127,11 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		if changed, heard = next.fold(line); !heard {
 			return
 		}
+		change.Services = next.foldServices(line)
 		if !r.connected || before.Minority != next.replica.Minority || len(before.Members) != len(next.replica.Members) {
 			// Its report has another weight in the merge now: any procedure may differ.
 			changed = append(changed, slices.Collect(maps.Keys(next.procedures))...)
+			change.Services = slices.AppendSeq(change.Services, maps.Keys(next.services))
 		}
 		change.Procedures = changed
 		change.Replicas = !r.connected || !sameButSessions(before, next.replica)
@@ -145,6 +149,7 @@ func (c *cluster) lost(r *router, reason error) (was bool) {
 		was = r.connected
 		if was {
 			change.Procedures = slices.Collect(maps.Keys(r.report.procedures))
+			change.Services = slices.Collect(maps.Keys(r.report.services))
 		}
 		change.Replicas = was || r.trouble != reason.Error()
 		r.connected, r.trouble = false, reason.Error()
@@ -165,12 +170,13 @@ func (c *cluster) update(f func(*Change)) {
 	c.updateReachability()
 	now := c.viewLocked()
 	hashes, after := before.ServingHashes(), now.ServingHashes()
-	if now.Reachability != before.Reachability || (len(hashes) == 0) != (len(after) == 0) || now.IgnoresFailover() != before.IgnoresFailover() {
+	supportChanged := now.IgnoresFailover() != before.IgnoresFailover() || !slices.Equal(now.MissingFeatures(), before.MissingFeatures())
+	if now.Reachability != before.Reachability || (len(hashes) == 0) != (len(after) == 0) || supportChanged {
 		change.All, change.Replicas = true, true
 	}
 	change.Hashes = differing(hashes, after)
 	c.mu.Unlock()
-	if change.Replicas || change.All || len(change.Hashes) > 0 || len(change.Procedures) > 0 {
+	if change.Replicas || change.All || len(change.Hashes) > 0 || len(change.Procedures) > 0 || len(change.Services) > 0 {
 		c.watcher.notify(change)
 	}
 }

@@ -12,6 +12,7 @@ import (
 type report struct {
 	replica    v1alpha1.RouterReplicaState
 	procedures map[snapshot.ProcedureKey]v1alpha1.RouterProcedureState
+	services   map[string]v1alpha1.RouterServiceState
 }
 
 // fold adds a line of the stream and returns the procedures that it changed. Lines before the first
@@ -64,11 +65,16 @@ func (r *report) replace(procedures []v1alpha1.RouterProcedureState) (changed []
 
 // merge returns a procedure of the cluster from the reports of its routers.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
+	return merged.One(key, sortedReports(reports))
+}
+
+func sortedReports(reports map[string]*report) []merged.Report {
 	sorted := make([]merged.Report, 0, len(reports))
 	for _, name := range sortedNames(reports) {
-		sorted = append(sorted, merged.Report{Name: name, Router: &reports[name].replica, Procedures: reports[name].procedures})
+		r := reports[name]
+		sorted = append(sorted, merged.Report{Name: name, Router: &r.replica, Procedures: r.procedures, Services: r.services})
 	}
-	return merged.One(key, sorted)
+	return sorted
 }
 
 func keyOf(p v1alpha1.RouterProcedureState) snapshot.ProcedureKey {

@@ -33,10 +33,22 @@ type Load struct {
 // Calls returns the number of calls that have no answer.
 func (l Load) Calls() int { return l.Running + l.Waiting }
 
+func (l *Load) add(other Load) {
+	l.Running += other.Running
+	l.Waiting += other.Waiting
+}
+
 // OldRouterError reports a router of a release that does not count the calls of procedures.
-type OldRouterError struct{ Replica string }
+type OldRouterError struct {
+	Replica string
+	// services reports that the router only lacks the calls of services.
+	services bool
+}
 
 func (e *OldRouterError) Error() string {
+	if e.services {
+		return fmt.Sprintf("the router %s is of a release that does not report the calls of WampServices: upgrade it", e.Replica)
+	}
 	return fmt.Sprintf("the router %s is of a release that does not report the calls of each procedure: upgrade it", e.Replica)
 }
 
@@ -69,6 +81,8 @@ type loadStream struct {
 	cancel context.CancelFunc
 	// procedures is nil before the first line. After the stream has broken it counts for Options.Grace.
 	procedures map[snapshot.ProcedureKey]Load
+	// services has the ID of the service of each procedure that belongs to one and has calls.
+	services map[snapshot.ProcedureKey]string
 	// trouble is why the stream is broken, and broken since when. A line ends it.
 	trouble error
 	broken  time.Time
@@ -77,6 +91,31 @@ type loadStream struct {
 // Load returns the load of a procedure, and a channel that is closed when it may have changed. It
 // returns an error while a router that serves clients has not reported its part.
 func (l *Loads) Load(cluster types.NamespacedName, key snapshot.ProcedureKey) (Load, <-chan struct{}, error) {
+	return l.sum(cluster, func(s *loadStream) Load { return s.procedures[key] })
+}
+
+// ServiceLoad is like Load, for all procedures of the service with this v1alpha1.WampService.ID.
+func (l *Loads) ServiceLoad(cluster types.NamespacedName, id string) (Load, <-chan struct{}, error) {
+	sum, changed, err := l.sum(cluster, func(s *loadStream) (load Load) {
+		for key, service := range s.services {
+			if service == id {
+				load.add(s.procedures[key])
+			}
+		}
+		return load
+	})
+	view := l.watcher.View(cluster)
+	for _, name := range slices.Sorted(maps.Keys(view.Replicas)) {
+		router := view.Replicas[name]
+		if router.Connected && !slices.Contains(router.State.Features, v1alpha1.FeatureServices) {
+			return Load{}, changed, &OldRouterError{Replica: name, services: true}
+		}
+	}
+	return sum, changed, err
+}
+
+// sum adds up the parts of a load that the connected routers have.
+func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (Load, <-chan struct{}, error) {
 	c := l.cluster(cluster)
 	view := l.watcher.View(cluster)
 	c.mu.Lock()
@@ -105,8 +144,7 @@ func (l *Loads) Load(cluster types.NamespacedName, key snapshot.ProcedureKey) (L
 		case s.procedures == nil, s.trouble != nil && time.Since(s.broken) >= l.watcher.options.Grace:
 			return sum, c.changed, fmt.Errorf("reading the calls of the router %s: %w", name, s.trouble)
 		}
-		sum.Running += s.procedures[key].Running
-		sum.Waiting += s.procedures[key].Waiting
+		sum.add(part(s))
 	}
 	if !connected {
 		return sum, c.changed, errors.New("the routers have not reported their state yet")
@@ -220,10 +258,21 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	defer c.mu.Unlock()
 	if line.Complete || s.procedures == nil {
 		s.procedures = make(map[snapshot.ProcedureKey]Load, len(line.Procedures))
+		s.services = map[snapshot.ProcedureKey]string{}
 	}
 	s.trouble = nil
 	for _, p := range line.Procedures {
-		s.procedures[snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}] = Load{Running: p.Running, Waiting: p.Waiting}
+		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+		load := Load{Running: p.Running, Waiting: p.Waiting}
+		delete(s.services, key)
+		if load.Calls() == 0 {
+			delete(s.procedures, key) // the procedures below a prefix come and go
+			continue
+		}
+		s.procedures[key] = load
+		if p.Service != "" {
+			s.services[key] = p.Service
+		}
 	}
 	c.notify()
 }

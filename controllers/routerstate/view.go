@@ -77,11 +77,13 @@ type Change struct {
 	Cluster types.NamespacedName
 	// Replicas reports that the state of a router has changed.
 	Replicas bool
-	// All reports that the Reachability has changed, or whether any router serves or ignores failover.
-	// Every status of the cluster may be affected.
+	// All reports that the Reachability has changed, or whether any router serves, ignores failover or lacks a
+	// feature. Every status of the cluster may be affected.
 	All bool
 	// Hashes are hashes of documents that routers serve, or served until now.
 	Hashes []string
 	// Procedures whose callees may be different.
 	Procedures []snapshot.ProcedureKey
+	// Services whose instances may be different, by v1alpha1.WampService.ID.
+	Services []string
 }

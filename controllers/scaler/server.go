@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
@@ -58,17 +57,18 @@ func (s *Server) GetMetricSpec(ctx context.Context, ref *externalscaler.ScaledOb
 	}
 	target := t.targetCalls
 	if target == 0 {
-		p, err := await(ctx, func() (*v1alpha1.WampProcedure, <-chan struct{}, error) {
-			p, _, err := s.find(ctx, t)
-			return p, nil, err
+		d, err := await(ctx, func() (*declaration, <-chan struct{}, error) {
+			d, err := s.find(ctx, t)
+			return d, nil, err
 		})
 		if err != nil {
 			return nil, err
 		}
-		if target = concurrency(p); target == 0 {
+		target = float64(d.concurrency)
+		if target == 0 {
 			return nil, status.Errorf(codes.InvalidArgument,
-				"the trigger of ScaledObject %s: set %s, the calls for each replica; WampProcedure %s has no concurrency to take it from",
-				t.scaledObject, keyTargetCalls, t.procedure)
+				"the trigger of ScaledObject %s: set %s, the calls for each replica; %s has no concurrency to take it from",
+				t.scaledObject, keyTargetCalls, t.subject())
 		}
 	}
 	return &externalscaler.GetMetricSpecResponse{MetricSpecs: []*externalscaler.MetricSpec{{
@@ -101,14 +101,7 @@ func (s *Server) StreamMetricSpec(ref *externalscaler.ScaledObjectRef, stream ex
 	}
 }
 
-func concurrency(p *v1alpha1.WampProcedure) float64 {
-	if p.Spec.Concurrency == nil {
-		return 0
-	}
-	return float64(*p.Spec.Concurrency)
-}
-
-func metricName(t trigger) string { return "wamp-calls-" + t.procedure.Name }
+func metricName(t trigger) string { return "wamp-calls-" + t.declaration.Name }
 
 // GetMetrics implements externalscaler.ExternalScalerServer.
 func (s *Server) GetMetrics(ctx context.Context, request *externalscaler.GetMetricsRequest) (*externalscaler.GetMetricsResponse, error) {
@@ -132,7 +125,7 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 	if err != nil {
 		return err
 	}
-	log := s.Log.WithValues("scaledObject", t.scaledObject, "procedure", t.procedure)
+	log := s.Log.WithValues("scaledObject", t.scaledObject, "procedure", t.declaration.NamespacedName)
 	var sent time.Time
 	last, trouble := false, ""
 	for {
@@ -168,12 +161,12 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 // load returns the calls of a trigger's procedure, and a channel that is closed when they may have
 // changed. The channel is nil if the procedure was not found.
 func (s *Server) load(ctx context.Context, t trigger) (routerstate.Load, <-chan struct{}, error) {
-	p, key, err := s.find(ctx, t)
+	d, err := s.find(ctx, t)
 	if err != nil {
 		return routerstate.Load{}, nil, err
 	}
-	cluster := p.Spec.ClusterRef.Key(p.Namespace)
-	load, changed, err := s.Loads.Load(cluster, key)
+	cluster := d.cluster()
+	load, changed, err := s.loadOf(d)
 	var old *routerstate.OldRouterError
 	switch {
 	case errors.As(err, &old):

@@ -1,6 +1,7 @@
 package scaler
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -13,11 +14,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
 // Keys of the trigger's metadata.
 const (
 	keyProcedure       = "procedure"
+	keyService         = "service"
 	keyNamespace       = "namespace"
 	keyTargetCalls     = "targetCalls"
 	keyActivationCalls = "activationCalls"
@@ -30,11 +33,17 @@ var keysOfKEDA = []string{"scalerAddress", "enableTLS", "unsafeSsl", "caCert", "
 type trigger struct {
 	// scaledObject is the object that has the trigger.
 	scaledObject types.NamespacedName
-	procedure    types.NamespacedName
-	// targetCalls is the number of calls for each replica, or 0 for the procedure's concurrency.
+	// declaration is the WampProcedure or WampService whose calls are counted.
+	declaration snapshot.ObjectKey
+	// targetCalls is the number of calls for each replica, or 0 for the concurrency of the declaration.
 	targetCalls float64
 	// activationCalls is the number of calls that need no replica.
 	activationCalls int
+}
+
+// subject returns the kind and the name of the declaration, for messages.
+func (t trigger) subject() string {
+	return t.declaration.Kind + " " + t.declaration.NamespacedName.String()
 }
 
 // parseTrigger reads the trigger of a request. The errors are for the author of the ScaledObject.
@@ -47,18 +56,22 @@ func parseTrigger(ref *externalscaler.ScaledObjectRef) (trigger, error) {
 	if t.scaledObject.Namespace == "" {
 		return refuse("the request names no namespace")
 	}
-	known := []string{keyProcedure, keyNamespace, keyTargetCalls, keyActivationCalls}
+	known := []string{keyProcedure, keyService, keyNamespace, keyTargetCalls, keyActivationCalls}
 	for _, key := range slices.Sorted(maps.Keys(given)) {
 		if !slices.Contains(known, key) && !slices.Contains(keysOfKEDA, key) {
 			return refuse("unknown metadata %q: the scaler has %s", key, strings.Join(known, ", "))
 		}
 	}
-	t.procedure = types.NamespacedName{Namespace: given[keyNamespace], Name: given[keyProcedure]}
-	if t.procedure.Name == "" {
-		return refuse("metadata has no %q: set it to the name of a WampProcedure", keyProcedure)
-	}
-	if t.procedure.Namespace == "" {
-		t.procedure.Namespace = t.scaledObject.Namespace
+	namespace := cmp.Or(given[keyNamespace], t.scaledObject.Namespace)
+	switch procedure, service := given[keyProcedure], given[keyService]; {
+	case procedure != "" && service != "":
+		return refuse("metadata has both %q and %q: remove one", keyProcedure, keyService)
+	case procedure != "":
+		t.declaration = snapshot.ProcedureObjectKey(types.NamespacedName{Namespace: namespace, Name: procedure})
+	case service != "":
+		t.declaration = snapshot.ServiceKey(types.NamespacedName{Namespace: namespace, Name: service})
+	default:
+		return refuse("metadata has no %q: set it to the name of a WampProcedure, or %q to the name of a WampService", keyProcedure, keyService)
 	}
 	if text, ok := given[keyTargetCalls]; ok {
 		n, err := strconv.ParseFloat(text, 64)

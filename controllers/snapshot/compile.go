@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/internal/grants"
+	"github.com/wamp-operator/wamp-operator/internal/services"
 )
 
 // MaxBytes is how large a part of a snapshot can be, and its credentials: a ConfigMap and a Secret hold
@@ -30,6 +32,9 @@ type Entry struct {
 	// DocumentHash stands for the object's document, and for the values in Secrets that it refers
 	// to; empty when it is not accepted.
 	DocumentHash string
+	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
+	Service       string
+	ServiceInvoke v1alpha1.InvocationPolicy
 
 	// Deprecated: Use DocumentHash.
 	Document string
@@ -49,12 +54,14 @@ type Snapshot struct {
 	// each by itself.
 	Parts      [][]byte
 	PartHashes []string
-	// Realms and Procedures count the accepted ones.
-	Realms, Procedures int
+	// Realms, Procedures and Services count the accepted ones.
+	Realms, Procedures, Services int
 
 	written
 	values map[place][sha256.Size]byte
 	items  []*item // in the order of Content
+	// refinements has the service of each procedure that is inside one.
+	refinements map[ObjectKey]*v1alpha1.WampService
 
 	cluster         types.NamespacedName
 	clusterDocument []byte
@@ -62,10 +69,11 @@ type Snapshot struct {
 	egressErr       error // why egress is not in clusterDocument
 }
 
-// item is an accepted realm or procedure.
+// item is a realm, procedure or service.
 type item struct {
 	document
 	key     ObjectKey
+	uid     types.UID
 	realm   string
 	created time.Time
 }
@@ -82,38 +90,72 @@ type Compiler struct {
 	documents map[types.UID]document
 }
 
-// Compile decides about every realm and procedure that refers to the cluster and puts the
-// accepted ones into a snapshot: the cluster where it matters, realms, then procedures, each by
-// namespace and name. The snapshot has still to be resolved.
+// Compile is CompileWithServices for a cluster without services.
 func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure) *Snapshot {
+	return c.CompileWithServices(info, realms, procedures, nil)
+}
+
+// CompileWithServices decides about every realm, procedure and service that refers to the cluster and puts the
+// accepted ones into a snapshot: the cluster where it matters, realms, procedures, then services, each by
+// namespace and name. The snapshot has still to be resolved.
+func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, wampServices []v1alpha1.WampService) *Snapshot {
+	total := len(realms) + len(procedures) + len(wampServices)
 	s := &Snapshot{
-		Entries: make(map[ObjectKey]Entry, len(realms)+len(procedures)),
-		cluster: client.ObjectKeyFromObject(info.Cluster), egress: info.Cluster.Spec.Egress,
+		Entries:     make(map[ObjectKey]Entry, total),
+		refinements: map[ObjectKey]*v1alpha1.WampService{},
+		cluster:     client.ObjectKeyFromObject(info.Cluster),
+		egress:      info.Cluster.Spec.Egress,
 	}
 	s.clusterDocument, s.egressErr = clusterDocument(info)
-	kept := make(map[types.UID]document, len(realms)+len(procedures))
-	add := func(object client.Object, kind, realm string, decision conditions.State, ungranted []string) bool {
-		o := &item{key: ObjectKey{kind, client.ObjectKeyFromObject(object)}, realm: realm, created: object.GetCreationTimestamp().Time}
-		if decision.IsTrue() {
-			d, known := c.documents[object.GetUID()]
-			if !known || d.generation != object.GetGeneration() || !slices.Equal(d.ungranted, ungranted) {
-				d = newDocument(object, kind)
-				d.ungranted = ungranted
-			}
-			kept[object.GetUID()], o.document, decision = d, d, d.decision
-			if err := checkSupported(info.Unsupported, object, o); err != nil && decision.IsTrue() {
-				decision = refusal(ReasonUnsupported, err)
-			}
-		}
-		s.Entries[o.key] = Entry{UID: object.GetUID(), Generation: object.GetGeneration(), Accepted: decision}
-		if decision.IsTrue() {
-			s.items = append(s.items, o)
-		}
-		return decision.IsTrue()
-	}
+	run := compilation{snapshot: s, info: info, known: c.documents, kept: make(map[types.UID]document, total)}
 
+	servedRealms := run.addRealms(realms)
+	sortedProcedures := byName(procedures)
+	decisions := decideProcedures(info, sortedProcedures, servedRealms)
+
+	// Only a service that can be served may keep another object out.
+	var serviceItems []*item
+	var candidates []*v1alpha1.WampService
+	for _, service := range byName(wampServices) {
+		admitted := admitDeclaration(info, service.Namespace, service.Spec.Realm, servedRealms)
+		o := run.newItem(service, v1alpha1.KindWampService, service.Spec.Realm, admitted, nil)
+		serviceItems = append(serviceItems, o)
+		if o.decision.IsTrue() {
+			candidates = append(candidates, o.service)
+		}
+	}
+	claims := &services.Claims{Policy: info.Cluster.Spec.PartitionPolicy}
+	conflicts := decideConflicts(claims, candidates, decisions)
+
+	for _, procedure := range sortedProcedures {
+		o := run.newItem(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure], nil)
+		s.add(o)
+		if service := claims.ServiceOf(procedure); service != nil {
+			s.refinements[o.key] = service
+		}
+	}
+	for _, o := range serviceItems {
+		o.decision = cmp.Or(conflicts[o.uid], o.decision)
+		s.add(o)
+	}
+	c.documents = run.kept
+	s.fitContent()
+	s.fitSecrets()
+	return s
+}
+
+// compilation is the state of one call of CompileWithServices.
+type compilation struct {
+	snapshot *Snapshot
+	info     ClusterInfo
+	// known are the documents of the previous compilation, and kept those for the next one.
+	known, kept map[types.UID]document
+}
+
+// addRealms decides about the realms, and returns the accepted ones by spec.realm.
+func (c *compilation) addRealms(realms []v1alpha1.WampRealm) map[string]*v1alpha1.WampRealm {
 	// Conflicts are decided first, so that a mistake in a realm does not pass its name to another namespace.
-	declared, owners := decideRealms(info, realms)
+	declared, owners := decideRealms(c.info, realms)
 	served := make(map[string]*v1alpha1.WampRealm, len(realms))
 	for _, realm := range byName(realms) {
 		granted, missing := grants.Apply(realm, owners)
@@ -121,19 +163,47 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 		for _, err := range missing {
 			ungranted = append(ungranted, fmt.Sprintf("The realm is served only in part: %v.", err))
 		}
-		if add(granted, v1alpha1.KindWampRealm, realm.Spec.Realm, declared[realm], ungranted) {
+		o := c.newItem(granted, v1alpha1.KindWampRealm, realm.Spec.Realm, declared[realm], ungranted)
+		c.snapshot.add(o)
+		if o.decision.IsTrue() {
 			served[realm.Spec.Realm] = realm
 		}
 	}
-	sorted := byName(procedures)
-	decisions := decideProcedures(info, sorted, served)
-	for _, procedure := range sorted {
-		add(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure], nil)
+	return served
+}
+
+// newItem returns the item of an object. Its decision is the given one if that is a refusal, and otherwise the one
+// on the object by itself.
+func (c *compilation) newItem(object client.Object, kind, realm string, decision conditions.State, ungranted []string) *item {
+	o := &item{
+		document: document{generation: object.GetGeneration(), decision: decision},
+		key:      ObjectKey{kind, client.ObjectKeyFromObject(object)},
+		uid:      object.GetUID(),
+		realm:    realm,
+		created:  object.GetCreationTimestamp().Time,
 	}
-	c.documents = kept
-	s.fitContent()
-	s.fitSecrets()
-	return s
+	if !decision.IsTrue() {
+		return o
+	}
+	d, known := c.known[o.uid]
+	if !known || d.generation != o.generation || !slices.Equal(d.ungranted, ungranted) {
+		d = newDocument(object, kind)
+		d.ungranted = ungranted
+	}
+	c.kept[o.uid] = d
+	o.document = d
+	if err := checkSupported(c.info.Unsupported, object, o); err != nil && o.decision.IsTrue() {
+		o.decision = refusal(ReasonUnsupported, err)
+	}
+	return o
+}
+
+// add records the decision on an item, and includes the item if it is accepted.
+func (s *Snapshot) add(o *item) {
+	s.Entries[o.key] = Entry{UID: o.uid, Generation: o.generation, Accepted: o.decision}
+	if o.decision.IsTrue() {
+		s.items = append(s.items, o)
+	}
 }
 
 func byName[T any, P interface {
@@ -157,7 +227,9 @@ func (s *Snapshot) decide(o *item, decision conditions.State) {
 // assemble sets everything that follows from the items without their Secrets.
 func (s *Snapshot) assemble() {
 	s.written = newWritten(len(s.items))
-	s.Realms, s.PartHashes = 0, nil
+	s.Realms = 0
+	s.Services = 0
+	s.PartHashes = nil
 	for _, o := range s.items {
 		s.documents[o.key] = o.hash
 		s.refer(o.key, o.references)
@@ -165,8 +237,11 @@ func (s *Snapshot) assemble() {
 			s.Realms++
 			s.namespaces[o.realm] = o.key.Namespace
 		}
+		if o.key.Kind == v1alpha1.KindWampService {
+			s.Services++
+		}
 	}
-	s.Procedures = len(s.items) - s.Realms
+	s.Procedures = len(s.items) - s.Realms - s.Services
 	s.Content = s.contentOf(s.items)
 	s.Parts = v1alpha1.SplitSnapshot(s.Content, MaxBytes)
 	for i, part := range s.Parts {
@@ -227,17 +302,10 @@ func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, re
 	decisions := make(map[*v1alpha1.WampProcedure]conditions.State, len(procedures))
 	oldest := make(map[ProcedureKey]*v1alpha1.WampProcedure, len(procedures))
 	for _, p := range procedures {
-		decision := info.Admits(p.Namespace)
-		switch realm := realms[p.Spec.Realm]; {
-		case !decision.IsTrue():
-		case realm == nil:
-			decision = realmNotDeclared(p.Spec.Realm, client.ObjectKeyFromObject(info.Cluster))
-		case p.Spec.HTTP != nil && p.Namespace != realm.Namespace:
+		decision := admitDeclaration(info, p.Namespace, p.Spec.Realm, realms)
+		realm := realms[p.Spec.Realm]
+		if p.Spec.HTTP != nil && realm != nil && p.Namespace != realm.Namespace && info.Admits(p.Namespace).IsTrue() {
 			decision = serviceOfOtherNamespace(realm)
-		default:
-			if err := realm.CheckProcedureNamespace(p.Namespace); err != nil {
-				decision = refusal(ReasonNamespaceNotAllowed, err)
-			}
 		}
 		decisions[p] = decision
 		key := ProcedureKeyOf(p)
@@ -252,4 +320,20 @@ func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, re
 		}
 	}
 	return decisions
+}
+
+// admitDeclaration decides whether objects of a namespace may declare procedures of a realm.
+func admitDeclaration(info ClusterInfo, namespace, realmName string, realms map[string]*v1alpha1.WampRealm) conditions.State {
+	decision := info.Admits(namespace)
+	if !decision.IsTrue() {
+		return decision
+	}
+	realm := realms[realmName]
+	if realm == nil {
+		return realmNotDeclared(realmName, client.ObjectKeyFromObject(info.Cluster))
+	}
+	if err := realm.CheckProcedureNamespace(namespace); err != nil {
+		return refusal(ReasonNamespaceNotAllowed, err)
+	}
+	return decision
 }

@@ -83,6 +83,7 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 		entry.ResolvedRefs = resolved(o, secrets, s.deniedTargets(o, secrets))
 		s.Entries[o.key] = entry
 	}
+	s.markRefinements()
 }
 
 // credential is a Secret as routers read it. It is written as JSON, which is YAML that leaves

@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/internal/optional"
 )
 
 // document is one object as routers read it: nothing of its metadata but the names, so that a new
@@ -28,12 +29,14 @@ type document struct {
 	targets    []target
 	// ungranted has a sentence for each authenticator and authorizer that is left out.
 	ungranted []string
+	// service is a copy of a WampService with its defaults.
+	service *v1alpha1.WampService
 }
 
 // maxDocumentBytes leaves room for the first line of a part.
 const maxDocumentBytes = MaxBytes - 256
 
-// newDocument checks a realm or procedure as routers do. The CRDs admit more, and a router refuses a whole
+// newDocument checks a realm, procedure or service as routers do. The CRDs admit more, and a router refuses a whole
 // snapshot for one document.
 func newDocument(object client.Object, kind string) document {
 	d := document{generation: object.GetGeneration(), decision: accepted()}
@@ -50,15 +53,23 @@ func newDocument(object client.Object, kind string) document {
 		spec, invalid = o.Spec, validate(o.DeepCopy())
 		d.targets = serviceTargets(o)
 		d.references = targetReferences(o.Namespace, d.targets)
+	case *v1alpha1.WampService:
+		d.service = o.DeepCopy()
+		spec = o.Spec
+		invalid = validate(d.service)
 	}
 	body, err := encode(object, kind, spec)
+	hash := bodyHash(body)
+	if err == nil && kind == v1alpha1.KindWampService {
+		body, err = optional.Hide(body)
+	}
 	switch err = cmp.Or(invalid, err, checkIssuerNames(d.references)); {
 	case err != nil:
 		d.decision = refusal(ReasonInvalid, err)
 	case len(body) > maxDocumentBytes:
 		d.decision = refusal(ReasonTooLarge, fmt.Errorf("it has %d bytes, and the limit is %d: shorten its roles or principals", len(body), maxDocumentBytes))
 	default:
-		d.content, d.hash = append([]byte(separator), body...), bodyHash(body)
+		d.content, d.hash = append([]byte(separator), body...), hash
 		d.decision.Message += remarkOn(object)
 	}
 	return d
@@ -152,7 +163,7 @@ func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) str
 // parse reads the content of a snapshot. What does not look like a document is left out: it is as
 // if no router served it.
 func parse(content []byte) written {
-	parts := bytes.Split(append([]byte("\n"), content...), []byte("\n"+separator))
+	parts := bytes.Split(append([]byte("\n"), optional.Reveal(content)...), []byte("\n"+separator))
 	out := newWritten(len(parts))
 	for i, body := range parts[1:] {
 		if i < len(parts)-2 {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
-// ObjectKey names a WampRealm or a WampProcedure.
+// ObjectKey names a WampRealm, a WampProcedure or a WampService.
 type ObjectKey struct {
 	Kind string
 	types.NamespacedName

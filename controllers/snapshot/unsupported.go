@@ -63,8 +63,8 @@ func (st *Store) AppendUnsupported(known []Unsupported, cluster types.Namespaced
 // checkSupported returns an error if a router would refuse the snapshot because of an object.
 func checkSupported(all []Unsupported, object client.Object, o *item) error {
 	for _, u := range all {
-		// Routers ignore unknown fields of procedures.
-		if u.unknown && o.key.Kind == v1alpha1.KindWampProcedure || u.loaded[o.key] == o.hash {
+		// Routers ignore unknown fields of procedures and services.
+		if u.unknown && o.key.Kind != v1alpha1.KindWampRealm || u.loaded[o.key] == o.hash {
 			continue
 		}
 		if u.occursIn(reflect.ValueOf(object), "spec."+u.path) {

@@ -16,6 +16,16 @@ type Report struct {
 	Router *v1alpha1.RouterReplicaState
 	// Procedures are those that have callees.
 	Procedures map[ProcedureKey]v1alpha1.RouterProcedureState
+	// Services are those that have instances, by v1alpha1.WampService.ID.
+	Services map[string]v1alpha1.RouterServiceState
+}
+
+// side returns the size of the router's side of a split, or -1 for a minority.
+func (r *Report) side() int {
+	if r.Router.Minority {
+		return -1
+	}
+	return len(r.Router.Members)
 }
 
 // All returns the procedures of a cluster, from one complete state of each router by its name.
@@ -96,12 +106,6 @@ func hasReport(reports []Report, router string) bool {
 // mergeActive copies the active callee and its history from the most reliable report: not that of a
 // minority, then that of the largest side of a split, then the one that goes back furthest.
 func (p *Procedure) mergeActive(key ProcedureKey, reports []Report) {
-	side := func(r *Report) int {
-		if r.Router.Minority {
-			return -1
-		}
-		return len(r.Router.Members)
-	}
 	since := func(r *Report) int64 {
 		if changes := r.Procedures[key].ActiveChanges; len(changes) > 0 {
 			return changes[0].At
@@ -114,7 +118,7 @@ func (p *Procedure) mergeActive(key ProcedureKey, reports []Report) {
 		if r.Procedures[key].Active == 0 {
 			continue
 		}
-		if best == nil || cmp.Or(cmp.Compare(side(r), side(best)), cmp.Compare(since(best), since(r))) > 0 {
+		if best == nil || cmp.Or(cmp.Compare(r.side(), best.side()), cmp.Compare(since(best), since(r))) > 0 {
 			best = r
 		}
 	}
@@ -124,5 +128,6 @@ func (p *Procedure) mergeActive(key ProcedureKey, reports []Report) {
 	from := best.Procedures[key]
 	p.ActiveStamp = from.Active
 	p.Term = from.Term
+	p.Lease = from.Lease
 	p.ActiveChanges = slices.Clone(from.ActiveChanges)
 }

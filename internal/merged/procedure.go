@@ -33,6 +33,8 @@ type Procedure struct {
 	// ActiveStamp, Term and ActiveChanges are Active, Term and ActiveChanges of v1alpha1.RouterProcedureState.
 	ActiveStamp, Term uint64
 	ActiveChanges     []v1alpha1.RouterActiveChange
+	// Lease is the state of the active callee's lease.
+	Lease v1alpha1.LeaseState
 }
 
 // Active returns the callee that gets the calls, where the policy chooses one: single, first and last. It
@@ -49,7 +51,7 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 		slices.Reverse(callees)
 	}
 	// Routers that have just lost a callee may report that all others are ejected.
-	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable }))]
+	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable && !c.Drained }))]
 }
 
 // Ejected returns how many callees are ejected.

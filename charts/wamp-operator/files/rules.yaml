@@ -136,6 +136,7 @@
   - wampclusters
   - wampprocedures
   - wamprealms
+  - wampservices
   verbs:
   - get
   - list
@@ -146,5 +147,6 @@
   - wampclusters/status
   - wampprocedures/status
   - wamprealms/status
+  - wampservices/status
   verbs:
   - patch

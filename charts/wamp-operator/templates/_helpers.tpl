@@ -114,4 +114,8 @@ tolerations: {{- toYaml . | nindent 0 }}
 ---
 {{ dict "apiVersion" $api "kind" "WampProcedure" "metadata" (dict "name" $name) "spec" (merge (dict "clusterRef" (dict "name" $cluster)) ($spec | default dict)) | toYaml }}
 {{- end }}
+{{- range $name, $spec := .Values.cluster.services }}
+---
+{{ dict "apiVersion" $api "kind" "WampService" "metadata" (dict "name" $name) "spec" (merge (dict "clusterRef" (dict "name" $cluster)) ($spec | default dict)) | toYaml }}
+{{- end }}
 {{- end -}}

@@ -38,7 +38,7 @@ rules:
   resourceNames: [{{ $name }}]
   verbs: [get]
 - apiGroups: [wamp-operator.io]
-  resources: [wampclusters, wamprealms, wampprocedures]
+  resources: [wampclusters, wamprealms, wampprocedures, wampservices]
   verbs: [get, list, create, patch, delete]
 # The Job makes the ConfigMap its own owner. Some API servers let only those do so who may delete it.
 - apiGroups: [batch]

@@ -34,7 +34,7 @@ rules:
   verbs: [get]
 # To ask the API server whether it would take them: nothing is made.
 - apiGroups: [wamp-operator.io]
-  resources: [wampclusters, wamprealms, wampprocedures]
+  resources: [wampclusters, wamprealms, wampprocedures, wampservices]
   verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

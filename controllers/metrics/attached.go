@@ -1,0 +1,138 @@
+package metrics
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/procedure"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+const (
+	// maxNamed bounds the series of one metric that name declarations, for each cluster.
+	maxNamed = 50
+	// takeoverWindow is the time in which take-overs are counted.
+	takeoverWindow = 15 * time.Minute
+)
+
+var (
+	standbyMissingDesc = desc("standby_missing",
+		"WampServices and WampProcedures that have a callee and fewer standbys than spec.standbys; always 1. At most 50 for each WampCluster.",
+		"kind", "declaration")
+	takeoversDesc = desc("recent_takeovers",
+		"Unplanned losses of the active callee of a WampService or WampProcedure in the last 15 minutes, up to 8; absent without one. At most 50 for each WampCluster.",
+		"kind", "declaration")
+)
+
+// attachedObjects is a summary of the realms, procedures and services of all clusters.
+type attachedObjects struct {
+	realms, procedures, services tally
+	standbyMissing, takeovers    named
+}
+
+// readAttached reads all realms, procedures and services from the cache, without copying them.
+func (c *Collector) readAttached(ctx context.Context) attachedObjects {
+	all := attachedObjects{realms: tally{}, procedures: tally{}, services: tally{}, standbyMissing: named{}, takeovers: named{}}
+	since := time.Now().Add(-takeoverWindow)
+
+	var realms v1alpha1.WampRealmList
+	_ = c.Client.List(ctx, &realms, client.UnsafeDisableDeepCopy) // a cache that is not filled yet has no objects
+	for i := range realms.Items {
+		realm := &realms.Items[i]
+		all.realms.count(realm.Spec.ClusterRef.Key(realm.Namespace), realm.Generation, realm.Status.Conditions)
+	}
+
+	var procedures v1alpha1.WampProcedureList
+	_ = c.Client.List(ctx, &procedures, client.UnsafeDisableDeepCopy)
+	for i := range procedures.Items {
+		p := &procedures.Items[i]
+		cluster := p.Spec.ClusterRef.Key(p.Namespace)
+		all.procedures.count(cluster, p.Generation, p.Status.Conditions)
+		if p.Status.Service != "" {
+			continue // the series of its service cover the procedure
+		}
+		key := snapshot.ProcedureObjectKey(client.ObjectKeyFromObject(p))
+		all.standbyMissing.add(cluster, key, standbyMissing(p.Status.Conditions))
+		if changedSince(p.Status.LastActiveChange, since) {
+			live, _ := c.Watcher.Procedure(cluster, snapshot.ProcedureKeyOf(p))
+			all.takeovers.add(cluster, key, takeovers(live.ActiveChanges, since))
+		}
+	}
+
+	services, _ := c.Services.List(ctx, "")
+	for i := range services {
+		service := &services[i]
+		cluster := service.Spec.ClusterRef.Key(service.Namespace)
+		all.services.count(cluster, service.Generation, service.Status.Conditions)
+		key := snapshot.ServiceKey(client.ObjectKeyFromObject(service))
+		all.standbyMissing.add(cluster, key, standbyMissing(service.Status.Conditions))
+		if changedSince(service.Status.LastActiveChange, since) {
+			live, _ := c.Watcher.Service(cluster, service.ID())
+			all.takeovers.add(cluster, key, takeovers(live.ActiveChanges, since))
+		}
+	}
+	return all
+}
+
+// standbyMissing returns 1 if the condition Redundant says that a standby is missing, else 0.
+func standbyMissing(conditions []metav1.Condition) int {
+	redundant := meta.FindStatusCondition(conditions, v1alpha1.ConditionRedundant)
+	if redundant != nil && redundant.Reason == procedure.ReasonStandbyMissing {
+		return 1
+	}
+	return 0
+}
+
+func changedSince(last *v1alpha1.ActiveChange, since time.Time) bool {
+	return last != nil && last.Time.After(since)
+}
+
+// lossCauses are the causes of changes that nobody asked for. CalleeLeft is among them because a crash has that
+// cause. A rollout has it too, but once.
+var lossCauses = []v1alpha1.ActiveCause{
+	v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
+}
+
+// takeovers counts how often an active callee was lost after a time.
+func takeovers(changes []v1alpha1.RouterActiveChange, since time.Time) (count int) {
+	for _, change := range changes {
+		if change.At > since.UnixMicro() && change.From != "" && slices.Contains(lossCauses, change.Cause) {
+			count++
+		}
+	}
+	return count
+}
+
+// named has the declarations of each cluster for which a metric is not 0.
+type named map[types.NamespacedName][]namedValue
+
+type namedValue struct {
+	key   snapshot.ObjectKey
+	value int
+}
+
+func (n named) add(cluster types.NamespacedName, key snapshot.ObjectKey, value int) {
+	if value > 0 {
+		n[cluster] = append(n[cluster], namedValue{key, value})
+	}
+}
+
+// emit writes the series of a cluster: the largest values first, then services before procedures, then by name.
+func (n named) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
+	values := n[cluster]
+	slices.SortFunc(values, func(a, b namedValue) int {
+		return cmp.Or(b.value-a.value, cmp.Compare(b.key.Kind, a.key.Kind), cmp.Compare(a.key.String(), b.key.String()))
+	})
+	for _, v := range values[:min(len(values), maxNamed)] {
+		s.gauge(metric, float64(v.value), v.key.Kind, v.key.String())
+	}
+}

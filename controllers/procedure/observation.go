@@ -1,0 +1,65 @@
+package procedure
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/attachment"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// observation is what the status is decided from.
+type observation struct {
+	attachment.Facts
+	// procedure is the WampProcedure, or the result of asProcedure for a WampService.
+	procedure *v1alpha1.WampProcedure
+	live      routerstate.Procedure
+	// service is set for a WampService only. live is then its Procedure.
+	service *routerstate.Service
+	// These are set for a declaration with spec.failover: a router does not know that field, and the cluster
+	// has partitionPolicy Majority.
+	failoverIgnored, majority bool
+	// missingFeatures are those that a serving router lacks.
+	missingFeatures []v1alpha1.RouterFeature
+	// nodeOf returns the node of a callee's pod, or "" if that is not known. It may be nil.
+	nodeOf func(*v1alpha1.RouterCalleeState) string
+}
+
+// awaitsReport reports whether no router has reported yet, so that the last status stays.
+func (o observation) awaitsReport() bool {
+	return o.Reachability == routerstate.Unknown && o.Accepted.IsTrue()
+}
+
+// lacks reports whether a serving router lacks a feature.
+func (o observation) lacks(feature v1alpha1.RouterFeature) bool {
+	return slices.Contains(o.missingFeatures, feature)
+}
+
+// active returns the active callee, or nil.
+func (o observation) active() *v1alpha1.RouterCalleeState {
+	if o.service != nil {
+		return o.service.Active()
+	}
+	return o.live.Active()
+}
+
+// usable returns the callees that get calls or could take over.
+func (o observation) usable() (usable []v1alpha1.RouterCalleeState) {
+	for i, callee := range o.live.Callees {
+		incomplete := o.service != nil && o.service.Instances[i].Lacks > 0
+		if !callee.Unreachable && !callee.Drained && !incomplete {
+			usable = append(usable, callee)
+		}
+	}
+	return usable
+}
+
+// calleeList returns the field of the status that lists the callees.
+func (o observation) calleeList() string {
+	if o.service != nil {
+		return "status.instanceList"
+	}
+	return "status.calleeList"
+}
+
+func isDrained(callee v1alpha1.RouterCalleeState) bool { return callee.Drained }

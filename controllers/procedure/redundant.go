@@ -1,0 +1,80 @@
+package procedure
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+)
+
+// Reasons of Redundant for standbys that exist and can be lost together with the active callee. The status is True:
+// which router a callee reaches is chance, and a script that waits for the condition must not depend on it.
+const (
+	ReasonSharedNode   = "SharedNode"
+	ReasonSharedRouter = "SharedRouter"
+)
+
+// redundant returns whether there are as many standbys as declared. With invoke: single there can be
+// none, so standbys is ignored.
+func redundant(o observation) conditions.State {
+	if state := available(o); !state.IsTrue() {
+		return state
+	}
+	if o.live.Invoke == v1alpha1.InvokeSingle {
+		return conditions.True(ReasonSingleCallee,
+			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
+	}
+	wanted := 1 + int(ptr.Deref(o.procedure.Spec.Standbys, 1))
+	registered := len(o.live.Callees)
+	usable := o.usable()
+	switch {
+	case len(usable) >= wanted:
+		return placement(o, usable)
+	case o.live.Unreachable() > 0:
+		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+			"%d of %d callees are reachable: find the unreachable ones in %s.", registered-o.live.Unreachable(), wanted, o.calleeList()))
+	case slices.ContainsFunc(o.live.Callees, isDrained):
+		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+			"%d of %d callees can get calls, and spec.traffic drains others: start more, or run kubectl wamp undrain.", len(usable), wanted))
+	case len(usable) < registered:
+		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+			"%d of %d instances have all procedures of the active instance: compare them in %s.", len(usable), wanted, o.calleeList()))
+	}
+	return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+		"%d of %d callees are registered: start %d more.", registered, wanted, wanted-registered))
+}
+
+// placement returns the condition Redundant for enough callees. It says so if the active callee and all standbys
+// depend on one node, or on one of several routers.
+func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.State {
+	if o.live.Invoke.HasActiveCallee() && len(usable) > 1 {
+		node := shared(usable, o.nodeOf)
+		if node != "" {
+			return conditions.True(ReasonSharedNode, fmt.Sprintf(
+				"The active callee and all standbys run on the node %s, and would be lost with it: spread their pods with topologySpreadConstraints.", node))
+		}
+		router := shared(usable, func(callee *v1alpha1.RouterCalleeState) string { return callee.Replica })
+		if router != "" && o.Serving > 1 {
+			return conditions.True(ReasonSharedRouter, fmt.Sprintf(
+				"The active callee and all standbys are connected to the router %s: if it is lost, calls wait or fail until one has reconnected. Reconnect a standby to change that.", router))
+		}
+	}
+	return conditions.True(ReasonStandbysThere, "If a callee fails, another one takes over.")
+}
+
+// shared returns the place of all callees if it is the same, or "".
+func shared(callees []v1alpha1.RouterCalleeState, placeOf func(*v1alpha1.RouterCalleeState) string) string {
+	if placeOf == nil {
+		return ""
+	}
+	place := placeOf(&callees[0])
+	for i := range callees {
+		if placeOf(&callees[i]) != place {
+			return ""
+		}
+	}
+	return place
+}

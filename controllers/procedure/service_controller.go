@@ -1,0 +1,108 @@
+package procedure
+
+import (
+	"context"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/attachment"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+)
+
+// +kubebuilder:rbac:groups=wamp-operator.io,resources=wampservices,verbs=get;list;watch
+// +kubebuilder:rbac:groups=wamp-operator.io,resources=wampservices/status,verbs=patch
+
+// serviceReconciler reconciles WampServices.
+type serviceReconciler struct {
+	*Reconciler
+}
+
+// SetupServicesWithManager adds a controller for WampServices to the manager.
+func (r *Reconciler) SetupServicesWithManager(mgr ctrl.Manager, options controller.Options) error {
+	services := serviceReconciler{r}
+	return ctrl.NewControllerManagedBy(mgr).
+		Named("wampservice").
+		WithOptions(options).
+		WatchesRawSource(r.resolver().Services.Source(&handler.EnqueueRequestForObject{})).
+		Watches(&v1alpha1.WampCluster{}, ofCluster(services.all), builder.WithPredicates(clusterChanged)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampService, services.all, changedServices)).
+		Complete(services)
+}
+
+// Reconcile writes the status of one service if it is different.
+func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
+	service, err := r.resolver().Services.Get(ctx, request.NamespacedName)
+	if err != nil {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	if !service.DeletionTimestamp.IsZero() {
+		return ctrl.Result{}, nil
+	}
+	facts, known, err := r.resolver().Resolve(ctx, service, snapshot.ServiceKey(request.NamespacedName), service.Spec.ClusterRef)
+	if err != nil || !known {
+		return ctrl.Result{}, err
+	}
+	if wait := facts.DelayStatus(service.Status.ObservedGeneration, service.Generation, r.Now()); wait > 0 {
+		return ctrl.Result{RequeueAfter: wait}, nil
+	}
+	o := observation{Facts: facts, procedure: asProcedure(service), service: &routerstate.Service{}}
+	if facts.Accepted.IsTrue() && facts.Reachability == routerstate.Reachable {
+		*o.service, _ = r.Watcher.Service(facts.Cluster, service.ID())
+		o.live = o.service.Procedure
+	}
+	err = r.observeCluster(ctx, &o)
+	if err != nil {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+
+	next, events := serviceStatus(o, &service.Status, r.Now())
+	wait := conditions.AwaitReferences(service.Status.Conditions, next.Conditions, r.Now())
+	if equality.Semantic.DeepEqual(next, service.Status) {
+		return ctrl.Result{RequeueAfter: wait}, nil
+	}
+	desired := applyconfiguration.WampService(service.Name, service.Namespace).
+		WithUID(service.UID).
+		WithResourceVersion(service.ResourceVersion).
+		WithStatus(ssa.Convert[applyconfiguration.WampServiceStatusApplyConfiguration](next))
+	result, err := attachment.Write(ctx, r.Client, r.Events, v1alpha1.KindWampService, service, desired, service.Status.Conditions, next.Conditions)
+	if err != nil || !result.IsZero() {
+		return result, err
+	}
+	for _, e := range events {
+		conditions.Emit(r.Events, service, nil, e)
+	}
+	return result, nil
+}
+
+// all returns the services of a cluster.
+func (r serviceReconciler) all(ctx context.Context, cluster types.NamespacedName) (names []types.NamespacedName) {
+	services, err := r.resolver().Services.OfCluster(ctx, cluster)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "listing WampServices")
+	}
+	for i := range services {
+		names = append(names, client.ObjectKeyFromObject(&services[i]))
+	}
+	return names
+}
+
+// changedServices returns the services whose instances changed.
+func changedServices(_ context.Context, change routerstate.Change) (names []types.NamespacedName) {
+	for _, id := range change.Services {
+		namespace, name, _ := strings.Cut(id, "/")
+		names = append(names, types.NamespacedName{Namespace: namespace, Name: name})
+	}
+	return names
+}

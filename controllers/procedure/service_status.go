@@ -1,0 +1,101 @@
+package procedure
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// Reasons of conditions that only a WampService has.
+const (
+	ReasonNoActiveInstance  = "NoActiveInstance"
+	ReasonProceduresMissing = "ProceduresMissing"
+	ReasonLimited           = "Limited"
+)
+
+// namedInMessage is how many missing procedures a condition names.
+const namedInMessage = 3
+
+// asProcedure returns a service as a procedure whose callees are the instances. The result is exclusive only if the
+// spec says so, since the default needs nothing that the cluster lacks.
+func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
+	procedure := &v1alpha1.WampProcedure{
+		ObjectMeta: service.ObjectMeta,
+		Spec:       service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable),
+		Status: v1alpha1.WampProcedureStatus{
+			Callees:          service.Status.Instances,
+			ActiveInstance:   service.Status.ActiveInstance,
+			Term:             service.Status.Term,
+			LastActiveChange: service.Status.LastActiveChange,
+			Conditions:       service.Status.Conditions,
+		},
+	}
+	for i := range service.Status.InstanceList {
+		if service.Status.InstanceList[i].EjectedUntil != nil {
+			procedure.Status.EjectedCallees++
+		}
+	}
+	return procedure
+}
+
+// serviceStatus returns the status of a service for what was observed, and the events for its changes since before.
+func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.Time) (v1alpha1.WampServiceStatus, []conditions.Event) {
+	common := status(o, now)
+	if o.awaitsReport() {
+		out := *before.DeepCopy()
+		out.ObservedGeneration = common.ObservedGeneration
+		out.Conditions = common.Conditions
+		return out, nil
+	}
+	out := v1alpha1.WampServiceStatus{
+		ObservedGeneration: common.ObservedGeneration,
+		Procedures:         int32(o.service.Procedures),
+		Instances:          int32(len(o.service.Instances) + o.service.Omitted),
+		Standbys:           int32(len(o.service.Standbys()) + o.service.Omitted),
+		ActiveInstance:     common.ActiveInstance,
+		Term:               common.Term,
+		Lease:              o.service.Lease,
+		LastActiveChange:   common.LastActiveChange,
+		MissingProcedures:  o.service.Missing[:min(len(o.service.Missing), v1alpha1.MaxMissingProcedures)],
+		Conditions:         common.Conditions,
+	}
+	common.EjectedCallees = 0 // as in asProcedure, only listed instances count
+	for i, callee := range common.CalleeList {
+		out.InstanceList = append(out.InstanceList, v1alpha1.InstanceStatus{
+			CalleeStatus: callee,
+			Procedures:   int32(o.service.Instances[i].Procedures),
+		})
+		if callee.EjectedUntil != nil {
+			common.EjectedCallees++
+		}
+	}
+	return out, statusEvents(o, &common)
+}
+
+// serviceAvailable returns whether all procedures are served, for a service that has usable instances.
+func serviceAvailable(service *routerstate.Service) conditions.State {
+	hasActive := service.Invoke.HasActiveCallee()
+	switch {
+	case hasActive && service.Active() == nil:
+		return conditions.False(ReasonNoActiveInstance,
+			"Instances are registered, but none is active: if this persists, check that a majority of the routers is connected.")
+	case service.MissingCount == 0:
+		return conditions.True(ReasonCalleeRegistered, "An instance has registered the procedures.")
+	}
+	named := service.Missing[:min(len(service.Missing), namedInMessage)]
+	missing := strings.Join(named, ", ")
+	if more := service.MissingCount - len(named); more > 0 {
+		missing += fmt.Sprintf(" and %d more", more)
+	}
+	if hasActive {
+		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
+			"The active instance %s has not registered %s, and standbys get no calls: finish the rollout, run kubectl wamp switchover, or correct spec.procedures.",
+			service.Active().Name(), missing))
+	}
+	return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
+		"No instance has registered %s: start one that does, or correct spec.procedures.", missing))
+}

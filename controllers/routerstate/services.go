@@ -1,0 +1,71 @@
+package routerstate
+
+import (
+	"reflect"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+)
+
+// Service is one WampService as the whole cluster has it.
+type Service = merged.Service
+
+// Service returns a service of a cluster by its v1alpha1.WampService.ID. It reports false if the service has no
+// instance.
+func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) {
+	c := w.cluster(name)
+	if c == nil {
+		return Service{}, false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return merged.OneService(id, sortedReports(c.heard()))
+}
+
+// foldServices adds the services of a line, and returns the IDs of those that it changed.
+func (r *report) foldServices(line *v1alpha1.RouterState) (changed []string) {
+	before := r.services
+	if line.Complete || r.services == nil {
+		r.services = make(map[string]v1alpha1.RouterServiceState, len(line.Services))
+	}
+	for _, service := range line.Services {
+		service.ChangedAgo = 0
+		if !reflect.DeepEqual(before[service.Service], service) {
+			changed = append(changed, service.Service)
+		}
+		if len(service.Instances) == 0 {
+			delete(r.services, service.Service)
+		} else {
+			r.services[service.Service] = service
+		}
+	}
+	if line.Complete {
+		for id := range before {
+			if _, still := r.services[id]; !still {
+				changed = append(changed, id)
+			}
+		}
+	}
+	return changed
+}
+
+// features are those that the status of a declaration can depend on.
+var features = []v1alpha1.RouterFeature{
+	v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
+}
+
+// MissingFeatures returns the features that at least one serving router lacks.
+func (v View) MissingFeatures() (missing []v1alpha1.RouterFeature) {
+	for _, feature := range features {
+		for _, r := range v.Replicas {
+			if r.Serving() && !slices.Contains(r.State.Features, feature) {
+				missing = append(missing, feature)
+				break
+			}
+		}
+	}
+	return missing
+}

@@ -1,0 +1,84 @@
+package snapshot
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+)
+
+// ServiceKey returns the key of a WampService.
+func ServiceKey(name types.NamespacedName) ObjectKey {
+	return ObjectKey{Kind: v1alpha1.KindWampService, NamespacedName: name}
+}
+
+// decideConflicts refuses each service that conflicts with an older service or procedure, and each procedure that
+// conflicts with an older service. candidates are the services, with their defaults, that are acceptable by
+// themselves. It updates the decisions on procedures, and returns those on the services that it refuses.
+func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
+	if len(candidates) == 0 {
+		return nil
+	}
+	var objects []client.Object
+	for _, service := range candidates {
+		objects = append(objects, service)
+	}
+	for procedure, decision := range procedures {
+		if decision.IsTrue() {
+			objects = append(objects, procedure)
+		}
+	}
+	slices.SortFunc(objects, compareClaims)
+	refused := map[types.UID]conditions.State{}
+	for _, object := range objects {
+		switch object := object.(type) {
+		case *v1alpha1.WampService:
+			if found := claims.AddService(object); found != nil {
+				refused[object.UID] = serviceConflict(found)
+			}
+		case *v1alpha1.WampProcedure:
+			if found := claims.AddProcedure(object); found != nil {
+				procedures[object] = serviceConflict(found)
+			}
+		}
+	}
+	return refused
+}
+
+// compareClaims orders objects by age. Within one second a service counts as older than a procedure, so that a
+// mistake in one WampProcedure of a manifest does not take out the whole service.
+func compareClaims(a, b client.Object) int {
+	rank := func(object client.Object) int {
+		if _, isService := object.(*v1alpha1.WampService); isService {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), rank(a)-rank(b), compareName(a, b))
+}
+
+func serviceConflict(found *services.Conflict) conditions.State {
+	return conditions.False(ReasonConflict, fmt.Sprintf(
+		"The older %s %s/%s %s.", found.Kind, found.With.GetNamespace(), found.With.GetName(), found.Reason))
+}
+
+// markRefinements records which accepted procedures are inside an accepted service.
+func (s *Snapshot) markRefinements() {
+	for key, service := range s.refinements {
+		entry := s.Entries[key]
+		if !entry.Accepted.IsTrue() || !s.Entries[ServiceKey(client.ObjectKeyFromObject(service))].Accepted.IsTrue() {
+			continue
+		}
+		entry.Service = service.Name
+		entry.ServiceInvoke = service.Spec.Invoke
+		entry.Accepted.Message += fmt.Sprintf(
+			" The procedure belongs to WampService %s, which sets invoke: %s and failover.", service.Name, service.Spec.Invoke)
+		s.Entries[key] = entry
+	}
+}

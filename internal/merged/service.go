@@ -1,0 +1,151 @@
+package merged
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Service is one WampService as the whole cluster has it. The fields are those of v1alpha1.RouterServiceState.
+type Service struct {
+	// Procedure has the instances as its callees, and the active instance with its term and history.
+	Procedure
+	Realm     string
+	Exclusive bool
+	// Instances are in the order of Callees.
+	Instances    []v1alpha1.RouterInstanceState
+	Omitted      int
+	Procedures   int
+	Missing      []string
+	MissingCount int
+	Limitations  []string
+}
+
+// Active returns the active instance, or nil if there is none or the policy has none.
+func (s Service) Active() *v1alpha1.RouterCalleeState {
+	at := slices.IndexFunc(s.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
+	if at < 0 || s.ActiveStamp == 0 {
+		return nil
+	}
+	return &s.Callees[at]
+}
+
+// Standbys returns the instances that could take over: they are reachable, not drained, and have all procedures of
+// the active instance. In a pool these are all such instances but one.
+func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
+	for i := range s.Instances {
+		instance := &s.Instances[i]
+		if instance.Stamp != s.ActiveStamp && !instance.Unreachable && !instance.Drained && instance.Lacks == 0 {
+			standbys = append(standbys, instance.RouterCalleeState)
+		}
+	}
+	if !s.Invoke.HasActiveCallee() && len(standbys) > 0 {
+		return standbys[1:]
+	}
+	return standbys
+}
+
+// AllServices returns the services of a cluster that have instances, by v1alpha1.WampService.ID, from one complete
+// state of each router by its name.
+func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
+	var reports []Report
+	ids := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(states)) {
+		state := states[name]
+		if !state.Complete {
+			continue
+		}
+		report := Report{
+			Name:     name,
+			Router:   cmp.Or(state.Router, &v1alpha1.RouterReplicaState{}),
+			Services: make(map[string]v1alpha1.RouterServiceState, len(state.Services)),
+		}
+		for _, service := range state.Services {
+			if len(service.Instances) > 0 {
+				report.Services[service.Service] = service
+				ids[service.Service] = true
+			}
+		}
+		reports = append(reports, report)
+	}
+	out := make(map[string]Service, len(ids))
+	for id := range ids {
+		service, found := OneService(id, reports)
+		if found {
+			out[id] = service
+		}
+	}
+	return out
+}
+
+// OneService returns a service from the reports of the routers, which are sorted by name, and reports whether the
+// service has instances. It merges them by the rules of One. A router that does not support services has no say.
+func OneService(id string, reports []Report) (Service, bool) {
+	type session struct {
+		router string
+		id     uint64
+	}
+	var key ProcedureKey
+	var asProcedures []Report
+	var best *Report
+	instances := map[session]v1alpha1.RouterInstanceState{}
+	for i := range reports {
+		report := &reports[i]
+		state, known := report.Services[id]
+		if !known && !slices.Contains(report.Router.Features, v1alpha1.FeatureServices) {
+			continue
+		}
+		asProcedures = append(asProcedures, Report{
+			Name:       report.Name,
+			Router:     report.Router,
+			Procedures: map[ProcedureKey]v1alpha1.RouterProcedureState{key: asProcedure(&state)},
+		})
+		if known && (best == nil || report.side() > best.side()) {
+			best = report
+		}
+		for _, instance := range state.Instances {
+			at := session{instance.Replica, instance.Session}
+			_, seen := instances[at]
+			if !seen || instance.Replica == report.Name {
+				instances[at] = instance
+			}
+		}
+	}
+	procedure, found := One(key, asProcedures)
+	if !found {
+		return Service{}, false
+	}
+	from := best.Services[id]
+	procedure.Invoke = from.Invoke
+	out := Service{
+		Procedure:    procedure,
+		Realm:        from.Realm,
+		Exclusive:    from.Exclusive,
+		Omitted:      from.Omitted,
+		Procedures:   from.Procedures,
+		Missing:      from.Missing,
+		MissingCount: from.MissingCount,
+		Limitations:  from.Limitations,
+	}
+	for i := range procedure.Callees {
+		callee := &procedure.Callees[i]
+		out.Instances = append(out.Instances, instances[session{callee.Replica, callee.Session}])
+	}
+	return out, true
+}
+
+// asProcedure returns a service as a procedure whose callees are the instances.
+func asProcedure(service *v1alpha1.RouterServiceState) v1alpha1.RouterProcedureState {
+	state := v1alpha1.RouterProcedureState{
+		Active:        service.Active,
+		Term:          service.Term,
+		Lease:         service.Lease,
+		ActiveChanges: service.ActiveChanges,
+	}
+	for i := range service.Instances {
+		state.Callees = append(state.Callees, service.Instances[i].RouterCalleeState)
+	}
+	return state
+}

@@ -43,6 +43,8 @@ type Rotation struct {
 	// LocalStamp is the stamp of the last callee in this replica's own rotation, for procedures
 	// with LocalRotation.
 	LocalStamp uint64
+
+	groups *[maxRules + 2]uint64 // see GroupCursor
 }
 
 // Last returns the later one of Dealt and Delivered.
@@ -94,6 +96,8 @@ type CalleeList struct {
 	Concurrency              int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
 	Entries                  []Entry // by stamp, then by session
 
+	division *division // nil unless spec.traffic divides the callees
+
 	index atomic.Pointer[listIndex] // nil until it is needed; see indexed
 }
 
@@ -105,6 +109,7 @@ type Entry struct {
 	PublicID wamp.ID
 	Invoke   Policy
 	Flags    RegistrationFlags
+	group    uint8 // of CalleeList.division; AllCallees until the entry was in a divided list
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970. It is 0 for the
 	// others. The callee's replica changes it, so that no other clock matters.
 	EjectedUntil uint32
@@ -217,6 +222,8 @@ type Skip struct {
 	Limited []uint64 // stamps of callees that are at their concurrency limit
 	Tried   []uint64 // stamps of callees that answered wamp.error.unavailable
 	Key     uint64   // of the call, for ByKey; 0 if it has none
+	// Position decides on the group of a call without a key; see GroupFor. It is 0 until it is drawn.
+	Position uint16
 	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses. Full
 	// is set when a callee was skipped because it is full.
 	Load            func(*Entry) Load
@@ -254,7 +261,7 @@ func (s *Skip) Exhausted(v *CalleeList) bool {
 		return e != nil && !v.Paused(e) && slices.Contains(s.Tried, e.Stamp)
 	}
 	for i := range v.Entries {
-		if !slices.Contains(s.Tried, v.Entries[i].Stamp) {
+		if e := &v.Entries[i]; !slices.Contains(s.Tried, e.Stamp) && !v.Drained(e) {
 			return false
 		}
 	}

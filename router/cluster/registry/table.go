@@ -161,6 +161,7 @@ func (t *Table) MatchPattern(realm, uri string) *Procedure {
 // drop may be nil. A procedure without callees is removed from the table.
 func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) {
 	v := p.Callees().with(add, drop, t.Declaration(p.Key))
+	t.divide(v, p.Callees(), t.Declaration(p.Key))
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0
 	t.indexPublicIDs(p, p.Callees(), v)
 	p.view.Store(v)

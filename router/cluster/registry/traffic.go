@@ -1,10 +1,36 @@
 package registry
 
-import "strings"
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// spec.traffic divides the callees of a roundrobin or random procedure into groups: one for each rule, and
+// one for the rest. Each group is a CalleeList of its own, so policy, selection and ejection apply within it.
+//
+// A call has a position between 0 and 100 %, and each group a range as wide as its share. The position comes
+// from the call's key. Without a key the caller's replica draws it once, and the call keeps it while it waits
+// or is returned. So a share does not depend on which callees are full, and no replica needs another's counts.
+
+const (
+	// positions is the number of positions, and percent how many of them make one percent.
+	positions = 100 * percent
+	percent   = 100
+	// maxRules is the limit of the API.
+	maxRules = 64
+
+	// AllCallees is the group of every call and callee if the list is not divided.
+	AllCallees = 0
+	// NoGroup is the group of a call if no callee can be reached that is not drained.
+	NoGroup = -1
+)
 
 // TrafficRule is one entry of spec.traffic.
 type TrafficRule struct {
-	// Instances is a pattern of instance names, in which * matches any text.
+	// Instances is a pattern of instance names, in which * matches any text, and an optional @authid.
 	Instances string
 	// Percent is the share of the calls that these instances get together. 0 drains them.
 	Percent int
@@ -13,39 +39,230 @@ type TrafficRule struct {
 // Traffic is spec.traffic. A nil *Traffic has no rules. It must not be modified once it is declared.
 type Traffic struct{ Rules []TrafficRule }
 
-// Match returns the index of the first rule that matches an instance, or -1. A session without an
-// instance name matches no rule.
-func (t *Traffic) Match(instance string) int {
-	if t == nil || instance == "" {
+// Match returns the index of the first rule that matches an instance of a principal, or -1.
+func (t *Traffic) Match(instance, authID string) int {
+	if t == nil {
 		return -1
 	}
-	for i, rule := range t.Rules {
-		if matchesWildcard(rule.Instances, instance) {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(t.Rules, func(rule TrafficRule) bool { return instances.Match(rule.Instances, instance, authID) })
 }
 
-// Drains reports whether an instance must get no new calls.
-func (t *Traffic) Drains(instance string) bool {
-	i := t.Match(instance)
+// Drains reports whether an instance of a principal must get no new calls.
+func (t *Traffic) Drains(instance, authID string) bool {
+	i := t.Match(instance, authID)
 	return i >= 0 && t.Rules[i].Percent == 0
 }
 
-// matchesWildcard reports whether name matches a pattern in which * stands for any text.
-func matchesWildcard(pattern, name string) bool {
-	literal, pattern, hasStar := strings.Cut(pattern, "*")
-	if !hasStar {
-		return name == literal
+// TrafficRuleOf returns the index of the rule that applies to a callee, or -1. An authid counts only if it
+// was authenticated.
+func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
+	if traffic == nil {
+		return -1
 	}
-	name, found := strings.CutPrefix(name, literal)
-	for found {
-		literal, pattern, hasStar = strings.Cut(pattern, "*")
-		if !hasStar {
-			return strings.HasSuffix(name, literal)
+	s, ok := t.Sessions.Get(e.Session)
+	if !ok {
+		return traffic.Match(e.Standing().Instance, "")
+	}
+	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
+	instance, _ := details.Str("instance")
+	if method, _ := details.Str("authmethod"); method == "anonymous" {
+		return traffic.Match(instance, "")
+	}
+	return traffic.Match(instance, s.AuthID)
+}
+
+// division is a list in groups. Group i+1 is that of rule i, and the last one has the rest.
+type division struct {
+	traffic *Traffic
+	groups  []group // the first one is unused
+	// draws counts the positions that were drawn. Successive lists of a procedure share it.
+	draws *atomic.Uint32
+}
+
+type group struct {
+	list    *CalleeList
+	width   int // of its range of positions
+	drained bool
+}
+
+// divide forms the groups of a list that is not published yet. before is the list that it replaces.
+func (t *Table) divide(v, before *CalleeList, d *Declaration) {
+	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
+		return
+	}
+	next := &division{traffic: d.Traffic, draws: new(atomic.Uint32)}
+	unchanged := before.division != nil && slices.Equal(before.division.traffic.Rules, d.Traffic.Rules)
+	if unchanged {
+		next.traffic = before.division.traffic
+		next.draws = before.division.draws
+	}
+	rest := len(d.Traffic.Rules) + 1
+	members := make([][]Entry, rest+1)
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.group == AllCallees || !unchanged {
+			e.group = uint8(rest)
+			if rule := t.TrafficRuleOf(d.Traffic, e); rule >= 0 {
+				e.group = uint8(rule + 1)
+			}
 		}
-		_, name, found = strings.Cut(name, literal)
+		members[e.group] = append(members[e.group], *e)
 	}
-	return false
+	next.groups = make([]group, rest+1)
+	left := positions
+	for i, rule := range d.Traffic.Rules {
+		width := min(left, rule.Percent*percent)
+		left -= width
+		next.groups[i+1] = group{v.subset(members[i+1], d), width, rule.Percent == 0}
+	}
+	next.groups[rest] = group{list: v.subset(members[rest], d), width: left}
+	v.division = next
+}
+
+// subset returns a list of some of the callees, with the same policy.
+func (v *CalleeList) subset(entries []Entry, d *Declaration) *CalleeList {
+	list := &CalleeList{Invoke: v.Invoke, Flags: v.Flags, Entries: entries}
+	list.declare(d)
+	list.countEjected(d)
+	list.readStandings()
+	return list
+}
+
+// Divided reports whether the callees are in groups.
+func (v *CalleeList) Divided() bool { return v.division != nil }
+
+// Group returns the callees of a group. Its entries are copies of those of v.
+func (v *CalleeList) Group(g int) *CalleeList {
+	switch {
+	case g == AllCallees:
+		return v
+	case g == NoGroup || v.division == nil || g >= len(v.division.groups):
+		return NoCallees
+	}
+	return v.division.groups[g].list
+}
+
+// InGroup reports whether a callee of the list is in a group.
+func (v *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g == int(e.group) }
+
+// Drained reports whether a callee of a divided list must get no new calls.
+func (v *CalleeList) Drained(e *Entry) bool {
+	return v.division != nil && int(e.group) < len(v.division.groups) && v.division.groups[e.group].drained
+}
+
+// GroupFor returns the group that gets a call. It draws Skip.Position if the call needs one and has none.
+// Groups whose callees are all ejected or unreachable get calls only if there are no others.
+func (v *CalleeList) GroupFor(s *Skip) int {
+	if v.division == nil {
+		return AllCallees
+	}
+	position := v.positionOf(s)
+	g := v.division.pick(position, func(g *group) bool { return v.health(g, s) == groupHealthy })
+	if g == NoGroup {
+		g = v.division.pick(position, func(g *group) bool { return v.health(g, s) == groupAvoided })
+	}
+	return g
+}
+
+func (v *CalleeList) positionOf(s *Skip) int {
+	if v.Selection == ByKey && s.Key != 0 {
+		return int(mix(s.Key) % positions)
+	}
+	if s.Position == 0 {
+		// Multiples of the golden ratio spread more evenly than random numbers, in every run of calls.
+		const golden = 0x9e3779b9
+		fraction := v.division.draws.Add(1) * golden
+		s.Position = 1 + uint16(uint64(fraction)*positions>>32)
+	}
+	return int(s.Position-1) % positions
+}
+
+// pick returns the group whose range has a position. If that group is not usable, its range is divided
+// among the usable ones by their shares. So the positions of the other groups do not move.
+func (d *division) pick(position int, usable func(*group) bool) int {
+	own := 1
+	for ; position >= d.groups[own].width; own++ {
+		position -= d.groups[own].width
+	}
+	if usable(&d.groups[own]) {
+		return own
+	}
+	var widths [maxRules + 2]int
+	total := 0
+	for g := 1; g < len(d.groups); g++ {
+		if usable(&d.groups[g]) {
+			widths[g] = d.groups[g].width
+			total += widths[g]
+		}
+	}
+	position = position * total / d.groups[own].width
+	for g := 1; g < len(d.groups); g++ {
+		if position < widths[g] {
+			return g
+		}
+		position -= widths[g]
+	}
+	if rest := len(d.groups) - 1; usable(&d.groups[rest]) { // it has no share, but is not drained
+		return rest
+	}
+	return NoGroup
+}
+
+type groupHealth uint8
+
+const (
+	groupEmpty groupHealth = iota
+	groupAvoided
+	groupHealthy
+)
+
+// health returns whether a group has a callee for a call, now or as soon as that has room. An instance that
+// is away keeps its keys.
+func (v *CalleeList) health(g *group, s *Skip) groupHealth {
+	health := groupEmpty
+	if g.drained {
+		return health
+	}
+	keyed := v.Selection == ByKey && s.Key != 0
+	for i := range g.list.Entries {
+		e := &g.list.Entries[i]
+		present := e.Eligible() || keyed && e.Standing().Away && e.Member.Up.Load()
+		switch {
+		case !present || slices.Contains(s.Tried, e.Stamp):
+		case v.Avoids(e):
+			health = groupAvoided
+		default:
+			return groupHealthy
+		}
+	}
+	return health
+}
+
+// TrafficState is equal for two lists if they give each call to the same group.
+type TrafficState struct {
+	traffic *Traffic
+	health  uint64 // a hash
+}
+
+// TrafficState returns the state now. It also changes when members come and go.
+func (v *CalleeList) TrafficState() TrafficState {
+	if v.division == nil {
+		return TrafficState{}
+	}
+	state := TrafficState{traffic: v.division.traffic}
+	for g := 1; g < len(v.division.groups); g++ {
+		keyless := v.health(&v.division.groups[g], &Skip{})
+		keyed := v.health(&v.division.groups[g], &Skip{Key: 1})
+		state.health = mix(state.health + 1 + uint64(keyless)<<2 + uint64(keyed))
+	}
+	return state
+}
+
+// GroupCursor returns where the stamp of the callee is kept that got the last turn in a group. Each group has
+// a rotation of its own, which begins anew with a new owner. RotationMu must be held.
+func (r *Rotation) GroupCursor(g int) *uint64 {
+	if r.groups == nil {
+		r.groups = new([maxRules + 2]uint64)
+	}
+	return &r.groups[max(g, AllCallees)]
 }

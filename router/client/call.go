@@ -58,6 +58,7 @@ type order struct {
 
 // waiter is a goroutine that waits for an answer.
 type waiter struct {
+	pool     *sync.Pool
 	ready    chan struct{}
 	progress Progress
 	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read.
@@ -71,7 +72,14 @@ type waiter struct {
 	abandoned bool
 }
 
-var waiters = sync.Pool{New: func() any { return &waiter{ready: make(chan struct{}, 1)} }}
+// newWaiter returns a waiter from the client's pool. A pool for all clients would pass channels from one bubble
+// of testing/synctest to another.
+func (c *Client) newWaiter() *waiter {
+	if w, ok := c.waiters.Get().(*waiter); ok {
+		return w
+	}
+	return &waiter{pool: &c.waiters, ready: make(chan struct{}, 1)}
+}
 
 // free gives a waiter back whose answer was taken.
 func (w *waiter) free() {
@@ -79,7 +87,7 @@ func (w *waiter) free() {
 		return
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
-	waiters.Put(w)
+	w.pool.Put(w)
 }
 
 func (w *waiter) answered(s *session, m *wamp.Message, err error) bool {
@@ -180,7 +188,7 @@ func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*ses
 func (s *session) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID)) (*waiter, error) {
 	var w *waiter
 	if what.progress == nil {
-		w = waiters.Get().(*waiter)
+		w = s.c.newWaiter()
 	} else {
 		w = &waiter{ready: make(chan struct{}, 1), progress: what.progress}
 	}

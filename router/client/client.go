@@ -11,14 +11,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
 	leastBackoff   = 50 * time.Millisecond
 	defaultBackoff = 10 * time.Second
-	keepAlive      = 10 * time.Second
+
+	defaultKeepAlive      = 10 * time.Second
+	defaultSilenceTimeout = 2 * time.Second
+	defaultRedialAfter    = 500 * time.Millisecond
+	// dialTimeout is how long the handshakes of TCP, TLS and the transport may take together.
+	dialTimeout = 10 * time.Second
 	// defaultMessageSize is the default of a router's limits.messageSize.
 	defaultMessageSize = 16 << 20
 	// restorers is how many registrations and subscriptions are restored at once.
@@ -45,6 +49,17 @@ type Config struct {
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
+	// RedialAfter is how long an attempt to connect may hang before another one begins beside it, at the next
+	// address. The first that succeeds is used. Default 500 ms.
+	RedialAfter time.Duration
+	// SilenceTimeout is how long a router may send nothing, despite a ping, while the client waits for an answer or
+	// has a registration. The client then connects again. The time that connecting took is added, for slow lines.
+	// The default is 2 s at routers of this project from 0.4.0 on, which send heartbeats while they are busy.
+	// At other routers, and with a negative value, only KeepAlive applies.
+	SilenceTimeout time.Duration
+	// KeepAlive is the time between pings on an idle connection. After three times that without any input,
+	// the client connects again. Default 10 s; a negative value disables these pings.
+	KeepAlive time.Duration
 	// MaxMessageSize is the size in bytes of the largest message that the client sends. A larger call, event
 	// or result fails alone. Set it to the router's limit, which WebSocket does not announce. Default 16 MiB.
 	MaxMessageSize int
@@ -69,11 +84,11 @@ type Session struct {
 // Client is connected to a router of a realm, or connects to the next.
 type Client struct {
 	cfg     Config
-	dialer  transport.Dialer
 	ctx     context.Context // ends with Close
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	live    atomic.Pointer[session]
+	waiters sync.Pool
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when there is another session
@@ -96,16 +111,21 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	if cfg.MaxMessageSize <= 0 {
 		cfg.MaxMessageSize = defaultMessageSize
 	}
+	if cfg.RedialAfter <= 0 {
+		cfg.RedialAfter = defaultRedialAfter
+	}
+	if cfg.KeepAlive == 0 {
+		cfg.KeepAlive = defaultKeepAlive
+	}
 	c := &Client{
 		cfg: cfg, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},
-		dialer: transport.Dialer{TLS: cfg.TLS, NetDial: cfg.NetDial, Config: transport.Config{KeepAlive: keepAlive}},
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	var failed []error
-	for i, address := range cfg.Addresses {
-		s, err := c.join(ctx, address)
+	for i := range cfg.Addresses {
+		s, err := c.join(ctx, i)
 		if err == nil {
-			c.running.Go(func() { c.run(s, i) })
+			c.running.Go(func() { c.run(s) })
 			return c, nil
 		}
 		failed = append(failed, err)
@@ -150,8 +170,8 @@ func (c *Client) joined(ctx context.Context) (*session, error) {
 // lose makes requests wait for another session.
 func (c *Client) lose(s *session) { c.live.CompareAndSwap(s, nil) }
 
-// run keeps the client connected, beginning with a session at the address of a number.
-func (c *Client) run(s *session, at int) {
+// run keeps the client connected, beginning with a session.
+func (c *Client) run(s *session) {
 	backoff := leastBackoff
 	for {
 		since := time.Now()
@@ -168,6 +188,7 @@ func (c *Client) run(s *session, at int) {
 		if s.dismissed() { // the router has chosen the moment, and sends its clients away a few at a time
 			wait = 0
 		}
+		at := s.at
 		for s = nil; s == nil; wait = backoff/2 + rand.N(backoff/2) {
 			if !pause(c.ctx, wait) {
 				return
@@ -175,7 +196,7 @@ func (c *Client) run(s *session, at int) {
 			backoff = min(2*backoff, c.cfg.MaxBackoff)
 			at = (at + 1) % len(c.cfg.Addresses)
 			var err error
-			if s, err = c.join(c.ctx, c.cfg.Addresses[at]); err != nil {
+			if s, err = c.join(c.ctx, at); err != nil {
 				if c.ctx.Err() != nil {
 					return
 				}

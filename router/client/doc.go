@@ -31,6 +31,9 @@
 // client is connected or the context ends. A request whose connection was lost before the answer ends with [ErrLost]: whether
 // it was carried out is not known, so it is for the application to repeat it.
 //
+// A router that dies without closing the connection is found within [Config].SilenceTimeout while the client waits for an
+// answer or has a registration.
+//
 // A router that stops says so before it closes the connection. The client is at another router then before the
 // answers to its last calls have come. When the first router has answered every call that it had begun, the others are made
 // again at the other router. Should it end before that, they end with [ErrLost].

@@ -29,12 +29,14 @@ func features(names ...string) map[string]any {
 	return map[string]any{"features": all}
 }
 
-// join connects to an address and opens a session, which requests go to from then on.
-func (c *Client) join(ctx context.Context, address string) (*session, error) {
-	conn, err := c.dialer.Dial(ctx, address, c.cfg.Serialization)
-	if err != nil {
-		return nil, err
+// join connects, first to the address with the index at, and opens a session, which requests go to from then on.
+func (c *Client) join(ctx context.Context, at int) (*session, error) {
+	d := c.dial(ctx, at)
+	if d.err != nil {
+		return nil, d.err
 	}
+	conn := d.conn
+	address := c.cfg.Addresses[d.at]
 	stop := context.AfterFunc(ctx, conn.Abort)
 	welcome, err := c.greet(conn)
 	if !stop() {
@@ -46,13 +48,14 @@ func (c *Client) join(ctx context.Context, address string) (*session, error) {
 		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, address, err)
 	}
 	s := &session{
-		c: c, conn: conn, format: conn.Format(), ended: make(chan struct{}),
+		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}),
 		procedures: map[wamp.ID]*Registration{}, topics: map[wamp.ID][]*Subscription{}, asked: map[string]int{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address}
 	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")
 	s.ctx, s.leave = context.WithCancel(c.ctx)
 	s.guard = newGuard(s.read, func() { s.conn.Flush(false) })
+	s.watchSilence(d)
 	c.mu.Lock()
 	if c.ctx.Err() != nil {
 		c.mu.Unlock()

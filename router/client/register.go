@@ -93,7 +93,7 @@ func unregister(ctx context.Context, s *session, id wamp.ID) error {
 	b := scratches.Get().(*scratch)
 	defer b.free()
 	b.m.Type, b.m.ID = wamp.Unregister, id
-	w := waiters.Get().(*waiter)
+	w := s.c.newWaiter()
 	request, err := s.request(b, w)
 	if err == nil {
 		err = w.wait(ctx, s, request, wamp.Unregister)

@@ -26,7 +26,9 @@ type receiver interface {
 type session struct {
 	Session
 	c       *Client
+	at      int // index of Address in Config.Addresses
 	conn    transport.Conn
+	silence *silenceWatch // nil if Config.SilenceTimeout does not apply
 	format  wamp.Format
 	guard   *guard
 	answers kind // of functions that take answers
@@ -98,6 +100,7 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 	}
 	if r != nil {
 		s.open.put(s.last, r)
+		s.startSilenceWatch()
 	}
 	if err := s.conn.SendVia(&b.via, &b.m); err != nil {
 		if r != nil {

@@ -136,6 +136,8 @@ type conn struct {
 	// See liveness.go.
 	noPings atomic.Bool                    // the peer may fail at a ping
 	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee
+
+	heartbeat heartbeat
 }
 
 // outbound is the writing side.

@@ -157,9 +157,11 @@ func (p *conn) readMessage() ([]byte, error) {
 			}
 		case framePing:
 			p.noPings.Store(false) // a library that sends pings also answers them
+			p.heartbeat.noteControl(framePing, in.w > in.r)
 			p.pong(payload)
 			p.awaitRate()
 		case framePong:
+			p.heartbeat.noteControl(framePong, in.w > in.r)
 			p.awaitRate()
 		case frameClose:
 			return nil, parseClose(payload)
@@ -295,6 +297,7 @@ func (p *conn) fill(total int) error {
 		in.w += n
 		p.stats.BytesIn.Add(uint64(n))
 		p.pinged.Store(0)
+		p.heartbeat.noteInput()
 		p.watch.Load().Input()
 		in.adapt(time.Duration(p.watcher.now() - in.began))
 		in.began = 0

@@ -73,17 +73,24 @@ func (w *watcher) run(stop chan struct{}) {
 		}
 		now := monotonic()
 		w.clock.Store(now)
-		var silent []*conn
+		var silent, behind []*conn
 		w.mu.Lock()
 		for p := range w.conns {
 			if p.check(now) {
 				silent = append(silent, p)
+			}
+			if p.heartbeatDue() {
+				behind = append(behind, p)
 			}
 		}
 		w.dropStalled(now)
 		w.mu.Unlock()
 		for _, p := range silent {
 			p.ping(&via)
+			via.Flush()
+		}
+		for _, p := range behind {
+			p.sendHeartbeat(&via)
 			via.Flush()
 		}
 	}

@@ -1,0 +1,98 @@
+package client
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+const (
+	// checksPerTimeout is how often a connection is checked within Config.SilenceTimeout.
+	checksPerTimeout = 8
+	// checksBeforePing is the number of checks without input after which the router is pinged.
+	checksBeforePing = 2
+)
+
+// releasesWithoutHeartbeats matches the agent of this project's routers that do not send heartbeats.
+var releasesWithoutHeartbeats = regexp.MustCompile(`^wamp-router/v?0\.[123]\.`)
+
+// sendsHeartbeats reports whether a router shows that it is alive while it cannot read a ping. With
+// any other router, a short silence does not tell a dead router from a busy one.
+func sendsHeartbeats(agent string) bool {
+	return strings.HasPrefix(agent, "wamp-router/") && !releasesWithoutHeartbeats.MatchString(agent)
+}
+
+// silenceWatch ends a connection whose router sends nothing while the session depends on it: while a request is
+// open or a procedure is registered. At other times it has no timer, and Config.KeepAlive applies.
+//
+// It counts checks and not time, so a pause of this process is not taken for a silence of the router.
+// The fields that change are guarded by session.mu.
+type silenceWatch struct {
+	conn     liveness.Conn
+	stats    *transport.Stats
+	interval time.Duration
+	limit    int // of quiet
+	timer    *time.Timer
+
+	running  bool
+	received uint64 // bytes, at the last check
+	quiet    int    // checks in a row without input
+}
+
+// watchSilence sets up the watch of a new session, if Config.SilenceTimeout applies to its router.
+func (s *session) watchSilence(d dialed) {
+	timeout := s.c.cfg.SilenceTimeout
+	if timeout == 0 && sendsHeartbeats(s.agent) {
+		timeout = defaultSilenceTimeout
+	}
+	if timeout <= 0 {
+		return
+	}
+	w := &silenceWatch{conn: liveness.Of(s.conn), stats: d.stats, interval: max(timeout/checksPerTimeout, time.Millisecond)}
+	w.limit = checksPerTimeout + int(d.took/w.interval) // connecting took several round trips
+	s.silence = w
+	w.conn.Ping() // routers send heartbeats to clients that have pinged
+}
+
+// startSilenceWatch is called with mu held.
+func (s *session) startSilenceWatch() {
+	w := s.silence
+	if w == nil || w.running {
+		return
+	}
+	w.running = true
+	w.received = w.stats.BytesIn.Load()
+	w.quiet = 0
+	w.timer = time.AfterFunc(w.interval, s.checkSilence)
+}
+
+func (s *session) checkSilence() {
+	w := s.silence
+	s.mu.Lock()
+	if s.over || s.open.n == 0 && s.serving.n == 0 && len(s.procedures) == 0 {
+		w.running = false
+		s.mu.Unlock()
+		return
+	}
+	received := w.stats.BytesIn.Load()
+	if received != w.received {
+		w.received = received
+		w.quiet = 0
+	} else if w.conn.Reading() {
+		w.quiet++
+	}
+	quiet := w.quiet
+	w.timer.Reset(w.interval)
+	s.mu.Unlock()
+
+	switch {
+	case quiet >= w.limit:
+		w.conn.Drop(fmt.Sprintf("the router sent nothing for %v (Config.SilenceTimeout)", time.Duration(quiet)*w.interval))
+	case quiet == checksBeforePing:
+		w.conn.Ping()
+	}
+}

@@ -1,0 +1,53 @@
+package transport
+
+import (
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+// heartbeat decides when a client gets a pong that it did not ask for (RFC 6455, section 5.5.3).
+//
+// A client that pings takes a missing pong for a dead router. But its ping can wait behind its own messages:
+// on a slow line, or while the router does not read the connection because of a limit. The router cannot see
+// such a ping. So a client that has pinged before gets a pong at each check of the watcher at which a ping
+// may be waiting. Clients that never ping get none.
+type heartbeat struct {
+	wanted atomic.Bool // the client has sent a ping
+	input  atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
+}
+
+// noteInput records that bytes have arrived.
+func (h *heartbeat) noteInput() {
+	if h.wanted.Load() && !h.input.Load() {
+		h.input.Store(true)
+	}
+}
+
+// noteControl records a ping or a pong. more is whether further bytes have arrived behind it.
+func (h *heartbeat) noteControl(kind frameKind, more bool) {
+	if kind == framePing {
+		h.wanted.Store(true)
+	}
+	h.input.Store(more)
+}
+
+// heartbeatDue reports whether the client gets a pong at this check. Queued output makes one unnecessary.
+func (p *conn) heartbeatDue() bool {
+	if !p.heartbeat.wanted.Load() || p.in.writes { // writes is constant, and true on the side that dialed
+		return false
+	}
+	input := p.heartbeat.input.Swap(false)
+	blocked := p.readSince.Load() == 0
+	return (input || blocked) && p.out.queued.Load() == 0
+}
+
+// sendHeartbeat sends an empty pong.
+func (p *conn) sendHeartbeat(via *backlog.Via) {
+	p.out.mu.Lock()
+	if p.closing.Load() {
+		p.out.mu.Unlock()
+		return
+	}
+	p.sendControl(via, framePong, nil)
+}

@@ -33,6 +33,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/cluster"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
@@ -222,6 +223,11 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 				Issuers: tokenIssuers, Namespaces: namespaces, Services: services,
 				Image: options.RouterImage, Resync: options.Resync, Now: time.Now,
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
+		}},
+		{"lost routers", func() error {
+			// A probe waits for up to a second, and one node can have routers of many WampClusters.
+			return (&lostrouters.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Namespaces: namespaces, Routers: options.Routers}).
+				SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))
 		}},
 		{v1alpha1.KindWampRealm, func() error {
 			return (&realm.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Events: recorder, Now: time.Now}).

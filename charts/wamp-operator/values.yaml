@@ -48,10 +48,17 @@ serviceAccount:
 rbac:
   # -- Add WampClusters, WampRealms, WampProcedures and WampServices to the default view and edit roles.
   aggregate: true
+  # -- Set this if the API server has the admission plugin OwnerReferencesPermissionEnforcement; OpenShift is
+  # detected. The operator may then delete the kinds that it owns, without which it cannot adopt them after a restore.
+  ownerReferencesEnforced: false
 
-# -- Number of operator replicas. One is the leader; the others stand by.
+# -- Labels of every object of the chart. For the objects of a WampCluster, see its spec.commonMetadata.
+commonLabels: {}
+
+# -- Number of operator replicas. One is the leader. The others stand by, and take routers out of their Service
+# when the leader's node is lost.
 # @section -- The operator's pods
-replicas: 1
+replicas: 2
 
 podDisruptionBudget:
   # -- Create a PodDisruptionBudget that allows one eviction at a time, if there is more than one replica.

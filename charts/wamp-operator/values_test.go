@@ -29,6 +29,8 @@ var effects = map[string]struct{ set, with, object, text string }{
 	"serviceAccount.name":                {`"other"`, "", "Deployment wamp-operator", "serviceAccountName: other"},
 	"serviceAccount.annotations":         {`{"a":"b"}`, "", "ServiceAccount wamp-operator", "annotations:\n    a: b"},
 	"rbac.aggregate":                     {`false`, "", "!ClusterRole wamp-operator-edit", ""},
+	"rbac.ownerReferencesEnforced":       {`true`, "", "ClusterRole wamp-operator-system:wamp-operator", "- statefulsets\n  verbs:\n  - delete"},
+	"commonLabels":                       {`{"team":"a"}`, "", "ServiceAccount wamp-operator", "team: a"},
 	"replicas":                           {`3`, "", "Deployment wamp-operator", "replicas: 3"},
 	"podDisruptionBudget.enabled":        {`false`, "replicas=2", "!PodDisruptionBudget wamp-operator", ""},
 	"resources":                          {`{"limits":{"cpu":"1"}}`, "", "Deployment wamp-operator", "cpu: \"1\""},

@@ -8,3 +8,4 @@ resources:
 - manager.yaml
 - metrics_service.yaml
 - networkpolicy.yaml
+- poddisruptionbudget.yaml

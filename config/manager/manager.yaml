@@ -4,7 +4,7 @@ metadata:
   name: wamp-operator
   namespace: wamp-operator-system
 spec:
-  replicas: 1
+  replicas: 2
   selector:
     matchLabels:
       app.kubernetes.io/name: wamp-operator
@@ -15,6 +15,9 @@ spec:
         wamp-operator.io/operator: "true" # lets it reach the routers
       annotations:
         kubectl.kubernetes.io/default-container: operator
+        # Routers exclude their admin port from their sidecars, so the operator's must not send mTLS to it.
+        traffic.sidecar.istio.io/excludeOutboundPorts: "9090"
+        config.linkerd.io/skip-outbound-ports: "9090"
     spec:
       serviceAccountName: wamp-operator
       terminationGracePeriodSeconds: 10
@@ -67,3 +70,11 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
+      topologySpreadConstraints:
+      - maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+        matchLabelKeys: [pod-template-hash] # the pods that a rollout replaces do not count
+        labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: wamp-operator

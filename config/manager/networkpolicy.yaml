@@ -16,3 +16,5 @@ spec:
   - ports:
     - port: metrics
       protocol: TCP
+    - port: 15008 # the tunnel of Istio's ambient mode
+      protocol: TCP

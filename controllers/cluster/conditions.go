@@ -69,12 +69,16 @@ func progressing(o observation) conditions.State {
 		return conditions.True(reason, message)
 	}
 	switch {
+	case o.paused:
+		return conditions.False(ReasonPaused, "spec.paused is set: no change reaches the routers or their objects until it is removed.")
 	case o.problem != nil:
 		return conditions.False(o.problem.Reason, o.problem.Message)
 	case o.uncertified != nil && o.uncertified.Reason == ReasonCertManagerMissing:
 		return *o.uncertified
 	case o.uncertified != nil:
 		return conditions.True(o.uncertified.Reason, o.uncertified.Message)
+	case o.lost != nil:
+		return conditions.True(o.lost.Reason, o.lost.Message)
 	case o.outdated > 0 || o.unobserved:
 		return rollingOut(o.replacing())
 	case int32(len(o.pods)) > o.desired:
@@ -89,6 +93,9 @@ func progressing(o observation) conditions.State {
 
 // complete: every router that the spec asks for is ready, and is as the spec says.
 func complete(o observation) conditions.State {
+	if o.lost != nil && o.ready() < o.desired {
+		return conditions.False(o.lost.Reason, o.readiness()+" "+o.lost.Message)
+	}
 	if o.outdated > 0 || o.unobserved {
 		return conditions.False(ReasonRollingOut, o.replacing())
 	}
@@ -125,8 +132,8 @@ func programmed(o observation) conditions.State {
 				return conditions.Unknown(ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
 			}
 			return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(
-				"The operator cannot read the state of %s on port %d (%s): allow it to connect to that port of the router pods.",
-				pod.name, resource.PortAdmin, strings.TrimRight(replica.Trouble, ".")))
+				"The operator cannot read the state of %s on port %d (%s): check that node %s is up, and allow the operator to connect to that port of the router pods.",
+				pod.name, resource.PortAdmin, strings.TrimRight(replica.Trouble, "."), pod.node))
 		case replica.State.Documents.Error != "":
 			return conditions.False(ReasonSnapshotRefused, fmt.Sprintf(
 				"Router %s cannot load the latest snapshot and serves the previous one: %s. Use a router image of the operator's version.",
@@ -134,6 +141,9 @@ func programmed(o observation) conditions.State {
 		case replica.State.Documents.Hash != o.hash:
 			behind = append(behind, pod.name)
 		}
+	}
+	if len(behind) > 0 && o.paused {
+		return conditions.False(ReasonPaused, "Realms, procedures or credentials have changed, and spec.paused keeps the change from the routers: remove spec.paused.")
 	}
 	if len(behind) > 0 {
 		slices.Sort(behind)

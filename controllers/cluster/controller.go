@@ -158,11 +158,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		s.memory.began = s.now
 	}
 	s.requeueAfter(r.Resync)
-	err := r.phases(ctx, s)
+	err := r.adoptTaken(ctx, s, r.phases(ctx, s))
+	if errors.Is(err, errAdopting) {
+		r.emitEvents(s)
+		return ctrl.Result{RequeueAfter: settle}, nil
+	}
 	var taken *ssa.NameTakenError
-	if errors.As(err, &taken) {
+	if errors.As(err, &taken) || errors.Is(err, errAdoptionForbidden) {
 		// Nothing says when the other object goes away: look again now and then.
-		state := conditions.False(ReasonNameTaken, capitalized(taken.Error())+".")
+		state := conditions.False(ReasonNameTaken, capitalized(err.Error())+".")
 		s.problem, err = &state, nil
 		s.requeueAfter(5 * time.Second)
 	}
@@ -207,12 +211,16 @@ func (s *scope) failing(err error) time.Duration {
 	return s.now.Sub(*since)
 }
 
+// phase is one step of a pass.
+type phase func(context.Context, *scope) error
+
 // phases runs the phases in order. The owned objects come last: what becomes of a realm, and what
 // is heard from routers that run, does not depend on whether a Service can be made. What was
 // published is known before the first router reports that it serves it. Pods are replaced at the very
 // end: by then the StatefulSet is as the spec says.
 func (r *Reconciler) phases(ctx context.Context, s *scope) error {
-	for _, phase := range []func(context.Context, *scope) error{
+	phases := []phase{
+		r.adoptOrphans,
 		r.readRouters,
 		r.compileSnapshot,
 		r.applyKeys,
@@ -226,7 +234,11 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 		r.checkCertificates,
 		r.checkMissingPods,
 		r.replacePods,
-	} {
+	}
+	if s.cluster.Spec.Paused {
+		phases = r.pausedPhases()
+	}
+	for _, phase := range phases {
 		if err := phase(ctx, s); err != nil {
 			return err
 		}

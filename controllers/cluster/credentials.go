@@ -32,6 +32,13 @@ func (r *Reconciler) applyKeys(ctx context.Context, s *scope) error {
 	if s.memory.ownSecrets.Swap(false) {
 		s.memory.gossip.checked, s.memory.admin.checked, s.memory.credentials.checked = time.Time{}, time.Time{}, time.Time{}
 	}
+	if s.memory.secretsGeneration != s.cluster.Generation {
+		s.memory.secretsGeneration = s.cluster.Generation
+		s.memory.gossip.checked = time.Time{}
+		s.memory.admin.checked = time.Time{}
+		s.memory.credentials.checked = time.Time{}
+		s.memory.copy.checked = time.Time{}
+	}
 	if err := r.gossipSecret(ctx, s); err != nil {
 		return err
 	}
@@ -54,8 +61,11 @@ func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	case err == nil && !metav1.IsControlledBy(secret, s.cluster):
 		return nameTaken(secret, s.cluster)
 	case err == nil && len(secret.Data[resource.AdminToken]) > 0:
-		*token = credential{value: secret.Data[resource.AdminToken], checked: s.now}
-		return nil
+		token.value = secret.Data[resource.AdminToken]
+		if resource.HasCommonMetadata(secret, s.cluster) {
+			token.checked = s.now
+			return nil
+		}
 	case err != nil && !apierrors.IsNotFound(err):
 		return fmt.Errorf("reading Secret %s: %w", name, err)
 	}
@@ -76,7 +86,7 @@ func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 		return fmt.Errorf("applying Secret %s: %w", name, err)
 	}
 	*token = credential{value: value, checked: s.now}
-	ctrl.LoggerFrom(ctx).Info("created a Secret", "secret", name.Name)
+	ctrl.LoggerFrom(ctx).Info("applied a Secret", "secret", name.Name)
 	return nil
 }
 
@@ -113,7 +123,7 @@ func (r *Reconciler) publishCredentials(ctx context.Context, s *scope) error {
 	switch err := r.Live.Get(ctx, name, secret); {
 	case err == nil && !metav1.IsControlledBy(secret, s.cluster):
 		return nameTaken(secret, s.cluster)
-	case err == nil && bytes.Equal(secret.Data[resource.CredentialsFile], want):
+	case err == nil && bytes.Equal(secret.Data[resource.CredentialsFile], want) && resource.HasCommonMetadata(secret, s.cluster):
 		*published = credential{value: want, checked: s.now}
 		return nil
 	case err != nil && !apierrors.IsNotFound(err):

@@ -78,6 +78,9 @@ func (r *Reconciler) gossipSecret(ctx context.Context, s *scope) error {
 	}
 	switch {
 	case unusable == nil && (!known || state.equal(m.state)):
+		if !resource.HasCommonMetadata(secret, s.cluster) {
+			return r.writeGossipKey(ctx, s, state, secret.ResourceVersion, "updated the labels and annotations of a Secret")
+		}
 		*m = gossipKey{state: state, version: secret.ResourceVersion, checked: s.now}
 		return nil
 	case known:

@@ -76,7 +76,7 @@ func (r *Reconciler) copyKeys(ctx context.Context, s *scope) error {
 	if there != nil {
 		m.copy.token = there.Data[resource.AdminToken]
 		m.copy.gossip, _ = readGossipKey(there)
-		if same() {
+		if same() && resource.HasCommonMetadata(there, s.cluster) {
 			return nil
 		}
 	}

@@ -19,6 +19,11 @@ type memory struct {
 	uid types.UID
 	// began is the first pass.
 	began time.Time
+	// adopted is set when adoptOrphans has found no orphan.
+	adopted bool
+	// secretsGeneration is the generation of the WampCluster for which its Secrets were last read. Another one may have
+	// another spec.commonMetadata.
+	secretsGeneration int64
 
 	// dirty: a realm, a procedure, a namespace or a Secret changed since the last compilation.
 	dirty      atomic.Bool

@@ -42,6 +42,10 @@ type observation struct {
 	problem     *conditions.State
 	// refusal is why Kubernetes makes no pod, in its words, when pods have been missing for a while.
 	refusal string
+	// lost names the routers that do not respond and their nodes. It is nil if there are none.
+	lost *conditions.State
+	// paused is spec.paused.
+	paused bool
 	// last is what the status says of the routers, as long as some of them have still to be heard
 	// for the first time: an operator that has just started knows nothing better.
 	last map[string]conditions.State
@@ -50,6 +54,7 @@ type observation struct {
 // podState is a router pod that is not being deleted.
 type podState struct {
 	name, ip string
+	node     string
 	ready    bool
 	// fresh: it was made while this operator looked after the cluster.
 	fresh bool
@@ -105,6 +110,9 @@ func (o observation) readiness() string {
 func (o observation) waiting() string {
 	if o.uncertified != nil {
 		return o.uncertified.Message
+	}
+	if o.lost != nil {
+		return o.lost.Message
 	}
 	first := ""
 	for _, p := range o.pods {
@@ -206,6 +214,7 @@ func podStates(pods []corev1.Pod, began time.Time) (out []podState) {
 		text, stuck := trouble(pod)
 		out = append(out, podState{
 			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(began), trouble: text, stuck: stuck,
+			node: pod.Spec.NodeName,
 		})
 	}
 	return out

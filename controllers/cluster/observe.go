@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
@@ -28,12 +29,13 @@ func (r *Reconciler) readRouters(ctx context.Context, s *scope) error {
 }
 
 // watchRouters reads the state of every router that runs, those that are being stopped included: they
-// have callees until the end.
+// have callees until the end. A router that nobody reaches is left out: its stream would stay open for some seconds,
+// with a state that is no longer true.
 func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	var targets []routerstate.Target
 	for i := range s.pods {
 		pod := &s.pods[i]
-		if pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" {
+		if pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && !lostrouters.Marked(pod) {
 			targets = append(targets, routerstate.Target{Replica: pod.Name, UID: pod.UID, IP: pod.Status.PodIP})
 		}
 	}

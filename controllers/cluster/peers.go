@@ -64,6 +64,7 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error) {
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
+	err = r.adoptTaken(ctx, s, err)
 	var taken *ssa.NameTakenError
 	if apierrors.IsForbidden(err) || errors.As(err, &taken) && !taken.Collected {
 		ctrl.LoggerFrom(ctx).Info("routers find each other by DNS only: the peers Service cannot be applied", "reason", err.Error())

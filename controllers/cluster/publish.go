@@ -75,7 +75,7 @@ func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.C
 	compiled, wrote := s.memory.compiled, false
 	write := func(part int, content []byte, hash string) error {
 		name := v1alpha1.SnapshotFileName(part)
-		if current := there[part]; current != nil && current.Data[name] == string(content) &&
+		if current := there[part]; current != nil && current.Data[name] == string(content) && resource.HasCommonMetadata(current, s.cluster) &&
 			(len(content) == 0 || current.Annotations[resource.AnnotationSnapshot] == hash) {
 			return nil
 		}

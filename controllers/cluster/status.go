@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -53,6 +54,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		conditions.Typed{Type: v1alpha1.ConditionProgressing, State: progressing(o)},
 		conditions.Typed{Type: v1alpha1.ConditionProgrammed, State: programmed(o)},
 		conditions.Typed{Type: v1alpha1.ConditionConsistent, State: consistent(o)},
+		conditions.Typed{Type: v1alpha1.ConditionResourcesSufficient, State: resourcesSufficient(o)},
 		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o)},
 		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o)},
 	)
@@ -131,7 +133,11 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,
+
+		lost:   lostRouters(s.pods, s.now),
+		paused: s.cluster.Spec.Paused,
 	}
+	awaitPodReferences(s, o.pods)
 	if s.memory.compiled != nil {
 		o.hash = s.memory.compiled.Hash
 	}
@@ -149,6 +155,23 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		}
 	}
 	return o
+}
+
+// awaitPodReferences clears stuck for new pods that lack a Secret or ConfigMap of spec.pod.env, which may still be
+// applied.
+func awaitPodReferences(s *scope, states []podState) {
+	for i := range s.pods {
+		pod := &s.pods[i]
+		remaining := conditions.ReferenceTimeout - s.now.Sub(pod.CreationTimestamp.Time)
+		lacksReference := slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+			return c.State.Waiting != nil && c.State.Waiting.Reason == "CreateContainerConfigError"
+		})
+		at := slices.IndexFunc(states, func(p podState) bool { return p.name == pod.Name })
+		if lacksReference && remaining > 0 && at >= 0 {
+			states[at].stuck = false
+			s.requeueAfter(remaining)
+		}
+	}
 }
 
 // byTemplate counts the pods of the latest template and those of older ones.

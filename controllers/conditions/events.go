@@ -39,6 +39,7 @@ var told = []struct{ kind, action string }{
 	{v1alpha1.ConditionProgrammed, "Program"},
 	{v1alpha1.ConditionAvailable, "Observe"},
 	{v1alpha1.ConditionConsistent, "Compare"},
+	{v1alpha1.ConditionResourcesSufficient, "Observe"},
 }
 
 // Events returns the events of a change of the conditions of one object. Only a change of a status is

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +28,7 @@ type fakeRouter struct {
 	mu         sync.Mutex
 	token      string
 	silent     bool
+	frozen     atomic.Bool
 	state      v1alpha1.RouterReplicaState
 	procedures map[string]v1alpha1.RouterProcedureState
 	listeners  map[chan v1alpha1.RouterState]struct{}
@@ -80,7 +82,15 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 		return
 	}
 	f := r.of(name)
-	lines, first, refused := f.listen(strings.TrimPrefix(request.Header.Get("Authorization"), "Bearer "))
+	for f.frozen.Load() {
+		select {
+		case <-request.Context().Done():
+			return
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+	withProcedures := request.URL.Query().Get("procedures") != "none"
+	lines, first, refused := f.listen(strings.TrimPrefix(request.Header.Get("Authorization"), "Bearer "), withProcedures)
 	if refused != 0 {
 		w.WriteHeader(refused)
 		return
@@ -114,7 +124,8 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-func (f *fakeRouter) listen(token string) (chan v1alpha1.RouterState, v1alpha1.RouterState, int) {
+// listen opens a stream. Only those with procedures count as connects: the others are for finding lost routers.
+func (f *fakeRouter) listen(token string, withProcedures bool) (chan v1alpha1.RouterState, v1alpha1.RouterState, int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.silent {
@@ -123,7 +134,9 @@ func (f *fakeRouter) listen(token string) (chan v1alpha1.RouterState, v1alpha1.R
 	if f.token != "" && token != f.token {
 		return nil, v1alpha1.RouterState{}, http.StatusUnauthorized
 	}
-	f.connects++
+	if withProcedures {
+		f.connects++
+	}
 	lines := make(chan v1alpha1.RouterState, 1000)
 	f.listeners[lines] = struct{}{}
 	state := f.state
@@ -170,6 +183,9 @@ func (f *fakeRouter) setSilent(silent bool) {
 		f.hangUp()
 	}
 }
+
+// setFrozen makes new requests hang, as those to a dead node do. Open streams stay open.
+func (f *fakeRouter) setFrozen(frozen bool) { f.frozen.Store(frozen) }
 
 func (f *fakeRouter) hangUp() {
 	f.mu.Lock()

@@ -162,6 +162,10 @@ type world struct {
 	scaler scaler.Options
 	// readIssuers is how often the operator reads the keys of issuers by itself.
 	readIssuers time.Duration
+	// standby makes the operator take part in a leader election, for which the test holds the Lease.
+	standby bool
+	// nodeOf names the node of a pod of startPod; pods have no node when it is nil.
+	nodeOf func(pod string) string
 	// metrics of the operator that runs.
 	metrics *prometheus.Registry
 }
@@ -209,6 +213,11 @@ func (w *world) startOperator(more ...string) {
 		Client:  controllers.ClientOptions(),
 		Metrics: metricsserver.Options{BindAddress: "0"},
 		Logger:  testLogger(w.t),
+
+		LeaderElection:          w.standby,
+		LeaderElectionID:        controllers.LeaseName,
+		LeaderElectionNamespace: w.namespace,
+		LeaderElectionConfig:    config,
 	})
 	w.Expect(err).NotTo(HaveOccurred())
 	ctx, cancel := context.WithCancel(context.Background())

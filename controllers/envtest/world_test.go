@@ -78,12 +78,15 @@ func (w *world) startPod(cluster, name string) {
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: w.namespace, Labels: resource.Labels(cluster)},
 		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
 	}
+	if w.nodeOf != nil {
+		pod.Spec.NodeName = w.nodeOf(name)
+	}
 	w.create(pod)
 	pod.Status = corev1.PodStatus{
 		Phase:      corev1.PodRunning,
 		PodIP:      "127.0.0.1",
 		PodIPs:     []corev1.PodIP{{IP: "127.0.0.1"}},
-		Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
+		Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue}},
 	}
 	w.Expect(admin.Status().Update(w.ctx, pod)).To(Succeed())
 }

@@ -2,6 +2,7 @@ package resource
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -52,11 +53,16 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 			names = append(names, name)
 		}
 	}
+	secretTemplate := map[string]any{"labels": plain(certificateSecretLabels(cluster))}
+	annotations := objectAnnotations(cluster)
+	if len(annotations) > 0 {
+		secretTemplate["annotations"] = plain(annotations)
+	}
 	spec := map[string]any{
 		"secretName": CertificateName(cluster.Name),
 		// cert-manager puts these on the Secret, so that it is found with the rest of the cluster. By
 		// app.kubernetes.io/instance Argo CD would take it for a part of an application of that name, and delete it.
-		"secretTemplate": map[string]any{"labels": plain(Selector(cluster.Name))},
+		"secretTemplate": secretTemplate,
 		"issuerRef": map[string]any{
 			"name":  c.IssuerRef.Name,
 			"kind":  cmp.Or(c.IssuerRef.Kind, "Issuer"),
@@ -80,11 +86,18 @@ func CertificateSecret(cluster *v1alpha1.WampCluster) *corev1.Secret {
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: CertificateName(cluster.Name), Namespace: cluster.Namespace,
-			Labels: Selector(cluster.Name), OwnerReferences: []metav1.OwnerReference{*owner},
+			Labels: certificateSecretLabels(cluster), Annotations: objectAnnotations(cluster),
+			OwnerReferences: []metav1.OwnerReference{*owner},
 		},
 		Type: corev1.SecretTypeTLS,
 		Data: map[string][]byte{corev1.TLSCertKey: {}, corev1.TLSPrivateKeyKey: {}}, // the type asks for the keys
 	}
+}
+
+func certificateSecretLabels(cluster *v1alpha1.WampCluster) map[string]string {
+	labels := commonLabels(cluster)
+	maps.Copy(labels, Selector(cluster.Name))
+	return labels
 }
 
 // CertificateSecretOwner adds that owner to a Secret that is there.

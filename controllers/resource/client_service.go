@@ -36,7 +36,8 @@ func ClientService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigur
 		spec.WithLoadBalancerClass(shape.LoadBalancerClass)
 	}
 	return withFamilies(corev1ac.Service(ClientServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithAnnotations(cluster.Spec.Service.Annotations).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(spec), cluster)

@@ -14,7 +14,11 @@ func foreign(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name s
 	object.SetGroupVersionKind(kind)
 	object.SetNamespace(cluster.Namespace)
 	object.SetName(name)
-	object.SetLabels(Labels(cluster.Name))
+	object.SetLabels(objectLabels(cluster, nil))
+	annotations := objectAnnotations(cluster)
+	if len(annotations) > 0 {
+		object.SetAnnotations(annotations)
+	}
 	owner := ownerReference(cluster)
 	_ = unstructured.SetNestedSlice(object.Object, []any{map[string]any{
 		"apiVersion":         *owner.APIVersion,

@@ -25,7 +25,8 @@ func HeadlessService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfig
 			servicePortOf(PortNameAdmin, corev1.ProtocolTCP, PortAdmin),
 		)
 	return withFamilies(corev1ac.Service(HeadlessServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(spec), cluster)
 }

@@ -45,7 +45,8 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 	clients.WithFrom(peers(cluster.Spec.NetworkPolicy.Clients)...)
 
 	return networkingv1ac.NetworkPolicy(NetworkPolicyName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(networkingv1ac.NetworkPolicySpec().
 			WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name))).
@@ -60,9 +61,34 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 				networkingv1ac.NetworkPolicyIngressRule().
 					WithPorts(policyPort(corev1.ProtocolTCP, PortAdmin)).
 					WithFrom(operator...).
-					WithFrom(monitoring...),
+					WithFrom(monitoring...).
+					WithFrom(ambientProbes()...),
 				clients,
+				ambientTunnel(cluster, append(operator, routers)),
 			))
+}
+
+// portHBONE is the port of a pod to which Istio's ambient mode tunnels all TCP connections from the mesh.
+const portHBONE = 15008
+
+// ambientTunnel admits the tunnel of Istio's ambient mode. Without that mesh nothing listens on the port. A
+// NetworkPolicy cannot see which port a tunnel leads to, so where spec.networkPolicy.clients is set, the tunnel is
+// open only to listed peers, and not to all pods as the admin port is by default.
+func ambientTunnel(cluster *v1alpha1.WampCluster, own []*networkingv1ac.NetworkPolicyPeerApplyConfiguration) *networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration {
+	rule := networkingv1ac.NetworkPolicyIngressRule().WithPorts(policyPort(corev1.ProtocolTCP, portHBONE))
+	shape := cluster.Spec.NetworkPolicy
+	if len(shape.Clients) == 0 {
+		return rule
+	}
+	return rule.WithFrom(own...).WithFrom(peers(shape.Clients)...).WithFrom(peers(shape.Monitoring)...)
+}
+
+// ambientProbes returns the source addresses that Istio's ambient mode gives the kubelet's probes in place of the node's.
+func ambientProbes() []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
+	return peers([]networkingv1.NetworkPolicyPeer{
+		{IPBlock: &networkingv1.IPBlock{CIDR: "169.254.7.127/32"}},
+		{IPBlock: &networkingv1.IPBlock{CIDR: "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128"}},
+	})
 }
 
 // peers are those of the spec, as they stand there.

@@ -50,7 +50,7 @@ func TestNetworkPolicyKeepsTheClusterToItself(t *testing.T) {
 		}
 	}
 	slices.Sort(ports)
-	if want := []string{"TCP 7946", "TCP 7947", "TCP 8080", "TCP 9090", "UDP 7946"}; !slices.Equal(ports, want) {
+	if want := []string{"TCP 15008", "TCP 7946", "TCP 7947", "TCP 8080", "TCP 9090", "UDP 7946"}; !slices.Equal(ports, want) {
 		t.Errorf("ports %v, want %v", ports, want)
 	}
 }
@@ -61,7 +61,7 @@ func TestNetworkPolicyDefaults(t *testing.T) {
 	cluster.Spec.Listener.Port = 9000
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	admin := rule(t, policy, PortAdmin).From
-	if len(admin) != 3 || admin[2].NamespaceSelector == nil || len(admin[2].NamespaceSelector.MatchLabels) > 0 || admin[2].PodSelector != nil {
+	if len(admin) != 5 || admin[2].NamespaceSelector == nil || len(admin[2].NamespaceSelector.MatchLabels) > 0 || admin[2].PodSelector != nil {
 		t.Errorf("the admin port is open to %+v", admin)
 	}
 	if clients := rule(t, policy, 9000); clients.From != nil {
@@ -85,7 +85,7 @@ func TestNetworkPolicyPeers(t *testing.T) {
 		t.Errorf("clients %s", toJSON(t, got))
 	}
 	admin := rule(t, policy, PortAdmin).From
-	if toJSON(t, admin[2:]) != toJSON(t, monitoring) {
+	if toJSON(t, admin[2:3]) != toJSON(t, monitoring) {
 		t.Errorf("monitoring %s", toJSON(t, admin[2:]))
 	}
 	if admin[0].NamespaceSelector == nil || admin[0].PodSelector.MatchLabels["app.kubernetes.io/name"] != "wamp-operator" {
@@ -104,5 +104,28 @@ func TestNetworkPolicyMode(t *testing.T) {
 	cluster.Spec.NetworkPolicy.Mode = v1alpha1.NetworkPolicyNone
 	if WantsNetworkPolicy(cluster) {
 		t.Error("mode: None gets one")
+	}
+}
+
+// In Istio's ambient mode probes come from a link-local address, and connections through a tunnel. The tunnel must not
+// admit pods that spec.networkPolicy.clients keeps out.
+func TestNetworkPolicyInAmbientMode(t *testing.T) {
+	cluster := demo()
+	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
+	if from := rule(t, policy, portHBONE).From; from != nil {
+		t.Errorf("without a list of clients the tunnel is open only to %s", toJSON(t, from))
+	}
+	probes := func(p networkingv1.NetworkPolicyPeer) bool {
+		return p.IPBlock != nil && p.IPBlock.CIDR == "169.254.7.127/32"
+	}
+	if !slices.ContainsFunc(rule(t, policy, PortAdmin).From, probes) {
+		t.Error("the admin port is closed to probes")
+	}
+
+	cluster.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "shop"}}}}
+	policy = as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
+	want := slices.Concat(rule(t, policy, PortAdmin).From[:2], rule(t, policy, PortLinks).From, cluster.Spec.NetworkPolicy.Clients)
+	if got := rule(t, policy, portHBONE).From; toJSON(t, got) != toJSON(t, want) {
+		t.Errorf("the tunnel is open to %s, want operator, routers and clients", toJSON(t, got))
 	}
 }

@@ -22,7 +22,8 @@ func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigura
 		WithSelector(Selector(cluster.Name)).
 		WithPorts(servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(opaque))
 	return withFamilies(corev1ac.Service(PeersServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(spec), cluster)
 }

@@ -24,16 +24,9 @@ const routerUser = 65532
 func podTemplate(cluster *v1alpha1.WampCluster, image string, parts int) *corev1ac.PodTemplateSpecApplyConfiguration {
 	shape := cluster.Spec.Pod
 
-	labels := maps.Clone(shape.Labels)
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	maps.Copy(labels, Labels(cluster.Name))
-
-	annotations := maps.Clone(shape.Annotations)
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
+	labels := objectLabels(cluster, shape.Labels)
+	annotations := objectAnnotations(cluster)
+	maps.Copy(annotations, shape.Annotations)
 	annotations[AnnotationConfig] = shortHash(routerConfigFile(cluster))
 
 	spec := corev1ac.PodSpec().

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"fmt"
-	"maps"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -41,12 +40,7 @@ func PodMonitor(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 		"selector":            map[string]any{"matchLabels": plain(Selector(cluster.Name))},
 		"podMetricsEndpoints": []any{endpoint},
 	})
-	labels := maps.Clone(cluster.Spec.Monitoring.Labels)
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	maps.Copy(labels, Labels(cluster.Name))
-	object.SetLabels(labels)
+	object.SetLabels(objectLabels(cluster, cluster.Spec.Monitoring.Labels))
 	return object
 }
 

@@ -61,7 +61,8 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 // another. That changes while they run, so nothing of it may reach the pod template.
 func RouterConfigMap(cluster *v1alpha1.WampCluster, peers *v1alpha1.RouterPeers) *corev1ac.ConfigMapApplyConfiguration {
 	return corev1ac.ConfigMap(ConfigName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithData(map[string]string{
 			ConfigFile:               string(routerConfigFile(cluster)),

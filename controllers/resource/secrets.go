@@ -65,7 +65,8 @@ func CredentialsSecret(cluster *v1alpha1.WampCluster, content []byte) *corev1ac.
 
 func secret(cluster *v1alpha1.WampCluster, name, key string, value []byte) *corev1ac.SecretApplyConfiguration {
 	return corev1ac.Secret(name, cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithType(corev1.SecretTypeOpaque).
 		WithData(map[string][]byte{key: value})

@@ -10,7 +10,8 @@ import (
 // and no role is bound to it.
 func ServiceAccount(cluster *v1alpha1.WampCluster) *corev1ac.ServiceAccountApplyConfiguration {
 	return corev1ac.ServiceAccount(ServiceAccountName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithAutomountServiceAccountToken(false)
 }

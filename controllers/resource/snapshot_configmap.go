@@ -17,7 +17,8 @@ const (
 // which counts from 0; hash is that of the content. A part that is not needed any more is empty.
 func SnapshotConfigMap(cluster *v1alpha1.WampCluster, part int, content []byte, hash string) *corev1ac.ConfigMapApplyConfiguration {
 	out := corev1ac.ConfigMap(SnapshotName(cluster.Name, part), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster))
 	if len(content) > 0 {
 		out.WithAnnotations(map[string]string{AnnotationSnapshot: hash}).

@@ -18,7 +18,8 @@ import (
 // defaulted; parts is how many parts of a snapshot the pods take.
 func StatefulSet(cluster *v1alpha1.WampCluster, image string, parts int) *appsv1ac.StatefulSetApplyConfiguration {
 	return appsv1ac.StatefulSet(StatefulSetName(cluster.Name), cluster.Namespace).
-		WithLabels(Labels(cluster.Name)).
+		WithLabels(objectLabels(cluster, nil)).
+		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(appsv1ac.StatefulSetSpec().
 			WithReplicas(Replicas(cluster)).

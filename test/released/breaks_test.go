@@ -86,7 +86,7 @@ func TestBreaksOfDocuments(t *testing.T) {
 		"a description is new":                {file: "crds/wampclusters.yaml", path: replicas + ".description", value: "text", allowed: true},
 		"a rule about a new field":            {file: "crds/wampclusters.yaml", path: spec, value: newField, allowed: true},
 		"a value of the chart is gone":        {file: "values.yaml", path: "metrics.serviceMonitor.interval"},
-		"a value of the chart has changed":    {file: "values.yaml", path: "replicas", value: "2"},
+		"a value of the chart has changed":    {file: "values.yaml", path: "replicas", value: "3"},
 		"a list of the chart has changed":     {file: "values.yaml", path: "watchNamespaces", value: "[default]"},
 		"a value of the chart is new":         {file: "values.yaml", path: "metrics.new", value: "1", allowed: true},
 		"a value of the chart has other type": {file: "values.schema.json", path: "properties.replicas.type", value: "string"},

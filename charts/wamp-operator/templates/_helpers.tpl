@@ -53,6 +53,9 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- with omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
+{{ toYaml . }}
+{{- end }}
 {{- end -}}
 
 {{- define "wamp-operator.image" -}}
@@ -80,6 +83,14 @@ imagePullSecrets:
 {{- range . }}
 - name: {{ . }}
 {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- /* The rules of the operator's role in the namespaces that it watches. */ -}}
+{{- define "wamp-operator.rules" -}}
+{{ .Files.Get "files/rules.yaml" }}
+{{- if or .Values.rbac.ownerReferencesEnforced (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{ .Files.Get "files/adoption-rules.yaml" }}
 {{- end }}
 {{- end -}}
 

@@ -11,16 +11,13 @@ spec:
   template:
     metadata:
       labels:
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-        {{- include "wamp-operator.labels" . | nindent 8 }}
+        {{- merge (include "wamp-operator.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
         wamp-operator.io/operator: "true" # lets it reach the routers, whatever the chart is called
       annotations:
         kubectl.kubernetes.io/default-container: operator
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- /* Routers exclude their admin port from their sidecars, so the operator's must not send mTLS to it. */}}
+        {{- $mesh := dict "traffic.sidecar.istio.io/excludeOutboundPorts" "9090" "config.linkerd.io/skip-outbound-ports" "9090" }}
+        {{- merge (dict) (.Values.podAnnotations | default dict) $mesh | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "wamp-operator.serviceAccount" . }}
       terminationGracePeriodSeconds: 10
@@ -128,6 +125,7 @@ spec:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
+        matchLabelKeys: [pod-template-hash] # the pods that a rollout replaces do not count
         labelSelector:
           matchLabels: {{- include "wamp-operator.selector" . | nindent 12 }}
       {{- end }}

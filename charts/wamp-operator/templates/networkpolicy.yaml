@@ -18,6 +18,8 @@ spec:
   - ports:
     - port: metrics
       protocol: TCP
+    - port: 15008 # the tunnel of Istio's ambient mode
+      protocol: TCP
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -25,6 +27,8 @@ spec:
   {{- if (.Values.scaler).enabled }}
   - ports:
     - port: scaler
+      protocol: TCP
+    - port: 15008
       protocol: TCP
     {{- with .Values.scaler.from }}
     from: {{- toYaml . | nindent 4 }}

@@ -10,7 +10,7 @@ metadata:
   namespace: {{ . }}
   labels: {{- include "wamp-operator.labels" $ | nindent 4 }}
 rules:
-{{ $.Files.Get "files/rules.yaml" }}
+{{ include "wamp-operator.rules" $ }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -43,7 +43,7 @@ metadata:
   name: {{ $qualified }}
   labels: {{- include "wamp-operator.labels" . | nindent 4 }}
 rules:
-{{ .Files.Get "files/rules.yaml" }}
+{{ include "wamp-operator.rules" . }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

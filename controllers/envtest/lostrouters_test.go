@@ -1,0 +1,83 @@
+package envtest
+
+import (
+	"fmt"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers"
+)
+
+// A router on a dead node leaves the Service although the leading operator is gone too. The next leader names the node
+// and the remedy, also after the pod was evicted, and a router that returns is put back.
+func TestLostRouter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.nodeOf = func(pod string) string { return "node-of-" + pod }
+	cluster := w.cluster("demo", 3)
+	w.create(cluster)
+	w.startPods("demo", 3)
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.stop()
+
+	w.create(&coordinationv1.Lease{ObjectMeta: w.meta(controllers.LeaseName), Spec: coordinationv1.LeaseSpec{
+		HolderIdentity: new("the leader on the dead node"), LeaseDurationSeconds: new(int32(3600)), RenewTime: new(metav1.NowMicro()),
+	}})
+	w.standby = true
+	w.startOperator()
+	w.loseRouter("demo-2", "demo-0", "demo-1")
+	w.Eventually(w.readyPods("demo", 3)).Should(Equal([]string{"demo-0", "demo-1"}))
+	w.stop()
+
+	w.standby = false
+	w.startOperator()
+	namesNode := HaveField("Message", And(ContainSubstring("demo-2 on node node-of-demo-2"), ContainSubstring("kubectl taint node node-of-demo-2")))
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "RouterLost"), namesNode))
+
+	w.routers.of("demo-2").setFrozen(false)
+	for i := range 3 {
+		w.routers.of(fmt.Sprintf("demo-%d", i)).report(func(s *v1alpha1.RouterReplicaState) { s.Members = []string{"demo-0", "demo-1", "demo-2"} })
+	}
+	w.Eventually(w.readyPods("demo", 3)).Should(HaveLen(3))
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+
+	w.loseRouter("demo-2", "demo-0", "demo-1")
+	w.Eventually(w.readyPods("demo", 3)).Should(HaveLen(2))
+	w.Expect(admin.Delete(w.ctx, &corev1.Pod{ObjectMeta: w.meta("demo-2")})).To(Succeed())
+	w.Eventually(func() int32 {
+		w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
+		return cluster.Status.Replicas
+	}).Should(BeEquivalentTo(2))
+	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(And(be(metav1.ConditionFalse, "RouterLost"), namesNode))
+	w.Expect(w.condition(cluster, v1alpha1.ConditionProgressing)()).To(be(metav1.ConditionTrue, "RouterLost"))
+}
+
+// loseRouter makes a router answer no request, and the survivors drop it from their members.
+func (w *world) loseRouter(name string, survivors ...string) {
+	w.routers.of(name).setFrozen(true)
+	for _, survivor := range survivors {
+		w.routers.of(survivor).report(func(s *v1alpha1.RouterReplicaState) { s.Members = survivors })
+	}
+}
+
+// readyPods polls the names of the ready router pods, which are the endpoints of the Service.
+func (w *world) readyPods(cluster string, replicas int) func() []string {
+	return func() []string {
+		var names []string
+		for i := range replicas {
+			pod := &corev1.Pod{}
+			w.Expect(admin.Get(w.ctx, w.key(fmt.Sprintf("%s-%d", cluster, i)), pod)).To(Succeed())
+			for _, c := range pod.Status.Conditions {
+				if c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {
+					names = append(names, pod.Name)
+				}
+			}
+		}
+		return names
+	}
+}

@@ -1,0 +1,49 @@
+package envtest
+
+import (
+	"fmt"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// The objects of a paused WampCluster stay as they are, also after a restart of the operator. The status says what is
+// withheld, and all of it is applied when the pause ends.
+func TestPause(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.cluster("demo", 1)
+	realm := w.realm("realm1", "realm1", "demo")
+	w.create(cluster, realm)
+	w.startPods("demo", 1)
+	w.Eventually(w.served("demo", 1, realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.patch(cluster, `{"spec":{"paused":true}}`)
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(be(metav1.ConditionFalse, "Paused"))
+	w.Expect(admin.Delete(w.ctx, &corev1.Service{ObjectMeta: w.meta("demo")})).To(Succeed())
+	versions := func() []string {
+		var all []string
+		for _, o := range w.clusterObjects("demo") {
+			all = append(all, fmt.Sprintf("%T %s %s", o, o.GetName(), o.GetResourceVersion()))
+		}
+		return all
+	}
+	before := versions()
+
+	w.stop()
+	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:next"}}`)
+	added := w.realm("realm2", "realm2", "demo")
+	w.create(added)
+	w.startOperator()
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "Paused"))
+	w.Eventually(w.condition(added, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "Pending"))
+	w.Expect(w.condition(realm, v1alpha1.ConditionReady)()).To(be(metav1.ConditionTrue, "Ready"))
+	w.Expect(versions()).To(Equal(before))
+
+	w.patch(cluster, `{"spec":{"paused":null}}`)
+	w.Eventually(w.served("demo", 1, added, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.Eventually(func() error { return admin.Get(w.ctx, w.key("demo"), &corev1.Service{}) }).Should(Succeed())
+}

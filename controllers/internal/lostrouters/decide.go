@@ -1,0 +1,68 @@
+package lostrouters
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// plan lists the changes to the pods of one WampCluster.
+type plan struct {
+	// witness stays in the Service. It is set whenever lost is not empty.
+	witness *corev1.Pod
+	// lost are to be taken out of the Service, and returned are to be put back.
+	lost     []*corev1.Pod
+	returned []*corev1.Pod
+}
+
+// needsProbe reports whether the state streams suggest that a router is lost or has returned. The streams cannot
+// decide that: the stream of a dead router stays open for some seconds, with the last state that it reported.
+func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
+	for _, pod := range pods {
+		if Marked(pod) && view.Replicas[pod.Name].Connected {
+			return true
+		}
+		if !inService(pod) {
+			continue
+		}
+		for _, other := range pods {
+			router := view.Replicas[other.Name]
+			if inService(other) && router.Connected && router.Serving() && !slices.Contains(router.State.Members, pod.Name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// decide returns the plan for the answers to a probe. A pod that was not probed is left alone.
+func decide(pods []*corev1.Pod, answers map[types.UID]answer) plan {
+	var result plan
+	listed := map[string]bool{}
+	for _, pod := range pods {
+		if !inService(pod) || !answers[pod.UID].ready() {
+			continue
+		}
+		if result.witness == nil {
+			result.witness = pod
+		}
+		for _, name := range answers[pod.UID].state.Members {
+			listed[name] = true
+		}
+	}
+	serviceIsEmpty := !slices.ContainsFunc(pods, inService)
+	for _, pod := range pods {
+		got := answers[pod.UID]
+		switch {
+		case inService(pod) && got.silent && result.witness != nil && !listed[pod.Name]:
+			result.lost = append(result.lost, pod)
+		case Marked(pod) && got.ready() && readyButForMark(pod) && (listed[pod.Name] || serviceIsEmpty):
+			// That this operator reaches the router is not enough: both may be on the far side of a partition.
+			result.returned = append(result.returned, pod)
+		}
+	}
+	return result
+}

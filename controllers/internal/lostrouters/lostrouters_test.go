@@ -1,0 +1,123 @@
+package lostrouters
+
+import (
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+var (
+	ready        = corev1.PodCondition{Status: corev1.ConditionTrue}
+	marked       = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: markReason}
+	nodeNotReady = corev1.PodCondition{Status: corev1.ConditionFalse}
+	probeFails   = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: "ContainersNotReady"}
+
+	silent  = answer{silent: true}
+	refused = answer{}
+)
+
+func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
+	condition.Type = corev1.PodReady
+	containers := corev1.PodCondition{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}
+	if condition.Reason == probeFails.Reason {
+		containers.Status = corev1.ConditionFalse
+	}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
+		Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{condition, containers}},
+	}
+}
+
+// lists is the answer of a ready router with these members.
+func lists(members string) answer {
+	return answer{state: &v1alpha1.RouterReplicaState{Ready: true, Members: strings.Fields(members)}}
+}
+
+func names(pods []*corev1.Pod) string {
+	var out []string
+	for _, pod := range pods {
+		out = append(out, pod.Name)
+	}
+	return strings.Join(out, " ")
+}
+
+func TestDecide(t *testing.T) {
+	minority := answer{state: &v1alpha1.RouterReplicaState{Minority: true, Members: []string{"a"}}}
+	all := [3]corev1.PodCondition{ready, ready, ready}
+	for _, c := range []struct {
+		name           string
+		pods           [3]corev1.PodCondition
+		answers        [3]answer
+		lost, returned string
+	}{
+		{"one router is lost", all, [3]answer{lists("a b"), lists("a b"), silent}, "c", ""},
+		{"two routers are lost", all, [3]answer{lists("a"), silent, silent}, "b c", ""},
+		{"the operator reaches no router", all, [3]answer{silent, silent, silent}, "", ""},
+		{"only the operator misses a router", all, [3]answer{lists("a b c"), lists("a b c"), silent}, "", ""},
+		{"one router still reaches it", all, [3]answer{lists("a b"), lists("a b c"), silent}, "", ""},
+		{"only the routers miss a router", all, [3]answer{lists("a b"), lists("a b"), lists("c")}, "", ""},
+		{"a stopped container is left to its kubelet", all, [3]answer{lists("a b"), lists("a b"), refused}, "", ""},
+		{"a router without a majority is no witness", all, [3]answer{minority, silent, silent}, "", ""},
+		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]answer{lists("a"), silent, silent}, "", ""},
+		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]answer{lists("a b c"), lists("a b c"), lists("a b c")}, "", "c"},
+		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]answer{lists("a b"), lists("a b"), lists("c")}, "", ""},
+		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]answer{lists("a"), silent, silent}, "", "a"},
+		{"the marks of others stay", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]answer{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
+	} {
+		var pods []*corev1.Pod
+		answers := map[types.UID]answer{}
+		for i, name := range []string{"a", "b", "c"} {
+			pods = append(pods, newPod(name, c.pods[i]))
+			answers[types.UID(name)] = c.answers[i]
+		}
+		got := decide(pods, answers)
+		if names(got.lost) != c.lost || names(got.returned) != c.returned {
+			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.returned), c.lost, c.returned)
+		}
+		if len(got.lost) > 0 && (got.witness == nil || slices.Contains(got.lost, got.witness)) {
+			t.Errorf("%s: no witness stays in the Service", c.name)
+		}
+	}
+}
+
+func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
+	gated := newPod("b", marked)
+	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
+	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]answer{"a": lists("a b"), "b": lists("a b")})
+	if len(got.returned) > 0 {
+		t.Error("a pod with a closed readiness gate is put back")
+	}
+}
+
+func TestLost(t *testing.T) {
+	for condition, want := range map[corev1.PodCondition]bool{ready: false, probeFails: false, marked: true, nodeNotReady: true} {
+		if got := Lost(newPod("a", condition)); got != want {
+			t.Errorf("Lost with %+v is %v", condition, got)
+		}
+	}
+}
+
+func TestRefusedConnectionIsNotSilence(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := prober{client: &http.Client{}, url: func(routerstate.Target) string { return "http://" + listener.Addr().String() }}
+	pods := []*corev1.Pod{newPod("a", ready)}
+	if got := p.probe(t.Context(), pods)["a"]; got != silent {
+		t.Errorf("a router that does not answer: %+v", got)
+	}
+	_ = listener.Close()
+	if got := p.read(t.Context(), pods[0]); got != refused {
+		t.Errorf("a closed port: %+v", got)
+	}
+}

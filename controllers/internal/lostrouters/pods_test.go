@@ -1,0 +1,70 @@
+package lostrouters
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+)
+
+// Two operators on the two sides of a partition take out each other's witness. Whichever write of the first one the
+// second one precedes, and however old its view of the pods is, one router stays in the Service.
+func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
+	for _, staleView := range []bool{true, false} {
+		for secondRunsBeforeWrite := range 3 {
+			store := fake.NewClientBuilder().WithObjects(newPod("a", ready), newPod("b", ready), newPod("c", ready)).Build()
+			read := func() []*corev1.Pod {
+				pods := []*corev1.Pod{newPod("a", ready), newPod("b", ready), newPod("c", ready)}
+				for _, pod := range pods {
+					if err := store.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
+						t.Fatal(err)
+					}
+				}
+				return pods
+			}
+			run := func(c client.Client, p plan) {
+				if err := takeOut(t.Context(), c, p); err != nil && !apierrors.IsConflict(err) {
+					t.Fatal(err)
+				}
+			}
+			initial := read()
+			writes := 0
+			beforeWrite := func() {
+				if writes == secondRunsBeforeWrite {
+					view := initial
+					if !staleView {
+						view = read()
+					}
+					if inService(view[1]) {
+						run(store, plan{witness: view[1], lost: view[:1]})
+					}
+				}
+				writes++
+			}
+			first := interceptor.NewClient(store, interceptor.Funcs{
+				Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, options ...client.PatchOption) error {
+					beforeWrite()
+					return c.Patch(ctx, o, p, options...)
+				},
+				SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch, options ...client.SubResourcePatchOption) error {
+					beforeWrite()
+					return c.Status().Patch(ctx, o, p, options...)
+				},
+			})
+			run(first, plan{witness: initial[0], lost: initial[1:]})
+			pods := read()
+			if !slices.ContainsFunc(pods, Marked) { // both had a conflict, and the first tries again
+				run(store, plan{witness: pods[0], lost: pods[1:]})
+				pods = read()
+			}
+			if !slices.ContainsFunc(pods, inService) || !slices.ContainsFunc(pods, Marked) {
+				t.Errorf("second operator before write %d, stale view %v: want some routers in the Service and some out", secondRunsBeforeWrite, staleView)
+			}
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package lostrouters
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// probeTimeout is how long a router has to answer. By then the other routers have missed it for 0.8 s as well.
+const probeTimeout = 500 * time.Millisecond
+
+// answer is the result of probing one router.
+type answer struct {
+	// silent reports that nothing came back. A refused connection is not silence: the node is alive, its kubelet
+	// reports the stopped container, and clients are refused at once.
+	silent bool
+	// state is nil unless the router sent it.
+	state *v1alpha1.RouterReplicaState
+}
+
+func (a answer) ready() bool { return a.state != nil && a.state.Ready }
+
+// prober reads the state of the routers of one WampCluster.
+type prober struct {
+	client *http.Client
+	url    func(routerstate.Target) string
+	token  string
+}
+
+// probe returns the answers of the routers by pod UID. If one is silent, a second round follows, because the member
+// lists of the first round are then as old as probeTimeout. Without a majority the silent routers get a second chance.
+func (p prober) probe(ctx context.Context, pods []*corev1.Pod) map[types.UID]answer {
+	answers := p.round(ctx, pods)
+	reached := slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return answers[pod.UID].silent })
+	switch {
+	case len(reached) == len(pods) || len(reached) == 0:
+	case 2*len(reached) > len(pods):
+		maps.Copy(answers, p.round(ctx, reached))
+	default:
+		answers = p.round(ctx, pods)
+	}
+	return answers
+}
+
+// round probes the routers concurrently.
+func (p prober) round(ctx context.Context, pods []*corev1.Pod) map[types.UID]answer {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	results := make([]answer, len(pods))
+	var probes sync.WaitGroup
+	for i, pod := range pods {
+		probes.Go(func() { results[i] = p.read(ctx, pod) })
+	}
+	probes.Wait()
+	answers := make(map[types.UID]answer, len(pods))
+	for i, pod := range pods {
+		answers[pod.UID] = results[i]
+	}
+	return answers
+}
+
+// read returns the first line of a router's state stream.
+func (p prober) read(ctx context.Context, pod *corev1.Pod) answer {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url(target(pod)), nil)
+	if err != nil {
+		return answer{}
+	}
+	request.Header.Set("Authorization", "Bearer "+p.token)
+	response, err := p.client.Do(request)
+	if err != nil {
+		return answer{silent: !errors.Is(err, syscall.ECONNREFUSED)}
+	}
+	defer response.Body.Close()
+	var line v1alpha1.RouterState
+	if response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&line) != nil {
+		return answer{}
+	}
+	return answer{state: line.Router}
+}
+
+func target(pod *corev1.Pod) routerstate.Target {
+	return routerstate.Target{Replica: pod.Name, UID: pod.UID, IP: pod.Status.PodIP}
+}
+
+// withoutProcedures changes the address of a state stream so that the router reports only on itself.
+func withoutProcedures(url func(routerstate.Target) string) func(routerstate.Target) string {
+	return func(t routerstate.Target) string {
+		path, _, _ := strings.Cut(url(t), "?")
+		return path + "?watch=true&procedures=none"
+	}
+}

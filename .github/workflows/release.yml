@@ -12,6 +12,8 @@ jobs:
     permissions:
       contents: write # the release and its files
       packages: write # images and chart
+      id-token: write # the identity that signs
+      attestations: write # provenance
     steps:
     - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       with:
@@ -28,17 +30,46 @@ jobs:
         name: dist
         path: dist
         if-no-files-found: error
-    # skopeo, helm and gh come with the runner. --all copies every architecture, with the digests in IMAGES.
-    - name: Push the images and the chart
+    # docker, helm, skopeo and gh come with the runner. The later steps read the credentials that docker keeps.
+    - name: Log in to the registry
       env:
         TOKEN: ${{ github.token }}
       run: |
-        echo "$TOKEN" | skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
-        for image in wamp-operator wamp-router; do
-          skopeo copy --all --preserve-digests "oci-archive:dist/$image.oci.tar" "docker://ghcr.io/wamp-operator/$image:${GITHUB_REF_NAME#v}"
-        done
+        echo "$TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         echo "$TOKEN" | helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
-        helm push dist/wamp-operator-*.tgz oci://ghcr.io/wamp-operator/charts
+    - name: Push the images and the chart
+      id: push
+      shell: bash # with pipefail
+      run: |
+        go run ./hack/release -push -out dist >> "$GITHUB_OUTPUT"
+        helm push dist/wamp-operator-*.tgz oci://ghcr.io/wamp-operator/charts 2>&1 | tee "$RUNNER_TEMP/helm.log"
+        echo "chart=$(sed -n 's/^Digest: //p' "$RUNNER_TEMP/helm.log")" >> "$GITHUB_OUTPUT"
+    - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
+    - name: Sign the images and the chart
+      env:
+        OPERATOR: ${{ steps.push.outputs.wamp-operator }}
+        ROUTER: ${{ steps.push.outputs.wamp-router }}
+        CHART: ${{ steps.push.outputs.chart }}
+      run: |
+        for reference in "wamp-operator@$OPERATOR" "wamp-router@$ROUTER" "charts/wamp-operator@$CHART"; do
+          cosign sign --yes "ghcr.io/wamp-operator/$reference"
+        done
+    - name: Attest the provenance of the operator's image
+      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      with:
+        subject-name: ghcr.io/wamp-operator/wamp-operator
+        subject-digest: ${{ steps.push.outputs.wamp-operator }}
+        push-to-registry: true
+    - name: Attest the provenance of the router's image
+      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      with:
+        subject-name: ghcr.io/wamp-operator/wamp-router
+        subject-digest: ${{ steps.push.outputs.wamp-router }}
+        push-to-registry: true
+    - name: Attest the provenance of the files
+      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      with:
+        subject-path: dist/*
     # A package that is pushed for the first time is private, and GitHub has no API that changes it.
     - name: Check that everybody can pull them
       run: |

@@ -24,18 +24,25 @@ func (r *release) archives() error {
 }
 
 func (r *release) archive(tool, system, arch string) error {
-	name := tool
-	if system == "windows" {
-		name += ".exe"
-	}
 	data, err := packed(r.created,
-		member{name, r.binary(tool, system, arch), 0o755},
+		member{executableName(tool, system), r.binary(tool, system, arch), 0o755},
 		member{"LICENSE", "LICENSE", 0o644},
 		member{licensesFile, filepath.Join(r.out, licensesFile), 0o644})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(r.out, tool+"_"+system+"_"+arch+".tar.gz"), data, 0o644)
+	return os.WriteFile(filepath.Join(r.out, archiveName(tool, system, arch)), data, 0o644)
+}
+
+func archiveName(tool, system, arch string) string {
+	return tool + "_" + system + "_" + arch + ".tar.gz"
+}
+
+func executableName(tool, system string) string {
+	if system == "windows" {
+		return tool + ".exe"
+	}
+	return tool
 }
 
 // member is a file of an archive, by the name that it has there.

@@ -29,7 +29,7 @@ func (r *release) images() error {
 					"org.opencontainers.image.version":  r.version,
 					"org.opencontainers.image.revision": r.revision,
 					"org.opencontainers.image.created":  r.created.Format(time.RFC3339),
-					"org.opencontainers.image.source":   "https://github.com/wamp-operator/wamp-operator",
+					"org.opencontainers.image.source":   homepage,
 					"org.opencontainers.image.licenses": "Apache-2.0",
 				},
 			})

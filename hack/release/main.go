@@ -1,13 +1,16 @@
-// Command release makes all that a release consists of, in a folder, and pushes nothing.
+// Command release makes all that a release consists of, in a folder. With -push it makes nothing, and uploads the
+// images in that folder.
 //
 //	release -version v1.2.3 -out dist -helm HELM -kubectl KUBECTL
+//	release -push -out dist
 //
 // The folder gets an OCI archive of each image for all architectures, kubectl-wamp and wamp for the machines that
-// people have, the packaged chart, crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
+// people have, a manifest for krew, the packaged chart, crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
 // the images' digests, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
 package main
 
 import (
+	"context"
 	"debug/buildinfo"
 	"flag"
 	"fmt"
@@ -62,9 +65,16 @@ func main() {
 	flag.StringVar(&r.helm, "helm", "helm", "the helm program")
 	flag.StringVar(&r.kubectl, "kubectl", "kubectl", "the kubectl program")
 	systems := flag.String("systems", strings.Join(toolSystems, ","), "systems that kubectl-wamp and wamp are built for")
+	pushImages := flag.Bool("push", false, "upload the images of the release in the folder, and print their digests")
 	flag.Parse()
 	toolSystems = strings.Split(*systems, ",")
-	if err := r.make(*version); err != nil {
+	var err error
+	if *pushImages {
+		err = push(context.Background(), r.out, os.Stdout)
+	} else {
+		err = r.make(*version)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
@@ -91,7 +101,7 @@ func (r *release) make(version string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(r.temp) }()
-	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.images, r.archives, r.chart, r.manifests, r.sums} {
+	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.images, r.archives, r.krew, r.chart, r.manifests, r.sums} {
 		if err := step(); err != nil {
 			return err
 		}

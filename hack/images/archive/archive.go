@@ -141,7 +141,11 @@ func (img Image) layer() ([]byte, error) {
 			return nil, err
 		}
 	}
-	return buf.Bytes(), tw.Close()
+	// Close writes the padding of the last file and the end of the archive.
+	if err := tw.Close(); err != nil {
+		return nil, err
+	}
+	return buf.Bytes(), nil
 }
 
 // addDir writes dir and its parents once. Errors stay in tw and come back from its next write.

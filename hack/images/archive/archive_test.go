@@ -99,3 +99,15 @@ func untar(t *testing.T, b []byte) map[string]entry {
 		files[hdr.Name] = entry{data, hdr.Mode}
 	}
 }
+
+// Go's tar reader accepts an archive without its end, but tar and some container tools do not.
+func TestLayerIsComplete(t *testing.T) {
+	layer, err := Image{}.layer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const block = 512
+	if len(layer)%block != 0 || !bytes.HasSuffix(layer, make([]byte, 2*block)) {
+		t.Errorf("the layer has %d bytes, and does not end with two blocks of zeros", len(layer))
+	}
+}

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"sigs.k8s.io/yaml"
+)
+
+// homepage is the project's repository, which also has the files of its releases.
+const homepage = "https://github.com/wamp-operator/wamp-operator"
+
+// krewFile is the manifest for krew, which requires the plugin's name as that of the file.
+const krewFile = "wamp.yaml"
+
+// krew writes the manifest with which krew installs the archives of kubectl-wamp.
+func (r *release) krew() error {
+	var platforms []map[string]any
+	for _, system := range toolSystems {
+		for _, arch := range architectures {
+			archive := archiveName("kubectl-wamp", system, arch)
+			data, err := os.ReadFile(filepath.Join(r.out, archive))
+			if err != nil {
+				return err
+			}
+			platforms = append(platforms, map[string]any{
+				"selector": map[string]any{"matchLabels": map[string]string{"os": system, "arch": arch}},
+				"uri":      homepage + "/releases/download/v" + r.version + "/" + archive,
+				"sha256":   fmt.Sprintf("%x", sha256.Sum256(data)),
+				"bin":      executableName("kubectl-wamp", system),
+			})
+		}
+	}
+	manifest, err := yaml.Marshal(map[string]any{
+		"apiVersion": "krew.googlecontainertools.github.com/v1alpha2",
+		"kind":       "Plugin",
+		"metadata":   map[string]string{"name": "wamp"},
+		"spec": map[string]any{
+			"version":          "v" + r.version,
+			"homepage":         homepage,
+			"shortDescription": "Inspect and call WAMP routers of wamp-operator",
+			"description":      "Shows the routers, procedures and callees of a WampCluster, calls procedures,\nand switches the active callee. Requires wamp-operator in the cluster.\n",
+			"platforms":        platforms,
+		},
+	})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(r.out, krewFile), manifest, 0o644)
+}

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/registry"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"sigs.k8s.io/yaml"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// placeholder is the content of a program in a test release. Its length is no multiple of a tar block.
+func placeholder(program, system, arch string) string { return program + " for " + system + "/" + arch }
+
+// testRelease returns a release with placeholders for its programs.
+func testRelease(t *testing.T) *release {
+	t.Chdir("../..")
+	r := &release{version: "1.2.3", created: moment, out: t.TempDir(), temp: t.TempDir()}
+	for _, program := range programs {
+		for _, system := range systems(program) {
+			for _, arch := range architectures {
+				file := r.binary(program, system, arch)
+				must(t, os.MkdirAll(filepath.Dir(file), 0o755))
+				must(t, os.WriteFile(file, []byte(placeholder(program, system, arch)), 0o755))
+			}
+		}
+	}
+	must(t, os.WriteFile(filepath.Join(r.out, licensesFile), []byte("licenses"), 0o644))
+	return r
+}
+
+// extract unpacks an archive with the system's tar, which unlike Go's reader notices a missing end, and returns a file.
+func extract(t *testing.T, archive io.Reader, file string) string {
+	t.Helper()
+	dir := t.TempDir()
+	command := exec.CommandContext(t.Context(), "tar", "-xzf", "-", "-C", dir)
+	command.Stdin = archive
+	out, err := command.CombinedOutput()
+	if err != nil || len(out) > 0 {
+		t.Fatalf("tar: %v\n%s", err, out)
+	}
+	data, err := os.ReadFile(filepath.Join(dir, file))
+	must(t, err)
+	return string(data)
+}
+
+// The images reach a registry with the digests in IMAGES, and each architecture pulled from it has its program.
+func TestPush(t *testing.T) {
+	t.Setenv("DOCKER_CONFIG", t.TempDir())
+	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	defer server.Close()
+	local := strings.TrimPrefix(server.URL, "http://") + "/wamp"
+	r := testRelease(t)
+	must(t, r.images())
+	listFile := filepath.Join(r.out, "IMAGES")
+	list, err := os.ReadFile(listFile)
+	must(t, err)
+	list = bytes.ReplaceAll(list, []byte(repository), []byte(local))
+	must(t, os.WriteFile(listFile, list, 0o644))
+
+	var outputs strings.Builder
+	must(t, push(t.Context(), r.out, &outputs))
+	for _, program := range imaged {
+		tag, err := name.NewTag(local + "/" + program + ":1.2.3")
+		must(t, err)
+		pushed, err := remote.Head(tag)
+		must(t, err)
+		if !strings.Contains(string(list), fmt.Sprintf("%s@%s\n", tag, pushed.Digest)) || !strings.Contains(outputs.String(), fmt.Sprintf("%s=%s\n", program, pushed.Digest)) {
+			t.Errorf("%s has the digest %s; IMAGES:\n%soutputs:\n%s", tag, pushed.Digest, list, outputs.String())
+		}
+		for _, arch := range architectures {
+			image, err := remote.Image(tag, remote.WithPlatform(v1.Platform{OS: "linux", Architecture: arch}))
+			must(t, err)
+			layers, err := image.Layers()
+			must(t, err)
+			layer, err := layers[0].Compressed()
+			must(t, err)
+			if got := extract(t, layer, "usr/local/bin/"+program); got != placeholder(program, "linux", arch) {
+				t.Errorf("%s for %s has the program %q", tag, arch, got)
+			}
+			must(t, layer.Close())
+		}
+	}
+
+	must(t, os.Rename(filepath.Join(r.out, "wamp-router.oci.tar"), filepath.Join(r.out, "wamp-operator.oci.tar")))
+	if err := push(t.Context(), r.out, io.Discard); err == nil || !strings.Contains(err.Error(), "does not have the image in IMAGES") {
+		t.Errorf("an archive with another image: %v", err)
+	}
+}
+
+// Each platform of the krew manifest names an archive of the release, with its checksum and the program in it.
+func TestKrewManifest(t *testing.T) {
+	r := testRelease(t)
+	must(t, r.archives())
+	must(t, r.krew())
+	data, err := os.ReadFile(filepath.Join(r.out, krewFile))
+	must(t, err)
+	var plugin struct {
+		Spec struct {
+			Version   string
+			Platforms []struct {
+				Selector         struct{ MatchLabels struct{ OS, Arch string } }
+				URI, SHA256, Bin string
+			}
+		}
+	}
+	must(t, yaml.Unmarshal(data, &plugin))
+	if plugin.Spec.Version != "v1.2.3" || len(plugin.Spec.Platforms) != 6 {
+		t.Fatalf("manifest:\n%s", data)
+	}
+	for _, platform := range plugin.Spec.Platforms {
+		archive, err := os.ReadFile(filepath.Join(r.out, path.Base(platform.URI)))
+		must(t, err)
+		if fmt.Sprintf("%x", sha256.Sum256(archive)) != platform.SHA256 || !strings.Contains(platform.URI, "/releases/download/v1.2.3/") {
+			t.Errorf("%+v does not match its archive", platform)
+		}
+		labels := platform.Selector.MatchLabels
+		if got := extract(t, bytes.NewReader(archive), platform.Bin); got != placeholder("kubectl-wamp", labels.OS, labels.Arch) {
+			t.Errorf("%+v has the program %q", platform, got)
+		}
+	}
+}

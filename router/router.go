@@ -155,6 +155,7 @@ func Start(cfg Config) (*Router, error) {
 		Agent: "wamp-router/" + cfg.Version, HandshakeTimeout: cfg.HandshakeTimeout, Logger: cfg.Logger,
 		URIs: r.realms.Limits.URIs, Ended: events.Ended, Authorizers: r.realms.Authorizers, Memory: r.memory,
 	}
+	r.warnOfSandbox()
 	if err := r.start(); err != nil {
 		r.Close()
 		return nil, err

@@ -115,3 +115,13 @@ func TestNotesAboutTags(t *testing.T) {
 		}
 	}
 }
+
+// After make deploy of an earlier version, a plain helm upgrade would keep its images. The error names the way out.
+func TestImagesOfAnEarlierDeploy(t *testing.T) {
+	const tag = "0.3.0-dev.0123456789abcdef"
+	out, err := helm(t, "template", "wamp-operator", ".", "--set", "image.tag="+tag)
+	if err == nil || !strings.Contains(string(out), "Run make deploy again") {
+		t.Errorf("%v\n%.300s", err, out)
+	}
+	render(t, "router.image.tag="+tag) // routers may be pinned
+}

@@ -36,13 +36,13 @@ func deploy(t *testing.T, current, architectures, program string) (string, error
 // The chart gets the tag that was built and loaded. The tag changes with the programs, or Kubernetes
 // would keep the old ones.
 func TestDeployToKind(t *testing.T) {
-	want := regexp.MustCompile(`go run .* -tag (\S+) -arch arm64 .*\n(?:kubectl .*\n)*kind load image-archive --name lab \S+operator.tar \S+router.tar\n` +
+	want := regexp.MustCompile(`go run .* -version v(\S+) -tag (\S+) -arch arm64 .*\n(?:kubectl .*\n)*kind load image-archive --name lab \S+operator.tar \S+router.tar\n` +
 		`helm upgrade --install .* --namespace operators .* --wait .* image.tag=(\S+) .* router.image.tag=(\S+) .*--set replicas=2\n$`)
 	var tags []string
 	for _, program := range []string{"one", "one", "two"} {
 		commands, err := deploy(t, "kind-lab", "arm64 arm64", program)
 		m := want.FindStringSubmatch(commands)
-		if err != nil || m == nil || m[1] != m[2] || m[1] != m[3] {
+		if err != nil || m == nil || m[1] != m[2] || m[1] != m[3] || m[1] != m[4] {
 			t.Fatalf("error %v after:\n%s", err, commands)
 		}
 		tags = append(tags, m[1])

@@ -91,9 +91,9 @@ func (i *Images) Build(ctx context.Context, c *Cluster, progress io.Writer) erro
 	return i.build(ctx, c, progress, i.tag)
 }
 
-// build writes the archives, and sets their digest.
+// build writes the archives, and sets their digest. The programs report i.tag as their version.
 func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags string) error {
-	args := []string{"run", "./hack/images", "-out", i.Dir, "-repo", i.repository(), "-tag", tags, "-arch", cmp.Or(i.arch, runtime.GOARCH)}
+	args := []string{"run", "./hack/images", "-out", i.Dir, "-repo", i.repository(), "-version", "v" + i.tag, "-tag", tags, "-arch", cmp.Or(i.arch, runtime.GOARCH)}
 	build := c.Command(ctx, "go", append(args, imageSources[:len(i.names())]...)...)
 	build.Stdout, build.Stderr = io.Discard, progress
 	if err := build.Run(); err != nil {
@@ -118,7 +118,7 @@ func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags
 // BuildRouter makes an archive of the routers' image under another tag.
 func (i *Images) BuildRouter(ctx context.Context, c *Cluster, tag string) (ref, archive string, err error) {
 	dir := filepath.Join(i.Dir, tag)
-	build := c.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", i.repository(), "-tag", tag, "wamp-router=./cmd/wamp-router")
+	build := c.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", i.repository(), "-version", "v"+i.tag, "-tag", tag, "wamp-router=./cmd/wamp-router")
 	if _, err := c.run(build); err != nil {
 		return "", "", fmt.Errorf("building the router's image as %s: %w", tag, err)
 	}

@@ -82,7 +82,7 @@ func find(t *testing.T, objects []*unstructured.Unstructured, kind, name string,
 	return false
 }
 
-var crds = []string{"wampclusters.wamp-operator.io", "wamprealms.wamp-operator.io", "wampprocedures.wamp-operator.io"}
+var crds = []string{"wampclusters.wamp-operator.io", "wamprealms.wamp-operator.io", "wampprocedures.wamp-operator.io", "wampservices.wamp-operator.io"}
 
 // CRDs are in the release, so that an upgrade upgrades them, and are kept unless told otherwise.
 func TestCRDs(t *testing.T) {

@@ -292,7 +292,7 @@ func (r *release) tested() {
 	if err := r.admin.Get(ctx, name, &d); err != nil {
 		r.t.Fatal(err)
 	}
-	d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
+	d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, Replicas: 2, UpdatedReplicas: 2, ReadyReplicas: 2, AvailableReplicas: 2}
 	if err := r.admin.Status().Update(ctx, &d); err != nil {
 		r.t.Fatal(err)
 	}

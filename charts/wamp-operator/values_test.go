@@ -163,10 +163,10 @@ func text(t *testing.T, object string, flags ...string) string {
 
 // One operator has no budget and no spread, and bounds its memory itself.
 func TestSingle(t *testing.T) {
-	if find(t, render(t), "PodDisruptionBudget", "wamp-operator", nil) {
+	if find(t, render(t, "replicas=1"), "PodDisruptionBudget", "wamp-operator", nil) {
 		t.Error("a single operator has a PodDisruptionBudget: its node could not be drained")
 	}
-	single, two := text(t, "Deployment wamp-operator"), text(t, "Deployment wamp-operator", "--set", "replicas=2")
+	single, two := text(t, "Deployment wamp-operator", "--set", "replicas=1"), text(t, "Deployment wamp-operator")
 	if strings.Contains(single, "topologySpread") || !strings.Contains(two, "topologySpread") {
 		t.Errorf("spread of one:\n%s", single)
 	}

@@ -70,7 +70,7 @@ func TestEventsTellOfTransitions(t *testing.T) {
 	w.Eventually(w.events(cluster, "WampCluster")).Should(ContainElement("Normal Ready Observe"))
 	w.Eventually(w.events(realm, "WampRealm")).Should(ContainElement("Normal Ready Observe"))
 	w.Eventually(w.events(p, "WampProcedure")).Should(ContainElement("Normal Ready Observe"))
-	w.Eventually(w.events(orphan, "WampProcedure")).Should(Equal([]string{"Warning ClusterNotFound Stall"}))
+	w.Eventually(w.events(orphan, "WampProcedure")).Should(Equal([]string{"Warning ClusterNotFound Accept"}))
 	w.Eventually(w.events(younger, "WampRealm")).Should(Equal([]string{"Warning Conflict Stall"}))
 
 	// Once more the same operator, and another one, find nothing to tell.

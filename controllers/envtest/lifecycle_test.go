@@ -71,7 +71,10 @@ func TestFromClusterToCallees(t *testing.T) {
 	}
 	w.Eventually(w.active(primary)).Should(Equal("demo-2/100"))
 	w.Eventually(w.condition(primary, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Expect(primary.Status.Callees).To(BeEquivalentTo(2))
+	w.Eventually(func() int32 { // each callee is known from its own router
+		w.Expect(admin.Get(w.ctx, w.key(primary.Name), primary)).To(Succeed())
+		return primary.Status.Callees
+	}).Should(BeEquivalentTo(2))
 	w.Expect(primary.Status.Registration).To(BeEquivalentTo(4711))
 	w.Eventually(w.condition(primary, v1alpha1.ConditionRedundant)).Should(be(metav1.ConditionTrue, "StandbysThere"))
 	w.Eventually(w.condition(rotate, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))

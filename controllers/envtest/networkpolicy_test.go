@@ -27,13 +27,13 @@ func TestNetworkPolicy(t *testing.T) {
 	w.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"ipBlock":{"cidr":"10.0.0.0/8"}}]}}}`)
 	clients := func() []networkingv1.NetworkPolicyPeer {
 		w.Expect(there()).To(Succeed())
-		return policy.Spec.Ingress[len(policy.Spec.Ingress)-1].From
+		return policy.Spec.Ingress[2].From
 	}
 	w.Eventually(clients).Should(Equal([]networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/8"}}}))
 
 	// What somebody opens by hand is closed again.
 	w.patch(policy, `{"spec":{"ingress":[{}]}}`)
-	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(3))
+	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(4))
 	w.Expect(admin.Delete(w.ctx, policy)).To(Succeed())
 	w.Eventually(there).Should(Succeed())
 

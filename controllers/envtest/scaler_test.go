@@ -210,8 +210,10 @@ func TestScalerRefusesTriggers(t *testing.T) {
 		{[]string{"procedure", "add", "targetcalls", "5"}, `unknown metadata "targetcalls"`},
 		{[]string{"procedure", "add", "namespace", "kube-system"}, "does not watch the namespace kube-system"},
 	} {
-		_, err := k.GetMetricSpec(k.ctx, k.ref(k.namespace, c.metadata...))
-		k.Expect(err).To(MatchError(ContainSubstring(c.words)), "%v", c.metadata)
+		k.Eventually(func() error {
+			_, err := k.GetMetricSpec(k.ctx, k.ref(k.namespace, c.metadata...))
+			return err
+		}).Should(MatchError(ContainSubstring(c.words)), "%v", c.metadata)
 	}
 	k.Eventually(func() error {
 		_, err := k.IsActive(k.ctx, k.ref(k.namespace, "procedure", "lost", "targetCalls", "5"))

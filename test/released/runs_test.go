@@ -38,19 +38,19 @@ var commandLines = []string{
 	`wamp call hang --timeout 50ms`,
 	`wamp call hang --option timeout=50`,
 	`wamp call echo --realm unknown`,
-	`wamp call echo --address ws://127.0.0.1:1/ws`,
+	`wamp call echo --address unix://$PWD/none`,
 	`wamp call`,
 	`wamp call echo -o yaml`,
 	`wamp publish news hello`,
-	`printf '{"item": "cha' | wamp publish news -`,
+	`printf '{"item": "cha' | wamp publish news - --address $WAMP_ADDRESS`,
 	`wamp subscribe silence --count 1 --timeout 50ms`,
 	`wamp subscribe orders --count 2 2>log & until grep -q subscribed log; do sleep 0.02; done; printf '{"a":1}\n[2]\n' | wamp publish orders -; wait $!`,
 	`wamp subscribe stock. --match prefix --count 1 -o json 2>log & until grep -q subscribed log; do sleep 0.02; done; wamp publish stock.low 1 -k a=b; wait $!`,
 	`wamp register job --count 1 -o json -- cat >calls 2>log & until grep -q registered log; do sleep 0.02; done; wamp call job 2 3; wait $! && cat calls`,
 	`wamp register failing --count 1 -q -- sh -c 'echo no >&2; exit 1' 2>log & until grep -q registered log; do sleep 0.02; done; wamp call failing -o json`,
 	// timeout(1) signals its child and then its process group.
-	`wamp register slow -- sh -c 'touch running; sleep 1; echo done' >calls 2>log & callee=$!; until grep -q registered log; do sleep 0.02; done; ` +
-		`wamp call slow & until [ -e running ]; do sleep 0.02; done; kill $callee; sleep 0.02; kill $callee; wait $! && wait $callee`,
+	`wamp register slow --address $WAMP_ADDRESS -- sh -c 'touch running; sleep 1; echo done' >calls 2>log & callee=$!; until grep -q registered log; do sleep 0.02; done; ` +
+		`wamp call slow --address $WAMP_ADDRESS & until [ -e running ]; do sleep 0.02; done; kill $callee; sleep 0.02; kill $callee; wait $! && wait $callee`,
 	`wamp procedures echo -o json`,
 	`wamp procedures echo | cut -c1-36`,
 	`wamp switchover echo`,

@@ -60,7 +60,7 @@
 - command: wamp call echo --realm unknown
   output: ""
   status: 3
-- command: wamp call echo --address ws://127.0.0.1:1/ws
+- command: wamp call echo --address unix://$PWD/none
   output: ""
   status: 3
 - command: wamp call

@@ -89,6 +89,7 @@ type Router struct {
 	// certificate of the port for clients; nil without TLS.
 	certificate *certificate
 	admin       *admin.Server
+	problems    *report.ProblemFinder
 	registry    *prometheus.Registry
 	sessions    session.Config
 	memory      *budget.Budget // for all clients together
@@ -175,11 +176,13 @@ func (r *Router) start() error {
 	}
 	r.admin = admin.New(admin.Config{
 		Source: r, Gatherer: r.registry, Token: token, Pprof: r.cfg.Pprof, Logger: r.log, Page: r.cfg.Page,
+		Reports: r.reports(),
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.http = r.newHTTP()
 	r.reporter = report.New(r.realms, r.http)
+	r.problems = report.NewProblemFinder(r.reporter, r.judgedDocuments)
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error
@@ -280,6 +283,7 @@ func (r *Router) serve() {
 		r.wg.Go(func() { config.WatchPeers(r.ctx, r.log, r.cfg.PeersFile, r.applyPeers) })
 	}
 	r.wg.Go(r.watchReadiness)
+	r.wg.Go(r.watchProblems)
 	r.wg.Go(r.releaseMemory)
 	r.wg.Go(r.realms.WatchCallees)
 }

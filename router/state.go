@@ -87,6 +87,9 @@ func (r *Router) NotServing() []string {
 			why += ": " + waits
 		}
 		missing = append(missing, why)
+		if conflict := r.nameConflict(); conflict != "" {
+			missing = append(missing, conflict)
+		}
 	}
 	if !r.loaded.Load() {
 		why := "they have not been read yet"
@@ -158,7 +161,7 @@ func DescribeMetrics(out chan<- *prometheus.Desc) { (&metrics.Collector{}).Descr
 func (r *Router) registerMetrics() {
 	own := &metrics.Collector{
 		Version: r.cfg.Version, State: r, Documents: r.served.Load, Clients: &r.clients, HTTP: r.http,
-		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory,
+		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory, Problems: r.problems.Find,
 	}
 	if r.certificate != nil {
 		own.Certificate = r.certificate.report

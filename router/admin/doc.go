@@ -3,5 +3,6 @@
 // changes, and /v1/load with the running and waiting calls of declared procedures. kubectl wamp also
 // reads /v1/links and /v1/callees, the links of a replica and the callees of one procedure, and
 // /v1/figures, what became of the calls of declared procedures. The page of router/ui reads
-// /v1/activity, /v1/realms and /v1/realm: counters and turns, sessions and topics.
+// /v1/activity, /v1/realms and /v1/realm: counters and turns, sessions and topics. The router
+// adds /v1/problems, /v1/declarations and /v1/calls as [Config.Reports].
 package admin

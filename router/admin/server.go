@@ -69,6 +69,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Page serves all other paths; nil answers 404.
 	Page http.Handler
+	// Reports are further paths that need the token, such as /v1/problems.
+	Reports map[string]Report
 }
 
 // Server is the administration port.
@@ -96,6 +98,9 @@ func New(cfg Config) *Server {
 	mux.HandleFunc("GET /v1/activity", s.guarded(s.activity))
 	mux.HandleFunc("GET /v1/realms", s.guarded(s.realms))
 	mux.HandleFunc("GET /v1/realm", s.guarded(s.realm))
+	for path, report := range cfg.Reports {
+		mux.HandleFunc("GET "+path, s.guarded(report.serve))
+	}
 	if cfg.Page != nil {
 		mux.Handle("/", cfg.Page)
 	}

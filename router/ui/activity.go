@@ -55,7 +55,7 @@ func (m *meter) add(now time.Time, count uint64) {
 	}
 }
 
-// poll reads counters, rotations and links while a page is visible.
+// poll reads counters, rotations, links and problems while a page is visible.
 func (p *peer) poll(ctx context.Context) {
 	var linked time.Time
 	for {
@@ -65,6 +65,7 @@ func (p *peer) poll(ctx context.Context) {
 			if time.Since(linked) >= linksEvery {
 				linked = time.Now()
 				p.readLinks(ctx)
+				p.readProblems(ctx)
 			}
 		} else {
 			pause = countersEvery
@@ -128,7 +129,6 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 	if err != nil || ctx.Err() != nil || !p.connected {
 		return
 	}
-	p.heard = now
 	p.activity.calls.add(now, got.Calls)
 	p.activity.errors.add(now, got.Errors)
 	p.activity.open = got.Open

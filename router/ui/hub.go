@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 	// opened again has the events of the meantime.
 	linger = 5 * time.Minute
 	// fullStreams is how many routers report all procedures. One is enough; the others replace it when it
-	// is lost, and show when a take-over was complete.
+	// is lost.
 	fullStreams = 3
 	// firstList is how long the others wait for the first of them: its list is what a new page shows.
 	firstList = time.Second
@@ -30,7 +31,6 @@ type hub struct {
 
 	mu      sync.Mutex
 	running context.CancelFunc // nil while the routers are not followed
-	ctx     context.Context    // ends with it
 	idle    *time.Timer        // runs while no page is open
 	closed  bool
 	wg      sync.WaitGroup
@@ -46,13 +46,15 @@ type hub struct {
 	listed     chan struct{}  // closed with complete
 	callees    map[string]int // by replica
 	rotations  map[uint64]*rotation
+	reported   problems.List  // the problems of procedures and services, from all routers
+	notes      map[Key]string // the summary of the most severe problem of each procedure
 	journal    journal
 	pages      map[string]*page
 }
 
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}}
-	h.journal = journal{departures: map[departure]map[string]time.Time{}, broken: map[string]map[string]time.Time{}}
+	h.journal = journal{departures: map[departure]time.Time{}}
 	h.journal.announce = func(e *Event) { h.each(func(p *page) { p.event(e) }) }
 	h.reset()
 	return h
@@ -63,6 +65,8 @@ func (h *hub) reset() {
 	h.speaker, h.complete, h.listed = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
 	h.registered = map[Key]v1alpha1.RouterProcedureState{}
+	h.reported = problems.List{}
+	h.notes = nil
 }
 
 // join adds a page and follows the routers from then on.
@@ -79,7 +83,7 @@ func (h *hub) join(p *page) bool {
 	}
 	if h.running == nil {
 		ctx, cancel := context.WithCancel(context.Background())
-		h.running, h.ctx = cancel, ctx
+		h.running = cancel
 		h.wg.Go(func() { h.look(ctx) })
 	}
 	return true
@@ -313,7 +317,7 @@ func (h *hub) isolated(p *peer) bool {
 // can be behind the previous one.
 func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
-		_, ended := h.journal.departures[departure{key, c.Stamp}][c.Replica]
+		_, ended := h.journal.departures[departure{key, c.Stamp}]
 		return ended && !listed(last.Callees, c)
 	})
 }

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,9 +59,6 @@ func wake(waiting chan struct{}) {
 func (p *page) end() { close(p.ended) }
 
 func (p *page) event(e *Event) {
-	if slices.Contains(p.events, e) {
-		return
-	}
 	if len(p.events) >= recentEvents {
 		p.events = slices.Delete(p.events, 0, 1)
 	}
@@ -162,7 +160,7 @@ func (h *hub) procedure(key Key) procedureView {
 	state, declared := h.registered[key], h.declared[key]
 	out := procedureView{
 		Key: key, Invoke: state.Invoke, Registration: state.Registration, Callees: state.Callees,
-		Declared: declared.Name, Note: declared.Note, Rule: declared.Rule,
+		Declared: declared.Name, Note: cmp.Or(h.notes[key], declared.Note), Rule: declared.Rule,
 	}
 	if c := active(state); c != nil {
 		out.Active = c.Stamp

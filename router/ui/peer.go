@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 const (
@@ -34,11 +35,11 @@ type peer struct {
 	connected  bool
 	trouble    string // why it is not connected
 	lostAt     time.Time
-	heard      time.Time // when data last came
-	full       bool      // it reports all procedures
+	full       bool // it reports all procedures
 	state      *v1alpha1.RouterReplicaState
 	procedures map[Key]v1alpha1.RouterProcedureState
 	links      []v1alpha1.RouterLinkState
+	reported   *problems.List // nil until the router has answered
 	activity   activity
 	load       map[Key]load // without those that have none
 	figures    map[Key]readings
@@ -132,17 +133,15 @@ func (r reader) Read(b []byte) (int, error) { return r(b) }
 
 // take applies a line of the stream.
 func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
-	h, now := p.hub, time.Now()
+	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if ctx.Err() != nil || !p.connected && (!line.Complete || line.Router == nil) {
 		return
 	}
-	p.heard = now
 	if !p.connected {
 		p.connected, p.trouble = true, ""
 		wake(p.recount)
-		delete(h.journal.broken, p.Name)
 		if h.complete && p.state != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
@@ -161,7 +160,7 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 	changed := make([]Key, 0, len(line.Procedures))
 	for _, next := range line.Procedures {
 		key := Key{Realm: next.Realm, Match: next.Match, URI: next.URI}
-		h.journal.departed(key, p.Name, p.procedures[key].Callees, next.Callees, now.Add(-time.Duration(next.ChangedAgo)*time.Microsecond))
+		h.journal.departed(key, p.Name, p.procedures[key].Callees, next.Callees)
 		if changed = append(changed, key); len(next.Callees) == 0 {
 			delete(p.procedures, key)
 		} else {
@@ -178,7 +177,6 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 		}
 		h.choose()
 	}
-	h.remeasure()
 }
 
 // lost notes that a router is not heard any more.
@@ -186,9 +184,10 @@ func (h *hub) lost(p *peer, why string) {
 	if p.connected {
 		p.connected, p.full, p.lostAt = false, false, time.Now()
 		p.activity, p.figures = activity{}, nil
+		p.reported = nil
+		h.mergeProblems()
 		if h.complete {
 			h.journal.add(Event{Kind: "lost", Replica: p.Name})
-			h.askLinks(p)
 		}
 		h.choose()
 	}

@@ -47,6 +47,10 @@ type Problem struct {
 	Title string    `json:"title"`
 	Text  string    `json:"text"`
 	Since time.Time `json:"since,omitzero"`
+	// Procedure is the procedure that has the problem, if one has.
+	Procedure *Key `json:"procedure,omitempty"`
+	// Service is the WampService that has the problem, or whose procedure has it.
+	Service string `json:"service,omitempty"`
 }
 
 // Declaration is a declared procedure.

@@ -1,9 +1,7 @@
 package ui
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 )
 
 // clusterView is the cluster without its procedures.
@@ -49,8 +47,8 @@ func (h *hub) view() *clusterView {
 	}
 	for _, p := range h.sorted() {
 		out.Routers = append(out.Routers, p.view())
-		out.Problems = append(out.Problems, p.problems()...)
 	}
+	out.Problems = append(out.Problems, h.problems()...)
 	return out
 }
 
@@ -85,45 +83,6 @@ func (p *peer) view() routerView {
 		}
 		if l.Up {
 			out.Links[at].Up, out.Links[at].Via = true, l.Via
-		}
-	}
-	return out
-}
-
-// problems returns what a router reports that needs attention.
-func (p *peer) problems() []Problem {
-	var out []Problem
-	add := func(title, format string, args ...any) {
-		out = append(out, Problem{Title: p.Name + " " + title, Text: fmt.Sprintf(format, args...)})
-	}
-	if !p.connected {
-		if p.State == "" && p.trouble != "" {
-			add("is out of reach", "%s.", strings.TrimRight(p.trouble, "."))
-			out[0].Since = p.lostAt
-		}
-		return out
-	}
-	s := p.state
-	if s.Documents.Error != "" {
-		add("serves older realms and procedures", "%s", s.Documents.Error)
-	}
-	if s.Documents.Warnings != "" {
-		add("reports a warning", "%s", strings.TrimSpace(s.Documents.Warnings))
-	}
-	if s.Minority {
-		add("is in a minority", "It cannot reach more than half of the replicas: it refuses registrations and round-robin calls.")
-	}
-	if s.KeysError != "" {
-		add("does not use the current gossip key", "%s", s.KeysError)
-	}
-	for _, l := range p.view().Links {
-		other := p.hub.peers[l.To]
-		switch {
-		case other == nil || !other.connected:
-		case !l.Up:
-			add("has no link with "+l.To, "TCP port 7947 must be open in both directions (NetworkPolicies, node network).")
-		case l.Via != "":
-			add("reaches "+l.To+" only through "+l.Via, "A direct connection to TCP port 7947 fails.")
 		}
 	}
 	return out

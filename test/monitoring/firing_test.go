@@ -119,6 +119,8 @@ var faults = map[string]string{
 	"WampProcedureHasNoCallee": `wamp_router_procedure_calls_total{` + procedure + `, outcome="no_callee"} 0+1x60`,
 	"WampProcedureFails":       `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+90x60` + "\n  " + `wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+10x60`,
 	"WampProcedureSlow":        `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_calls_late_total{` + procedure + `} 0+2x60`,
+	"WampProcedureNotServed":   problem("NoCallee"),
+	"WampProcedureAtRisk":      problem("StandbyMissing"),
 	"WampWebhookDropsEvents":   `wamp_router_webhook_events_total{` + webhook + `, outcome="overflow"} 0+50x60`,
 	"WampClientsTooSlow":       `wamp_router_connections_dropped_total{` + where + `, reason="stall"} 0+1x60`,
 	"WampConnectionsRefused":   `wamp_router_connections_refused_total{` + where + `, reason="full"} 0+5x60`,
@@ -130,12 +132,23 @@ var faults = map[string]string{
 var others = map[string]string{
 	// There are no pods to read metrics of.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
+	// The routers judge the calls themselves.
+	"WampProcedureHasNoCallee": problem("CallsUnserved"),
+	"WampProcedureFails":       problem("CallsFail"),
+	"WampProcedureSlow":        problem("CallsSlow"),
 	// A single event is lost.
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
 
+// problem returns the series of a router that reports a problem for an hour.
+func problem(reason string) string {
+	return `wamp_router_problem{` + procedure + `, reason="` + reason + `"} 1x60` + "\n  " + `wamp_router_problems{` + where + `} 1x60`
+}
+
 var calm = map[string]string{
-	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,
+	// What the routers do not report as a problem is none.
+	"WampProcedureHasNoCallee": faults["WampProcedureHasNoCallee"] + "\n  " + `wamp_router_problems{` + where + `} 0x60`,
+	"WampClusterDown":          `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,
 }
 
 // Every alert fires for what it means, and none does for an hour as it should be, nor for a rolling update.

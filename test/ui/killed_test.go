@@ -115,7 +115,7 @@ func TestReplicaIsKilled(t *testing.T) {
 	t.Cleanup(func() { page.Close(); server.Close() })
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(server.URL + "/#/procedure/realm1/exact/com.shop.orders"))
-	b.await(time.Now(), "three replicas", text(".pill", "3 of 3 replicas ready"))
+	b.await(time.Now(), "three replicas", text(".pill", "3 of 3 routers ready"))
 	for i, r := range all {
 		c, err := client.Dial(t.Context(), client.Config{Addresses: []string{"ws://" + r.Clients + "/ws"}, Realm: "realm1", Instance: fmt.Sprint("orders-", i)})
 		if err != nil {
@@ -132,10 +132,9 @@ func TestReplicaIsKilled(t *testing.T) {
 	if err := all[0].process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	b.await(began, "the take-over", `/orders-1 took over from orders-0 in [\d.]+ ms/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
-	b.do(chromedp.Sleep(300 * time.Millisecond)) // other routers report it, too
+	b.await(began, "the take-over", `/orders-1 took over from orders-0$/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
 	t.Log(value[string](b, `document.querySelector(".banner").textContent`))
-	b.await(began, "the lost replica", text(".pill", "2 of 3 replicas ready"))
+	b.await(began, "the lost replica", text(".pill", "2 of 3 routers ready"))
 	for _, r := range all[1:] {
 		if err := r.process.Kill(); err != nil {
 			t.Fatal(err)

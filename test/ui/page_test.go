@@ -20,7 +20,7 @@ func TestPageIsLive(t *testing.T) {
 	s := start(t)
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page()))
-	b.await(time.Now(), "three replicas", text(".pill", "3 of 3 replicas ready"))
+	b.await(time.Now(), "three replicas", text(".pill", "3 of 3 routers ready"))
 
 	// Callees join.
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/shop/exact/com.shop.prices"`))
@@ -59,8 +59,8 @@ func TestPageIsLive(t *testing.T) {
 	took := b.await(began, "the standby is active", active("dev-1"))
 	t.Logf("stopping the replica took %d ms of the %d ms", closed.Milliseconds(), took.Milliseconds())
 	b.Log(value[string](b, `document.querySelector(".banner").textContent`))
-	b.await(began, "the take-over with its duration", `/bob took over from alice in [\d.]+ ms/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
-	b.await(began, "the lost replica", text(".pill", "2 of 3 replicas ready"))
+	b.await(began, "the take-over with its cause and no duration", `/bob took over from alice( \([a-z ]+\))?$/.test(document.querySelector(".banner:not([hidden])")?.textContent)`)
+	b.await(began, "the lost replica", text(".pill", "2 of 3 routers ready"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
 	b.await(time.Now(), "what needs attention", text(".problem", "dev-0 is out of reach"))
 	b.await(time.Now(), "the event", text(".events .takeover", "com.shop.orders"))

@@ -71,10 +71,12 @@ func TestTakeoverPicture(t *testing.T) {
 		s.register(s.join(i, name), "com.shop.orders", "first")
 	}
 	b.await(time.Now(), "three callees", text(".ring .callee", "carol"))
+	t.Cleanup(s.load(s.join(2, "erik"), "com.shop.orders", 200))
+	b.await(time.Now(), "calls", text(".figures", "p99"))
 	s.dev.Routers[0].Close()
 	b.await(time.Now(), "the take-over", text(".banner", "took over"))
-	b.await(time.Now(), "the lost replica", text(".pill", "2 of 3 replicas ready"))
-	b.do(chromedp.Sleep(500 * time.Millisecond))
+	b.await(time.Now(), "the lost replica", text(".pill", "2 of 3 routers ready"))
+	b.do(chromedp.Sleep(4 * time.Second)) // until the standby has figures
 	b.picture(*takeover)
 }
 

@@ -16,6 +16,12 @@ const grayedOut = `!document.getElementById("stale").hidden && !!document.queryS
 func TestPageWithoutServer(t *testing.T) {
 	s := start(t)
 	b := open(t, 1280, 860)
+	for i, name := range people[:2] {
+		c := s.join(i, name)
+		s.register(c, "com.shop.orders", "first")
+		s.register(c, "com.shop.prices", "roundrobin")
+	}
+	s.register(s.join(2, "carol"), "com.shop.mail", "single")
 	b.do(chromedp.Navigate(s.page()))
 	b.await(time.Now(), "a healthy cluster", text(".fine", "Nothing needs attention"))
 	s.dev.Close()

@@ -23,7 +23,7 @@ type Condition struct {
 var order = []string{
 	v1alpha1.ConditionStalled, v1alpha1.ConditionAccepted, v1alpha1.ConditionResolvedRefs, v1alpha1.ConditionAvailable,
 	v1alpha1.ConditionConsistent, v1alpha1.ConditionProgrammed, v1alpha1.ConditionProgressing, v1alpha1.ConditionRedundant,
-	v1alpha1.ConditionReady,
+	v1alpha1.ConditionResourcesSufficient, v1alpha1.ConditionReady,
 }
 
 // notGood returns the conditions that are not as they should be, the one to see to first at the beginning.

@@ -243,12 +243,14 @@ func TestLinksThatAreMissing(t *testing.T) {
 	}{
 		{nil, ""},
 		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", true, "")}, ""},
-		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", true, "demo-2")}, "demo-0 has reached demo-1 only through demo-2 for 60s"},
-		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", false, "")}, "demo-0 has had no link with demo-1 for 60s"},
+		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", true, "demo-2")}, "demo-0 reaches demo-1 only through demo-2 (for 60s)"},
+		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", false, "")}, "demo-0 has no link with demo-1 (for 60s)"},
 		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-old", false, ""), link("demo-1", "demo-1-x", true, "")}, ""},
 		{[]v1alpha1.RouterLinkState{link("demo-9", "demo-9-x", false, "")}, ""},
 	} {
-		got := strings.Join(linkFindings(healthy(), &v1alpha1.RouterLinks{Replica: "demo-0", Links: one.links}, now), "\n")
+		c := healthy()
+		c.Links["demo-0"].Links = one.links
+		got := strings.Join(findings(c, newRouters(c), now), "\n")
 		if !strings.HasPrefix(got, one.want) || (got == "") != (one.want == "") {
 			t.Errorf("%+v: %q, want %q", one.links, got, one.want)
 		}

@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 // routerContainer is the name of the router's container in its pod.
@@ -157,31 +157,27 @@ func short(hash string) string { return hash[:min(len(hash), 8)] }
 // operator makes of it, and the operator may be away.
 func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 	out := unheard(all)
+	states := map[string]*v1alpha1.RouterReplicaState{}
+	for name, state := range c.States {
+		states[name] = state.Router
+	}
 	for _, r := range all {
-		line := c.States[r.Pod]
-		if line == nil {
+		if !r.Heard {
 			continue
 		}
-		self := line.Router
-		if self.Documents.Error != "" {
-			out = append(out, fmt.Sprintf("%s serves older realms and procedures: %s", r.Pod, self.Documents.Error))
+		var links []v1alpha1.RouterLinkState
+		if answer := c.Links[r.Pod]; answer != nil {
+			links = answer.Links
 		}
-		if self.Documents.Warnings != "" {
-			first, rest, _ := strings.Cut(strings.TrimSpace(self.Documents.Warnings), "\n")
-			if rest != "" {
-				first += fmt.Sprintf(" (and %s)", plural(strings.Count(rest, "\n")+1, "more line"))
+		for _, p := range problems.OfRouter(r.Pod, links, states) {
+			title := p.Title()
+			if !p.Since.IsZero() {
+				title += " (for " + ago(now, p.Since) + ")"
 			}
-			out = append(out, fmt.Sprintf("%s reports a warning: %s", r.Pod, first))
+			out = append(out, title+": "+p.Text)
 		}
-		if self.Minority {
-			out = append(out, fmt.Sprintf("%s cannot reach more than half of the replicas: it refuses registrations and round-robin calls.", r.Pod))
-		}
-		if self.KeysError != "" {
-			out = append(out, fmt.Sprintf("%s does not use the current gossip key: %s", r.Pod, self.KeysError))
-		}
-		out = append(out, linkFindings(c, c.Links[r.Pod], now)...)
 	}
-	return append(out, split(c)...)
+	return out
 }
 
 // unheard says of the routers that were not heard why, once where it is the same of several.
@@ -202,55 +198,6 @@ func unheard(all []Router) []string {
 	for _, reason := range reasons {
 		text := strings.ReplaceAll(reason, "POD", pods[reason][0])
 		out = append(out, fmt.Sprintf("%s did not respond: %s.", strings.Join(pods[reason], ", "), text))
-	}
-	return out
-}
-
-// split says which of the routers that were heard do not see one another.
-func split(c *routers.Cluster) []string {
-	var out []string
-	for i := range c.Pods {
-		state := c.States[c.Pods[i].Name]
-		if state == nil || !state.Router.Ready {
-			continue
-		}
-		var lacks []string
-		for j := range c.Pods {
-			other := c.States[c.Pods[j].Name]
-			if other != nil && other.Router.Ready && !slices.Contains(state.Router.Members, other.Router.Replica) {
-				lacks = append(lacks, other.Router.Replica)
-			}
-		}
-		if len(lacks) > 0 {
-			out = append(out, fmt.Sprintf("%s is not connected to %s: ports 7946 (TCP and UDP) and 7947 (TCP) must be open between the router pods.",
-				state.Router.Replica, strings.Join(lacks, ", ")))
-		}
-	}
-	return out
-}
-
-// linkFindings are the links that do not stand although both routers do. One with an earlier run of the
-// other, which gossip has not forgotten yet, does not count.
-func linkFindings(c *routers.Cluster, links *v1alpha1.RouterLinks, now time.Time) []string {
-	if links == nil {
-		return nil
-	}
-	up := map[string]bool{}
-	for _, l := range links.Links {
-		up[l.Replica] = up[l.Replica] || l.Up
-	}
-	var out []string
-	for _, l := range links.Links {
-		since := ago(now, l.Since.Time)
-		switch {
-		case !l.Up && (up[l.Replica] || c.States[l.Replica] == nil):
-		case !l.Up:
-			out = append(out, fmt.Sprintf("%s has had no link with %s for %s: TCP port 7947 must be open in both directions (NetworkPolicies, node network).",
-				links.Replica, l.Replica, since))
-		case l.Via != "":
-			out = append(out, fmt.Sprintf("%s has reached %s only through %s for %s: a direct connection to TCP port 7947 fails.",
-				links.Replica, l.Replica, l.Via, since))
-		}
 	}
 	return out
 }

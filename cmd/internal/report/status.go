@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 // Status is a WampCluster on one screen.
@@ -25,7 +26,10 @@ type Status struct {
 	Conditions []Condition `json:"conditions,omitempty"`
 	// Findings are what was seen beside them.
 	Findings []string `json:"findings,omitempty"`
-	Routers  []Router `json:"routers,omitempty"`
+	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
+	Problems     []problems.Problem `json:"problems,omitempty"`
+	MoreProblems int                `json:"moreProblems,omitempty"`
+	Routers      []Router           `json:"routers,omitempty"`
 	// Lists is same, differ, or unknown when no router was heard.
 	Lists      string `json:"lists"`
 	Realms     Count  `json:"realms"`
@@ -70,6 +74,9 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	if c.Partial != "" {
 		s.Findings = append(s.Findings, c.Partial+".")
 	}
+	reported := problems.Merge(c.Problems)
+	s.Problems = reported.Problems
+	s.MoreProblems = reported.Omitted
 	for i := range c.Realms {
 		r := &c.Realms[i]
 		s.Realms.add(r.Namespace+"/"+r.Name, r.Status.Conditions, r.Generation)
@@ -80,10 +87,11 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	}
 	var ejected, unreachable []string
 	for _, p := range NewProcedures(c, Filter{}).Items {
-		if p.Ejected > 0 {
+		judged := p.Declared != "" && len(c.Problems) > 0 // Problems has it
+		if p.Ejected > 0 && !judged {
 			ejected = append(ejected, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Ejected, p.Callees))
 		}
-		if p.Unreachable > 0 {
+		if p.Unreachable > 0 && !judged {
 			unreachable = append(unreachable, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Unreachable, p.Callees))
 		}
 		if p.Callees > 0 {
@@ -187,12 +195,30 @@ func (s *Status) Write(w io.Writer) error {
 			fmt.Fprint(w, wrapped("  ", f))
 		}
 	}
+	s.writeProblems(w)
 	fmt.Fprintln(w)
 	if err := s.writeRouters(w); err != nil {
 		return err
 	}
 	s.writeCounts(w)
 	return nil
+}
+
+// shownProblems is how many problems fit on the screen beside the routers.
+const shownProblems = 10
+
+func (s *Status) writeProblems(w io.Writer) {
+	if len(s.Problems) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "\nProblems of procedures and services:")
+	shown := s.Problems[:min(len(s.Problems), shownProblems)]
+	for i := range shown {
+		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", shown[i].Text))
+	}
+	if more := len(s.Problems) - len(shown) + s.MoreProblems; more > 0 {
+		fmt.Fprintf(w, "  and %d more; -o json lists up to %d.\n", more, problems.MaxListed)
+	}
 }
 
 func (s *Status) writeRouters(w io.Writer) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 // Cluster is a WampCluster as it was seen once.
@@ -23,6 +24,8 @@ type Cluster struct {
 	States  map[string]*v1alpha1.RouterState
 	Links   map[string]*v1alpha1.RouterLinks
 	Trouble map[string]string
+	// Problems are those of procedures and services, by router. Routers before 0.4.0 are not in it.
+	Problems map[string]*problems.List
 	// Silence is why no router could be asked at all; empty when they were.
 	Silence string
 	// Realms and Procedures refer to the cluster.

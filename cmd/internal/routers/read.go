@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 const (
@@ -88,6 +89,11 @@ func (r *Reader) state(ctx context.Context) (*v1alpha1.RouterState, error) {
 func (r *Reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
 	out := &v1alpha1.RouterLinks{}
 	return out, r.get(ctx, "/v1/links", nil, out)
+}
+
+func (r *Reader) problems(ctx context.Context) (*problems.List, error) {
+	out := &problems.List{}
+	return out, r.get(ctx, "/v1/problems", nil, out)
 }
 
 func (r *Reader) callees(ctx context.Context, key merged.ProcedureKey) (*v1alpha1.RouterCallees, error) {

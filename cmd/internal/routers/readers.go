@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 const (
@@ -38,6 +39,7 @@ func (all Readers) Look(ctx context.Context, c *Cluster) {
 		}
 	}
 	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
+	c.Problems = askHeard(all, c, func(r *Reader) (*problems.List, error) { return r.problems(ctx) })
 }
 
 // pause waits, and reports false if ctx ends first.

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
@@ -34,6 +35,7 @@ type Collector struct {
 	Realms      *realms.Set
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
+	Problems    func() []problems.Problem
 }
 
 type sink chan<- prometheus.Metric
@@ -79,7 +81,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK, descLoopStalls,
-	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descOutgoing)...) {
+	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descOutgoing)...) {
 		out <- d
 	}
 }
@@ -122,6 +124,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectPubSub(out)
 	r.collectOutgoing(out)
 	r.collectProcedures(out)
+	r.collectProblems(out)
 	for name, n := range r.perRealm() {
 		out.gauge(descSessions, float64(n.sessions), name)
 		out.gauge(descRegistrations, float64(n.procedures), name)

@@ -53,7 +53,8 @@ function summary() {
     const ready = c.routers.filter((r) => r.state === "ready").length;
     const good = ready >= c.replicas && !c.problems.length;
     kind = good ? "good" : "bad";
-    text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "replica")} ready`;
+    text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "router")} ready`;
+    if (c.problems.length) text += `, ${plural(c.problems.length, "problem")}`;
   }
   main.classList.toggle("stale", stale());
   document.getElementById("stale").hidden = !stale();

@@ -1,10 +1,12 @@
 // The cluster: what needs attention, the replicas with their links, and the latest events.
 import { ago, el, plural, rate, setText, svg } from "./dom.js";
 import { list } from "./events.js";
+import { cards } from "./problems.js";
 import { store } from "./store.js";
 
 const drawable = 12; // more replicas are only in the table
 const minute = 60;
+const labels = { calls: "calls/s", errors: "errors/s", sessions: "sessions", callees: "callees" };
 const signs = { ready: "●", draining: "◐", minority: "!", starting: "○", connecting: "○" };
 
 export function clusterView() {
@@ -17,19 +19,20 @@ export function clusterView() {
     el("div", { class: "split" },
       map,
       el("div", { class: "scroll" },
-        el("table", { class: "replicas" },
+        el("table", { class: "replicas stacked" },
           el("thead", null, el("tr", null,
-            el("th", null, "Replica"), el("th", null, "State"), el("th", { class: "number" }, "Calls/s"), el("th", { class: "number" }, "Errors/s"),
+            el("th", null, "Router"), el("th", null, "State"), el("th", { class: "number" }, "Calls/s"), el("th", { class: "number" }, "Errors/s"),
             el("th", { class: "number" }, "Sessions"), el("th", { class: "number" }, "Callees"),
             el("th", { class: "wide" }, "Last minute"))),
           rows))),
     el("section", null, el("h2", null, "Events"), events));
   const cells = new Map(); // by replica
   let sampled = 0;
+  let attended = ""; // what the section of problems shows
 
   function row(name) {
     const c = { name: el("th", { scope: "row" }), state: el("td"), line: svg("polyline") };
-    for (const key of ["sessions", "callees", "calls", "errors"]) c[key] = el("td", { class: "number" });
+    for (const key of ["sessions", "callees", "calls", "errors"]) c[key] = el("td", { class: "number", "data-label": labels[key] });
     c.row = el("tr", null, c.name, c.state, c.calls, c.errors, c.sessions, c.callees,
       el("td", { class: "wide" }, svg("svg", { class: "spark", viewBox: "0 0 118 24", "aria-hidden": "true" }, c.line)));
     cells.set(name, c);
@@ -37,7 +40,9 @@ export function clusterView() {
   }
 
   function draw(c) {
-    problems.replaceChildren(...attention(c));
+    const now = JSON.stringify([store.live, c.problems, c.routers.map((r) => r.state), c.problems.map((p) => p.since && ago(new Date(p.since)))]);
+    if (now !== attended) problems.replaceChildren(...attention(c)); // else a link would lose the focus
+    attended = now;
     if (c.routers.map((r) => r.name).join() !== [...cells.keys()].join()) {
       cells.clear();
       rows.replaceChildren(...c.routers.map((r) => row(r.name).row));
@@ -97,12 +102,10 @@ function attention(c) {
   if (!store.live) return [];
   if (!c.problems.length) {
     const ready = c.routers.filter((r) => r.state === "ready").length;
-    if (!ready || ready < c.replicas) return [el("p", { class: "quiet" }, `${ready} of ${plural(c.replicas, "replica")} ready.`)];
-    return [el("p", { class: "fine" }, `✓ ${plural(ready, "replica")} ${ready === 1 ? "serves" : "act as one dealer"}. Nothing needs attention.`)];
+    if (!ready || ready < c.replicas) return [el("p", { class: "quiet" }, `${ready} of ${plural(c.replicas, "router")} ready.`)];
+    return [el("p", { class: "fine" }, `✓ ${plural(ready, "router")} ${ready === 1 ? "serves" : "act as one dealer"}. Nothing needs attention.`)];
   }
-  return c.problems.map((p, i) => el("article", { class: "problem" },
-    el("h2", null, i ? "" : el("span", { class: "first" }, "First"), p.title, p.since ? el("small", null, ` for ${ago(new Date(p.since))}`) : ""),
-    el("p", null, p.text)));
+  return cards(c.problems, true);
 }
 
 // drawing shows the replicas in a circle, and a line for each link.
@@ -135,7 +138,7 @@ function drawing(routers) {
       svg("text", { y: -2, class: "title" }, r.name.length > 10 ? "…" + r.name.slice(-9) : r.name),
       svg("text", { y: 14 }, r.state));
   });
-  const told = `${plural(routers.length, "replica")}, ${broken ? plural(broken, "link") + " broken" : "all links stand"}`;
+  const told = `${plural(routers.length, "router")}, ${broken ? plural(broken, "link") + " broken" : "all links stand"}`;
   const low = Math.max(...[...place.values()].map(([, y]) => y)) + 42, high = middle - radius - 42;
   return svg("svg", { viewBox: `0 ${high} ${size} ${low - high}`, role: "img", "aria-label": told }, lines, texts, nodes);
 }

@@ -1,5 +1,5 @@
 // What has happened, in words.
-import { clock, el, millis } from "./dom.js";
+import { clock, el } from "./dom.js";
 import { briefNameOf, nameOf } from "./store.js";
 
 const link = (p) => el("a", { href: address(p), class: "uri" }, p.uri || "(all)");
@@ -7,6 +7,21 @@ const link = (p) => el("a", { href: address(p), class: "uri" }, p.uri || "(all)"
 export const address = (p) => `#/procedure/${encodeURIComponent(p.realm)}/${p.match}/${encodeURIComponent(p.uri)}`;
 
 const signs = { lost: "✕", back: "✓", joined: "+", left: "−", takeover: "⇄" };
+
+// causes are the reasons for a take-over, in words.
+const causes = {
+  Registered: "it registered",
+  CalleeLeft: "the callee left",
+  RouterLost: "the router was lost",
+  Unreachable: "the callee went silent",
+  Ejected: "the callee failed its calls",
+  Recovered: "it recovered",
+  Drain: "the router is stopping",
+  NotReturned: "the callee did not return",
+  Switchover: "switchover",
+  Failback: "failback",
+  InstanceDrained: "the callee was drained",
+};
 
 // sentence returns an event as nodes; of names the procedure where the reader does not see which one it is.
 export function sentence(e, of) {
@@ -25,8 +40,7 @@ export function sentence(e, of) {
     case "takeover":
       return [
         strong(name(e.callee)), " took over", ...where, " from ", strong(name(e.from)),
-        ...(e.milliseconds ? [" in ", el("strong", { class: "ms" }, millis(e.milliseconds))] : []),
-        e.cause ? ` (${e.cause})` : "",
+        e.cause ? ` (${causes[e.cause] ?? e.cause})` : "",
       ];
   }
   return [e.kind];

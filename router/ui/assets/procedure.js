@@ -2,37 +2,41 @@
 import { ago, callCells, el, plural, rate, setText } from "./dom.js";
 import { list, sentence } from "./events.js";
 import { activeOf, ask, briefNameOf, keyOf, nameOf, nextOf, store } from "./store.js";
+import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
 const ringSize = 16; // more callees are only in the table
 const tableSize = 200;
 const farewell = 5000; // how long a callee that left stays visible
 
+const figureLabels = ["calls/s", "errors", "p99", "waiting"];
+
 const rules = {
   single: "One callee in the whole cluster gets every call. Another one is refused while it is registered.",
   first: "Every call goes to the active callee, by default the first to register. The others stand by: when it is gone, the next one takes over.",
   last: "Every call goes to the active callee, by default the last to register. When it is gone, the one before it takes over.",
-  roundrobin: "Each call goes to the next callee in the circle. All replicas share this one rotation.",
+  roundrobin: "Each call goes to the next callee in the circle. All routers share this one rotation.",
   random: "Each call goes to any one of the callees.",
   Key: "Calls with the same key go to the same callee.",
-  LocalFirst: "Calls go to a callee at the caller's own replica if there is one.",
+  LocalFirst: "Calls go to a callee at the caller's own router if there is one.",
   LeastBusy: "Each call goes to the callee with the fewest open calls.",
-  Replica: "Each call goes to the next callee. Every replica has a rotation of its own.",
+  Replica: "Each call goes to the next callee. Every router has a rotation of its own.",
 };
 
 export function procedureView([realm, match, uri]) {
   const key = keyOf({ realm, match, uri });
   const about = el("p", { class: "about" }), explained = el("p", { class: "rule" }), banner = el("p", { class: "banner", hidden: true });
   const rows = el("tbody"), events = el("div"), more = el("p", { class: "quiet" });
+  const problems = el("section", { class: "problems", "aria-label": "What needs attention" });
   const circle = ring();
   const speed = el("strong"), count = el("span");
   const figureHeads = ["Calls/s", "Errors", "p99", "Waiting"].map((t) => el("th", { class: "number" }, t));
   const figures = el("p", { class: "figures" }, speed, count);
-  const table = el("div", { class: "scroll" }, el("table", { class: "callees" },
-    el("thead", null, el("tr", null, el("th", { class: "number" }, "Place"), el("th", null, "Callee"), el("th", null, "State"), ...figureHeads, el("th", null, "Replica"))), rows), more);
+  const table = el("div", { class: "scroll" }, el("table", { class: "callees stacked" },
+    el("thead", null, el("tr", null, el("th", { class: "number" }, "Place"), el("th", null, "Callee"), el("th", null, "State"), ...figureHeads, el("th", null, "Router"))), rows), more);
   const node = el("div", { class: "procedure" },
     el("p", { class: "back" }, el("a", { href: "#/procedures" }, "← Procedures")),
-    el("h2", { class: "uri" }, uri || "(all URIs)"), about,
+    el("h2", { class: "uri" }, uri || "(all URIs)"), about, problems,
     el("div", { class: "split" }, el("div", { class: "stage" }, circle.node, figures), el("div", null, explained, banner, table)),
     el("section", null, el("h2", null, "Events"), events));
 
@@ -41,6 +45,9 @@ export function procedureView([realm, match, uri]) {
   const counted = new Map(); // the cells with the figures of a callee, by session
 
   const visible = () => [...p.callees, ...gone.map((g) => g.callee)].sort((a, b) => a.stamp - b.stamp);
+
+  // concerns reports whether a problem is one of this procedure, or of its service as a whole.
+  const concerns = (problem) => (problem.procedure ? keyOf(problem.procedure) === key : !!p.service && problem.service === p.service);
 
   function show() {
     p = store.procedures.get(key) ?? { realm, match, uri, callees: [] };
@@ -56,7 +63,7 @@ export function procedureView([realm, match, uri]) {
   function draw() {
     const all = visible(), active = activeOf(p);
     circle.node.hidden = all.length > ringSize || !all.length;
-    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.away ? "away" : c.unreachable ? "unreachable" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
+    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.away ? "away" : c.drained && c !== p.callees[active] ? "drained" : c.unreachable ? "unreachable" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
     if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule ? "" : p.invoke);
     calls = [];
     counted.clear();
@@ -65,11 +72,11 @@ export function procedureView([realm, match, uri]) {
     rows.replaceChildren(...head.map((c) => {
       const s = state(c), cell = el("td", { class: "calls" }, word(s));
       if (s !== "gone") calls[p.callees.indexOf(c)] = cell;
-      const known = { ...who.get(c.session), ...c }, mine = p.declared ? figureHeads.map(() => el("td", { class: "number" })) : [];
+      const known = { ...who.get(c.session), ...c }, mine = p.declared ? figureLabels.map((label) => el("td", { class: "number", "data-label": label })) : [];
       if (s !== "gone") counted.set(c.session, mine);
       const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`, `for ${ago(c.stamp / 1000)}`].filter(Boolean);
       const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · ")));
-      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : p.callees.indexOf(c) + 1), name, cell, ...mine, el("td", null, c.replica));
+      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : p.callees.indexOf(c) + 1), name, cell, ...mine, el("td", { class: "where" }, c.replica));
     }));
     table.hidden = !all.length;
     setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : p.declared ? "" : "Errors and latency are counted only for procedures that have a WampProcedure.");
@@ -77,7 +84,7 @@ export function procedureView([realm, match, uri]) {
     turn();
   }
 
-  const word = (s) => ({ gone: "gone", active: "▶ active", standby: "standby", ejected: "ejected", away: "reconnecting", unreachable: "unreachable", turn: p.invoke === "roundrobin" && !p.rule ? "in turn" : "any" })[s];
+  const word = (s) => ({ gone: "gone", active: "▶ active", standby: "standby", ejected: "ejected", drained: "drained", away: "reconnecting", unreachable: "unreachable", turn: p.invoke === "roundrobin" && !p.rule ? "in turn" : "any" })[s];
 
   // turn moves the hand to the callee of the next call.
   let next = -2;
@@ -158,6 +165,7 @@ export function procedureView([realm, match, uri]) {
           }, farewell);
         }
       }
+      if (changed.cluster || changed.procedures?.has(key)) problems.replaceChildren(...cards((store.cluster?.problems ?? []).filter(concerns)));
       if (changed.events) happened(changed.events);
       if (changed.activity) turn();
     },

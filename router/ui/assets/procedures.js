@@ -4,6 +4,9 @@ import { address } from "./events.js";
 import { activeOf, briefNameOf, keyOf, nameOf, nextOf, store, watch } from "./store.js";
 
 const shownCallees = 6;
+const chipRoom = 44; // characters that fit into the column of callees
+const chipFrame = 5; // the border and the mark of a chip, in characters
+const longestName = 14;
 const spare = 4; // rows above and below the window
 
 // What was chosen last is there again when the view is opened again.
@@ -150,10 +153,15 @@ function row() {
       setText(policy, p.rule ? `${p.invoke}, ${p.rule}` : p.invoke);
       const active = activeOf(p);
       const turns = p.invoke === "roundrobin" && !p.rule ? " turn" : "";
-      r.chips = p.callees.slice(0, shownCallees).map((c, i) => el("span", { class: "chip" + (i === active ? " active" : turns), "data-place": i + 1, title: `${nameOf(c)} at ${c.replica}` }, briefNameOf(c)));
-      if (active >= shownCallees) r.chips[shownCallees - 1] = el("span", { class: "chip active" }, briefNameOf(p.callees[active]));
-      const more = p.callees.length - shownCallees;
-      callees.replaceChildren(...r.chips, more > 0 ? el("span", { class: "more" }, "+" + count(more)) : "");
+      r.chips = [];
+      const shown = fitting(p.callees, active);
+      for (const i of shown) {
+        const c = p.callees[i];
+        const state = i === active ? " active" : c.drained ? " drained" : c.unreachable || c.ejectedUntil ? " failing" : turns;
+        r.chips[i] = el("span", { class: "chip" + state, "data-place": i + 1, title: `${nameOf(c)} at ${c.replica}` }, chipName(c, p.callees.length));
+      }
+      const more = p.callees.length - shown.length;
+      callees.replaceChildren(...shown.map((i) => r.chips[i]), more > 0 ? el("span", { class: "more" }, "+" + count(more)) : "");
       r.next = -1;
       r.turn();
     },
@@ -176,8 +184,27 @@ function row() {
   return r;
 }
 
+// chipName returns the name of one of several callees. Names of pods differ at their end.
+function chipName(c, callees) {
+  const name = briefNameOf(c);
+  return callees > 1 && name.length > longestName ? "…" + name.slice(1 - longestName) : name;
+}
+
+// fitting returns the indexes of the callees that a row has room for. The active one is among them.
+function fitting(callees, active) {
+  const shown = [];
+  let used = 0;
+  for (const [i, c] of callees.slice(0, shownCallees).entries()) {
+    used += chipName(c, callees.length).length + chipFrame;
+    if (used > chipRoom && i >= 2) break;
+    shown.push(i);
+  }
+  if (active >= shown.length) shown[shown.length - 1] = active;
+  return shown;
+}
+
 function note(p) {
-  if (!p.callees.length) return p.note && !p.note.startsWith("not Redundant") ? `no callee, ${p.note}` : "no callee";
+  if (!p.callees.length) return p.note && !/^(no callee|not Redundant)/.test(p.note) ? `no callee, ${p.note}` : "no callee";
   return p.note ?? "";
 }
 

@@ -82,7 +82,7 @@ function take(m) {
     changed.events = [];
     for (const e of m.events) {
       const at = store.events.findLastIndex((known) => known.id === e.id);
-      if (at >= 0) store.events[at] = e; // measured more exactly
+      if (at >= 0) store.events[at] = e; // sent again after a reconnect
       else store.events.push(e);
       changed.events.push(e);
     }

@@ -1,0 +1,35 @@
+// Package inspection has the answers of the administration port that only this project's command lines read.
+package inspection
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Declarations is what GET /v1/declarations answers: what a router serves. It takes the place of the API server
+// for routers that run without Kubernetes.
+type Declarations struct {
+	// Cluster is cluster.name of the router's configuration; empty for a router that runs alone.
+	Cluster string `json:"cluster,omitempty"`
+	// Realms are the names of the served realms.
+	Realms     []string                 `json:"realms,omitempty"`
+	Procedures []v1alpha1.WampProcedure `json:"procedures,omitempty"`
+	Services   []v1alpha1.WampService   `json:"services,omitempty"`
+}
+
+// AddProcedure adds a procedure without its HTTP service, whose URL and headers may be secret.
+func (d *Declarations) AddProcedure(p *v1alpha1.WampProcedure) {
+	spec := p.Spec
+	spec.HTTP = nil
+	d.Procedures = append(d.Procedures, v1alpha1.WampProcedure{ObjectMeta: nameOf(&p.ObjectMeta), Spec: spec})
+}
+
+// AddService adds a service.
+func (d *Declarations) AddService(s *v1alpha1.WampService) {
+	d.Services = append(d.Services, v1alpha1.WampService{ObjectMeta: nameOf(&s.ObjectMeta), Spec: s.Spec})
+}
+
+func nameOf(object *metav1.ObjectMeta) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: object.Namespace, Name: object.Name}
+}

@@ -1,0 +1,142 @@
+// Package problems decides what needs attention in a cluster of routers. It is the one source for the page,
+// for status and for the alerts.
+//
+// Each router judges the declared procedures and services, because it has the declarations, the callee lists
+// and the outcomes of its own callers' calls. It serves the result at GET /v1/problems and as the metric
+// wamp_router_problem. Readers [Merge] the answers, and judge the routers themselves with [OfRouter].
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Reason is the kind of a problem. It is a label of the metric, so the values do not change.
+type Reason string
+
+// The reasons of procedures and services.
+const (
+	NoCallee          Reason = "NoCallee"
+	NoUsableCallee    Reason = "NoUsableCallee"
+	ProceduresMissing Reason = "ProceduresMissing"
+	CallsUnserved     Reason = "CallsUnserved"
+	CallsFail         Reason = "CallsFail"
+	CallsSlow         Reason = "CallsSlow"
+	PolicyDiffers     Reason = "PolicyDiffers"
+	CalleesFailing    Reason = "CalleesFailing"
+	StandbyMissing    Reason = "StandbyMissing"
+	GuaranteeLimited  Reason = "GuaranteeLimited"
+)
+
+// bySeverity has the reasons, the most severe first.
+var bySeverity = []Reason{
+	NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsFail, CallsSlow,
+	PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
+}
+
+// Subject is the procedure or service that has a problem. A procedure of a service has all fields, and a
+// service as a whole has no URI and no Match.
+type Subject struct {
+	Realm string `json:"realm,omitempty"`
+	// Service is a WampService.ID.
+	Service string               `json:"service,omitempty"`
+	URI     string               `json:"uri,omitempty"`
+	Match   v1alpha1.MatchPolicy `json:"match,omitempty"`
+}
+
+// IsProcedure reports whether the subject is one procedure.
+func (s Subject) IsProcedure() bool { return s.Match != "" }
+
+// Problem is something that needs attention.
+type Problem struct {
+	// Reason and Subject are empty for a problem of a router.
+	Reason Reason `json:"reason,omitempty"`
+	Subject
+	// Summary states the problem in a few words, without the subject: "no standby".
+	Summary string `json:"summary"`
+	// Text has the facts and what to do, in sentences.
+	Text string `json:"text"`
+	// Since is zero if the beginning is not known.
+	Since time.Time `json:"since,omitzero"`
+	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow.
+	Calls *Calls `json:"calls,omitempty"`
+}
+
+// Title returns the subject and the summary.
+func (p *Problem) Title() string {
+	switch {
+	case p.IsProcedure():
+		return fmt.Sprintf("%s in %s: %s", cmp.Or(p.URI, "(all URIs)"), p.Realm, p.Summary)
+	case p.Service != "":
+		return fmt.Sprintf("Service %s in %s: %s", p.Service, p.Realm, p.Summary)
+	}
+	return p.Summary
+}
+
+// MaxListed is how many problems a List has at most.
+const MaxListed = 200
+
+// List is what GET /v1/problems answers.
+type List struct {
+	// Problems are sorted, the most severe first.
+	Problems []Problem `json:"problems"`
+	// Omitted is the number of less severe problems beyond MaxListed.
+	Omitted int `json:"omitted,omitempty"`
+}
+
+// NewList sorts problems and returns the most severe ones.
+func NewList(all []Problem) *List {
+	sorted := slices.SortedStableFunc(slices.Values(all), func(a, b Problem) int {
+		return cmp.Or(
+			slices.Index(bySeverity, a.Reason)-slices.Index(bySeverity, b.Reason),
+			strings.Compare(a.Realm, b.Realm), strings.Compare(a.Service, b.Service),
+			strings.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match),
+		)
+	})
+	listed := min(len(sorted), MaxListed)
+	return &List{Problems: append([]Problem{}, sorted[:listed]...), Omitted: len(sorted) - listed}
+}
+
+// Merge returns the problems of a cluster from the answers of its routers, by their names. A problem
+// that several routers report is listed once, with the sum of their calls.
+func Merge(answers map[string]*List) *List {
+	type identity struct {
+		reason  Reason
+		subject Subject
+	}
+	var all []Problem
+	position := map[identity]int{}
+	omitted := 0
+	for _, router := range slices.Sorted(maps.Keys(answers)) {
+		omitted = max(omitted, answers[router].Omitted)
+		for _, p := range answers[router].Problems {
+			id := identity{p.Reason, p.Subject}
+			at, seen := position[id]
+			switch {
+			case !seen:
+				position[id] = len(all)
+				all = append(all, p)
+			case p.Calls != nil && all[at].Calls != nil:
+				all[at] = callProblem(p.Reason, p.Subject, all[at].Calls.plus(p.Calls))
+			}
+		}
+	}
+	list := NewList(all)
+	list.Omitted += omitted
+	return list
+}
+
+// some joins the first names of many.
+func some(names []string) string {
+	const most = 3
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}

@@ -1,0 +1,73 @@
+package problems
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// OfRouter returns the problems that the state and the links of a router show. States has the routers
+// that responded, by name.
+func OfRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
+	self := states[name]
+	var found []Problem
+	add := func(summary, text string, since time.Time) {
+		found = append(found, Problem{Summary: name + " " + summary, Text: text, Since: since})
+	}
+	if slices.ContainsFunc(links, func(l v1alpha1.RouterLinkState) bool { return l.Up && l.Replica == self.Replica }) {
+		add("has the same name as another router", "Give each router a name of its own in cluster.replica.", time.Time{})
+	}
+	if self.Documents.Error != "" {
+		add("serves older realms and procedures", self.Documents.Error, time.Time{})
+	}
+	if self.Documents.Warnings != "" {
+		add("reports a warning", firstLine(self.Documents.Warnings), time.Time{})
+	}
+	if self.Minority {
+		add("is in a minority", "It cannot reach more than half of the routers, and refuses registrations and round-robin calls.", time.Time{})
+	}
+	if self.KeysError != "" {
+		add("does not use the current gossip key", self.KeysError, time.Time{})
+	}
+	if self.CPUShortage != "" {
+		add("is short of CPU", "Within the last ten minutes "+self.CPUShortage+". Raise or remove the limit.", time.Time{})
+	}
+	for _, l := range links {
+		// A link with an earlier process of the other router stays listed until gossip has forgotten it.
+		replaced := slices.ContainsFunc(links, func(other v1alpha1.RouterLinkState) bool { return other.Up && other.Replica == l.Replica })
+		switch {
+		case !l.Up && !replaced && states[l.Replica] != nil && l.Replica != self.Replica:
+			add("has no link with "+l.Replica, "The port for links (TCP 7947 by default) must be open in both directions.", l.Since.Time)
+		case l.Up && l.Via != "":
+			add("reaches "+l.Replica+" only through "+l.Via, "A direct connection to the port for links (TCP 7947 by default) fails.", l.Since.Time)
+		}
+	}
+	if unseen := unseenBy(self, states); len(unseen) > 0 {
+		add("is not connected to "+some(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
+	}
+	return found
+}
+
+// unseenBy returns the ready routers that a ready router does not have among its members, sorted.
+func unseenBy(self *v1alpha1.RouterReplicaState, states map[string]*v1alpha1.RouterReplicaState) []string {
+	var unseen []string
+	for _, other := range states {
+		if self.Ready && other.Ready && !slices.Contains(self.Members, other.Replica) {
+			unseen = append(unseen, other.Replica)
+		}
+	}
+	slices.Sort(unseen)
+	return unseen
+}
+
+// firstLine returns the first line of a text, with the number of further ones.
+func firstLine(text string) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	if len(lines) == 1 {
+		return lines[0]
+	}
+	return fmt.Sprintf("%s (and %d more)", lines[0], len(lines)-1)
+}

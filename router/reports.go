@@ -1,0 +1,86 @@
+package router
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/report"
+)
+
+// reports returns the paths of the administration port that admin.Source has no methods for.
+func (r *Router) reports() map[string]admin.Report {
+	return map[string]admin.Report{
+		"/v1/problems":     func(url.Values) (any, error) { return problems.NewList(r.problems.Find()), nil },
+		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
+	}
+}
+
+// documents returns the documents that are served, or nil.
+func (r *Router) documents() *config.Documents {
+	r.applying.Lock()
+	defer r.applying.Unlock()
+	return r.applied
+}
+
+// judgedDocuments returns the documents whose problems the router reports. Before it has joined, and in a
+// minority, its callee lists are incomplete, and it reports none.
+func (r *Router) judgedDocuments() *config.Documents {
+	if len(r.NotServing()) > 0 {
+		return nil
+	}
+	return r.documents()
+}
+
+func (r *Router) declared() *inspection.Declarations {
+	out := &inspection.Declarations{Realms: r.Realms()}
+	if c := r.cfg.Configuration.Cluster; c != nil {
+		out.Cluster = c.Name
+	}
+	docs := r.documents()
+	if docs == nil {
+		return out
+	}
+	for _, p := range docs.Procedures {
+		out.AddProcedure(p)
+	}
+	for _, s := range docs.Services {
+		out.AddService(s)
+	}
+	return out
+}
+
+// watchProblems samples the outcomes of calls, and logs when another router has the name of this one.
+func (r *Router) watchProblems() {
+	tick := time.NewTicker(report.SampleEvery)
+	defer tick.Stop()
+	logged := ""
+	for {
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		r.problems.Sample()
+		conflict := r.nameConflict()
+		if conflict != "" && logged == "" {
+			r.log.Error(conflict)
+		}
+		logged = conflict
+	}
+}
+
+// nameConflict returns a message if this router is linked with another one of the same name, and "" otherwise.
+func (r *Router) nameConflict() string {
+	namesake := func(l cluster.LinkInfo) bool { return l.Up && l.Replica == r.replica() }
+	if !slices.ContainsFunc(r.node.Links(), namesake) {
+		return ""
+	}
+	return fmt.Sprintf("another router has the same name %q: give each router a name of its own in cluster.replica", r.replica())
+}

@@ -1,0 +1,75 @@
+package ui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// joinAs connects a callee with an instance name.
+func (s *site) joinAs(at int, instance string) *client.Client {
+	s.Helper()
+	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Instance: instance})
+	if err != nil {
+		s.Fatal(err)
+	}
+	s.Cleanup(c.Close)
+	return c
+}
+
+// onScreen is whether elements fit the selector, and all of them are within the width of the window and of
+// their parents.
+func onScreen(selector string) string {
+	return fmt.Sprintf(`(all => all.length > 0 && all.every(e => { const r = e.getBoundingClientRect();
+		return r.width > 0 && r.right <= Math.min(innerWidth, e.parentNode.getBoundingClientRect().right) + 1 }))([...document.querySelectorAll(%q)])`, selector)
+}
+
+// During an outage the page names what is wrong, and shows states and figures at both widths, also for callees
+// with the names of pods.
+func TestOutage(t *testing.T) {
+	s := start(t)
+	failing := func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("the database is down") }
+	for i, pod := range []string{"x2k4q", "m8z7w", "p5n3c"} {
+		c := s.joinAs(i, "orders-service-7d9f8c6b5d-"+pod)
+		if _, err := c.Register(t.Context(), "com.shop.orders", failing, client.Options{"invoke": "first"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.register(s.joinAs(0, "prices-service-6c8b7d9f4d-q7w2e"), "com.shop.prices", "roundrobin")
+	t.Cleanup(s.load(s.join(2, "erik"), "com.shop.orders", 20))
+
+	for _, width := range []int64{1280, 390} {
+		b := open(t, width, 844)
+		picture := func(view string) {
+			if *pictures != "" {
+				b.picture(filepath.Join(*pictures, fmt.Sprintf("outage-%s-%d.png", view, width)))
+			}
+		}
+		b.do(chromedp.Navigate(s.page()))
+		for _, title := range []string{"com.shop.mail in shop: no callee", "com.shop.orders in shop: calls fail", "com.shop.prices in shop: no standby"} {
+			b.await(time.Now(), title, text(".problem h2", title))
+		}
+		b.await(time.Now(), "the problems in the header", text(".pill.bad", "3 problems"))
+		b.await(time.Now(), "states and figures of the routers", onScreen(".replicas .state, .replicas td.number"))
+		picture("cluster")
+
+		b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedures"`))
+		b.await(time.Now(), "the note", text(".row .note", "calls fail")+" && "+text(".row .errors", "100%"))
+		b.await(time.Now(), "active callee and standby", text(".chip.active", "x2k4q")+" && "+text(".chip", "m8z7w")+" && "+text(".more", "+1"))
+		b.await(time.Now(), "callees within their column", onScreen(".chip, .more"))
+		b.await(time.Now(), "the ends of their names", `[...document.querySelectorAll(".chip")].every(c => c.scrollWidth <= c.clientWidth)`)
+		picture("procedures")
+
+		b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/shop/exact/com.shop.orders"`))
+		b.await(time.Now(), "the problem of the procedure", text(".problem", "got an error from the callee")+" && "+text("tr.active td", "100%"))
+		b.await(time.Now(), "states and figures of the callees", onScreen(".callees .calls, .callees td.number:not(:empty)"))
+		picture("procedure")
+	}
+}

@@ -23,7 +23,7 @@ func (r *Router) applyNow(docs *config.Documents, err error) {
 	now := *r.served.Load()
 	if err == nil {
 		var declared map[cluster.ProcedureKey]cluster.Declaration
-		if declared, err = realms.Declarations(docs.Procedures); err == nil {
+		if declared, err = realms.DeclarationsOf(docs); err == nil {
 			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.use(docs, declared)}
 			r.applied = docs
 		}

@@ -174,14 +174,14 @@ func (r *Router) start() error {
 			return err
 		}
 	}
+	r.http = r.newHTTP()
+	r.reporter = report.New(r.realms, r.http)
 	r.admin = admin.New(admin.Config{
 		Source: r, Gatherer: r.registry, Token: token, Pprof: r.cfg.Pprof, Logger: r.log, Page: r.cfg.Page,
-		Reports: r.reports(),
+		Reports: r.reports(), Services: r.reporter,
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
-	r.http = r.newHTTP()
-	r.reporter = report.New(r.realms, r.http)
 	r.problems = report.NewProblemFinder(r.reporter, r.judgedDocuments)
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
@@ -286,6 +286,7 @@ func (r *Router) serve() {
 	r.wg.Go(r.watchProblems)
 	r.wg.Go(r.releaseMemory)
 	r.wg.Go(r.realms.WatchCallees)
+	r.wg.Go(r.realms.WatchMinority)
 }
 
 // connected serves one connection.

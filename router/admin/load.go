@@ -14,7 +14,7 @@ const loadInterval = time.Second
 
 // CallHeld notifies the load streams that a call has begun to wait for a procedure without callees. It
 // never blocks, and is cheap without streams.
-func (s *Server) CallHeld() { s.held.changed(ProcedureKey{}) }
+func (s *Server) CallHeld() { s.held.changed(nil, ProcedureKey{}) }
 
 // load serves GET /v1/load (see v1alpha1.RouterLoad).
 func (s *Server) load(w http.ResponseWriter, r *http.Request) {

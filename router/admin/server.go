@@ -59,6 +59,8 @@ type Source interface {
 
 // Config configures a Server.
 type Config struct {
+	// Services describes the WampServices. It may be nil.
+	Services ServiceSource
 	Source   Source
 	Gatherer prometheus.Gatherer
 	// Token returns the bearer token for /v1/ and /debug/pprof/. It is called for each request, so
@@ -142,7 +144,7 @@ func (s *Server) Close(ctx context.Context) error {
 
 // Changed notifies the streams that a procedure has changed or, with an empty key, the replica. It
 // never blocks, and is cheap without streams.
-func (s *Server) Changed(key ProcedureKey) { s.watch.changed(key) }
+func (s *Server) Changed(key ProcedureKey) { s.watch.changed(s.cfg.Services, key) }
 
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")

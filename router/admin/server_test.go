@@ -153,12 +153,12 @@ func TestProfilesAskForTheToken(t *testing.T) {
 func TestChangesCoalesce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w watchers
-		w.changed(ProcedureKey{Realm: "realm1", URI: "com.example.before"})
+		w.changed(nil, ProcedureKey{Realm: "realm1", URI: "com.example.before"})
 		one := w.add(func(ProcedureKey) bool { return true })
 		defer w.remove(one)
 		for range 1000 {
-			w.changed(ProcedureKey{Realm: "realm1", URI: "com.example.a"})
-			w.changed(ProcedureKey{})
+			w.changed(nil, ProcedureKey{Realm: "realm1", URI: "com.example.a"})
+			w.changed(nil, ProcedureKey{})
 		}
 		<-one.wake
 		replica, procedures := one.take()

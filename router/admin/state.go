@@ -82,6 +82,7 @@ func (s *Server) everything(wanted func(ProcedureKey) bool) *v1alpha1.RouterStat
 	if wanted == nil {
 		return state
 	}
+	state.Services = s.allServices()
 	for procedure := range s.cfg.Source.Procedures {
 		if wanted(ProcedureKey{Realm: procedure.Realm, Match: procedure.Match, URI: procedure.URI}) {
 			state.Procedures = append(state.Procedures, procedure)
@@ -93,7 +94,7 @@ func (s *Server) everything(wanted func(ProcedureKey) bool) *v1alpha1.RouterStat
 // difference returns the changes since last, or nil when there are none.
 func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState) *v1alpha1.RouterState {
 	replica, procedures := changes.take()
-	state := &v1alpha1.RouterState{}
+	state := &v1alpha1.RouterState{Services: s.changedServices(changes, procedures)}
 	for key, since := range procedures {
 		procedure := s.cfg.Source.Procedure(key)
 		procedure.ChangedAgo = time.Since(since).Microseconds()
@@ -104,7 +105,7 @@ func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState)
 			state.Router = &now
 		}
 	}
-	if state.Router == nil && len(state.Procedures) == 0 {
+	if state.Router == nil && len(state.Procedures) == 0 && len(state.Services) == 0 {
 		return nil
 	}
 	return state

@@ -30,6 +30,7 @@ type watcher struct {
 	mu         sync.Mutex
 	replica    bool
 	procedures map[ProcedureKey]time.Time // by when they changed first
+	services   map[ServiceKey]serviceChange
 }
 
 func (w *watchers) add(wanted func(ProcedureKey) bool) *watcher {
@@ -51,14 +52,18 @@ func (w *watchers) remove(old *watcher) {
 	w.count.Add(-1)
 }
 
-func (w *watchers) changed(key ProcedureKey) {
+func (w *watchers) changed(services ServiceSource, key ProcedureKey) {
 	if w.count.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for one := range w.all {
-		one.note(key)
+		if one.noteService(services, key) {
+			one.note(ProcedureKey{})
+		} else {
+			one.note(key)
+		}
 	}
 }
 

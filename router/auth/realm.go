@@ -142,6 +142,8 @@ type Identity struct {
 	Extra    map[string]any // WELCOME.Details.authextra
 	// Instance distinguishes the sessions of one principal across reconnects. It may be empty.
 	Instance string
+	// PodNamespace is the namespace of the pod that the client's ServiceAccount token is bound to, or empty.
+	PodNamespace string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time
 	// holds reports whether the client's key or certificate still belongs to the principal.

@@ -109,6 +109,9 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 		bound, _ := proof.claims["kubernetes.io"].(map[string]any)
 		pod, _ := bound["pod"].(map[string]any)
 		id.Instance, _ = pod["name"].(string)
+		if id.Instance != "" {
+			id.PodNamespace, _ = bound["namespace"].(string)
+		}
 		id.again = func(now *Realm) bool {
 			p := now.tokens.bySubject[proof.subject]
 			return p != nil && p.authID == id.AuthID && p.role.Name == id.Role.Name

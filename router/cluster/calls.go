@@ -143,7 +143,7 @@ func newCalls(self *registry.Member, t *registry.Table, c clock, pending func(fu
 	x.lines.byID.Init()
 	x.lines.byNumber.Init()
 	x.gates.byKey.Init()
-	t.OnCalleesChange = x.listChanged
+	t.OnCalleesChange = x.calleesChanged
 	return x
 }
 
@@ -266,18 +266,18 @@ func (x *calls) attempt(r *routing) verdict {
 func (x *calls) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
 	other := ok && !r.isFor(p)
-	if other || r.pattern && (!ok || len(p.Callees().Entries) == 0) { // it is gone, or another name has the id
+	if other || r.pattern && (!ok || !p.Callees().Served()) { // it is gone, or another name has the id
 		r.procedure, r.pattern = x.table.IDOf(r.called()), false
 		p, ok = x.table.Procedures.Get(r.procedure)
 		ok = ok && r.isFor(p)
 	}
-	if ok && len(p.Callees().Entries) > 0 {
+	if ok && p.Callees().Served() {
 		return p
 	}
 	if r.uri == "" {
 		return nil
 	}
-	if p := x.table.MatchPattern(r.realm, r.uri); p != nil && len(p.Callees().Entries) > 0 {
+	if p := x.table.MatchPattern(r.realm, r.uri); p != nil && p.Callees().Served() {
 		r.procedure, r.pattern = p.ID, true
 		return p
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 )
 
 // rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
@@ -103,6 +104,9 @@ func (x *calls) sendTurn(origin, to *registry.Member, r *routing, f *frame) bool
 // mode a replica in the minority does not know the owner.
 func (x *calls) refuseInMinority(r *routing) {
 	refused := x.table.MinorityError(fmt.Sprintf("%q cannot be called", x.procedureName(r)))
+	if c, ok := r.caller.(handover.MinorityCaller); ok {
+		c.RefusedInMinority()
+	}
 	r.fail(refused.URI, refused.Message)
 }
 

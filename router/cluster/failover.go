@@ -55,6 +55,13 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	if !n.Declared(key) {
 		return nil, nil
 	}
+	if p, ok := n.table.Find(key); ok {
+		if service, follows := p.Callees().Follows(); follows {
+			key = service
+		}
+	} else if d := n.table.Declaration(key); d != nil && d.Service != "" {
+		key = registry.ServiceKey(key.Realm, d.Service)
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.m.ActiveChanges(key)
@@ -99,5 +106,60 @@ func (r *Realm) Activation(registration wamp.ID) (info registry.ProcedureInfo, a
 // Switchover makes a standby the active callee of a procedure of the realm. done is called once, without
 // locks, and must not block.
 func (r *Realm) Switchover(s control.Switchover, done func(control.Switched)) {
-	r.node.step(func(m *control.Machine) { m.Switchover(s, done) })
+	r.StartSwitchover(s, done)
+}
+
+// StartSwitchover is Switchover, and returns a function that cancels it.
+func (r *Realm) StartSwitchover(s control.Switchover, done func(control.Switched)) (cancel func()) {
+	var number uint64
+	r.node.step(func(m *control.Machine) { number = m.StartSwitchover(s, done) })
+	return func() { r.node.step(func(m *control.Machine) { m.CancelSwitchover(number) }) }
+}
+
+// Lease takes or renews the lease of an active callee here. done is called once, without locks, and must not block.
+func (r *Realm) Lease(request control.LeaseRequest, done func(control.Leased)) {
+	request.Procedure.Realm = r.name
+	r.node.stepInOrder(request.Session, func(m *control.Machine) { m.Lease(request, done) })
+}
+
+// ReleaseLease ends the lease that a session here has for a procedure or its service, if it has one.
+func (r *Realm) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
+	procedure.Realm = r.name
+	r.node.step(func(m *control.Machine) { m.ReleaseLease(procedure, session) })
+}
+
+// RecallLeases asks a session that is about to be sent away to release its leases, and reports whether one of them
+// still lasts.
+func (n *Node) RecallLeases(session wamp.ID) (lasts bool) {
+	n.step(func(m *control.Machine) { lasts = m.RecallLeases(session) })
+	return lasts
+}
+
+// LeaseOf returns the state of the lease of a procedure or a service.
+func (n *Node) LeaseOf(key registry.ProcedureKey) control.LeaseState {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.m.LeaseOf(key)
+}
+
+// publish passes a meta event to the host, and then admits the calls that have waited for it.
+func (n *Node) publish(e *control.MetaEvent) {
+	n.host.Meta(e)
+	if e.Announcement != nil {
+		e.Announcement.Published()
+	}
+}
+
+// ExclusiveCallees returns the sessions here that have registered an exclusive procedure.
+func (n *Node) ExclusiveCallees() map[wamp.ID]bool {
+	sessions := map[wamp.ID]bool{}
+	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+		v := p.Callees()
+		for i := 0; v.Exclusive && i < len(v.Entries); i++ {
+			if e := &v.Entries[i]; e.Handle != nil {
+				sessions[e.Session] = true
+			}
+		}
+	})
+	return sessions
 }

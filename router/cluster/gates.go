@@ -75,7 +75,7 @@ func (s *gates) find(key gateKey) *gate {
 // admit delivers a call to a callee here, unless others wait for it. origin is the caller's replica.
 func (x *calls) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) refusal {
 	switch v := p.Callees(); {
-	case v.Guarded && takesCallbacks(e): // its gate stays closed
+	case v.Guarded && takesCallbacks(v, e): // its gate stays closed
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
 		return refusedPaused

@@ -58,7 +58,7 @@ func (n *Node) ListChanges() int64 { return n.table.ListChanges.Load() }
 func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	more := true
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-		if info := n.describe(p); more && len(info.Callees) > 0 {
+		if info := n.describe(p); more && len(info.Callees) > 0 && !p.Key.IsService() {
 			more = yield(info)
 		}
 	})
@@ -140,7 +140,7 @@ func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureI
 // registered returns a description without the callees that have left, and whether there are others.
 func registered(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
 	info.Callees = slices.DeleteFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Left })
-	return info, len(info.Callees) > 0
+	return info, len(info.Callees) > 0 && !info.IsService()
 }
 
 // Declared returns the policy that is declared for exactly this URI and match.

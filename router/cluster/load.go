@@ -25,7 +25,7 @@ type ProcedureLoad struct {
 func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*ProcedureLoad {
 	declared := n.table.Declarations()
 	all := make(map[registry.ProcedureKey]*ProcedureLoad, len(declared))
-	for key := range declared {
+	for key := range n.declaredProcedures(declared) {
 		load := &ProcedureLoad{ProcedureKey: key, ID: n.table.IDOf(key)}
 		if p, ok := n.table.Find(key); ok {
 			for _, e := range p.Callees().Entries {

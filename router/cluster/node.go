@@ -125,6 +125,7 @@ func Start(c Config) (*Node, error) {
 	}
 	n.m.Now, n.calls.memory, n.calls.lines.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
 	n.starting.AwaitsDeclarations = c.AwaitDeclarations
+	n.m.Resume = n.step
 	if c.Network == nil {
 		n.calls.alone = true
 		n.step((*control.Machine).AllowReady)
@@ -134,7 +135,7 @@ func Start(c Config) (*Node, error) {
 	}
 	n.wg.Go(n.tick)
 	n.wg.Go(n.admit)
-	n.wg.Go(func() { n.metaEvents.serve(n.ctx, n.host.Meta) })
+	n.wg.Go(func() { n.metaEvents.serve(n.ctx, n.publish) })
 	n.wg.Go(func() { n.callbacks.serve(n.ctx, func(tell *func()) { (*tell)() }) })
 	return n, nil
 }

@@ -19,7 +19,9 @@ func (x *calls) paused(p *registry.Procedure, v *registry.CalleeList, e *registr
 }
 
 // finishing reports whether a callee is still registered and holds its procedure, but gets no new calls.
-func finishing(e *registry.Entry) bool { return !e.Left() && e.Standing().Phase == standing.Finishing }
+func finishing(v *registry.CalleeList, e *registry.Entry) bool {
+	return !e.Left() && v.Tenure(e).Phase == standing.Finishing
+}
 
 // Admitted reports whether the callee may get the call now, and returns its term if the procedure is
 // exclusive. The callee must ask under the lock with which it counts its invocations, so that none begins after
@@ -40,18 +42,20 @@ func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok boo
 	}
 	v := p.Callees()
 	e := v.Find(func(e *registry.Entry) bool { return e.Handle != nil && e.Session == session })
-	if e == nil || !finishing(e) {
+	if e == nil || !finishing(v, e) {
 		return 0, false
 	}
 	return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 }
 
-func takesCallbacks(e *registry.Entry) bool { return finishing(e) && e.Standing().Callbacks }
+func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
+	return finishing(v, e) && v.Tenure(e).Callbacks
+}
 
 // AdmittedAsCallback is Admitted for a callee that is finishing, and may need calls of other services for that.
 func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 	v := d.procedure.Callees()
-	if e := v.FindLocal(d.Stamp); e != nil && takesCallbacks(e) {
+	if e := v.FindLocal(d.Stamp); e != nil && takesCallbacks(v, e) {
 		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 	}
 	return 0, false
@@ -61,7 +65,7 @@ func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 func (l *line) passCallback(r *routing, stamp uint64) (sent bool) {
 	t, at := l.ticket(stamp), r.place
 	c, ok := r.caller.(handover.Caller)
-	if !ok || t == nil || !takesCallbacks(t.callee) {
+	if !ok || t == nil || !takesCallbacks(l.callees, t.callee) {
 		return false
 	}
 	if first := t.kept[at.order]; first != nil && first.Waits() && first.Order < at.Order {

@@ -105,7 +105,7 @@ func (l *line) passPause(r *routing, stamp uint64) (sent bool) {
 	}
 	for _, t := range l.tickets {
 		e, x := t.callee, l.room.x
-		if t.why != refusedPaused || e.Handle == nil || !c.Is(calleeOf(e)) || x.paused(l.p, l.callees, e) && !finishing(e) ||
+		if t.why != refusedPaused || e.Handle == nil || !c.Is(calleeOf(e)) || x.paused(l.p, l.callees, e) && !finishing(l.callees, e) ||
 			stamp != t.stamp && (stamp != 0 || !r.mayTake(l.callees, e)) {
 			continue
 		}

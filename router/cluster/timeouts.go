@@ -31,7 +31,7 @@ func (r *Realm) Timeout(uri string) time.Duration {
 		return 0
 	}
 	if p := r.serving(uri); p != nil {
-		return t.Declared[p.Key]
+		return t.Declared[r.node.table.DeclaredAs(p.Key)]
 	}
 	if isExact {
 		return exact

@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/ring"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -44,6 +45,10 @@ func (cl *Client) Call(m *wamp.Message) {
 	}
 	if err := s.CheckURI(m.URI, wamp.Exact); err != nil {
 		cl.refuseCall(m.Request, wamp.ErrInvalidURI, err.Error())
+		return
+	}
+	if handover.IsLeaseProcedure(m.URI) {
+		cl.callMeta(m)
 		return
 	}
 	may := s.Actions(auth.Call, m.URI)

@@ -79,14 +79,20 @@ func (d *Dealer) concurrencyLimit(id wamp.ID, asked int) int {
 func (cl *Client) ApplyDeclared() {
 	cl.mu.Lock()
 	var failed []failedDelivery
-	for id, reg := range cl.registrations {
-		reg.limit = cl.dealer.concurrencyLimit(id, reg.asked)
-		reg.measure(cl.dealer, id)
+	for _, reg := range cl.registrations {
+		cl.applyDeclaration(reg)
 		failed = append(failed, cl.dispatch(reg)...)
 		cl.ends(reg)
 	}
 	cl.unlock(nil)
 	cl.refuseDeliveries(failed)
+}
+
+// applyDeclaration applies what is declared to one registration. Called with mu held.
+func (cl *Client) applyDeclaration(reg *registration) {
+	reg.declaredAs = cl.dealer.declaredID(reg)
+	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
+	reg.measure(cl.dealer, reg.declaredAs)
 }
 
 // busy reports whether the concurrency limit is reached.

@@ -35,6 +35,8 @@ type Realm interface {
 
 // Dealer is the dealer of one realm on this replica.
 type Dealer struct {
+	refusedInMinority sync.Map // the ids of sessions; see NoteRefusedInMinority
+
 	realm       Realm
 	ids         procedureIDs
 	name        string

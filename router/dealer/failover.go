@@ -11,15 +11,29 @@ import (
 var (
 	_ handover.Callee = (*Client)(nil)
 	_ handover.Caller = (*call)(nil)
+
+	_ handover.ServiceCallee  = (*Client)(nil)
+	_ handover.Prober         = (*Client)(nil)
+	_ handover.MinorityCaller = (*call)(nil)
 )
 
 // Unfinished implements handover.Callee.
 func (cl *Client) Unfinished(registration wamp.ID, ended time.Time) (work handover.Work) {
+	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
+}
+
+// UnfinishedOf implements handover.ServiceCallee.
+func (cl *Client) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) handover.Work {
+	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
+}
+
+func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, ended time.Time) (work handover.Work) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	calling := cl.callsOpen.Load() > 0
 	for id, inv := range cl.invocations.All() {
-		if a, abandoned := inv.caller.(abandonedCaller); inv.registration.id == registration && (!abandoned || a.since.After(ended)) {
+		reg := inv.registration
+		if a, abandoned := inv.caller.(abandonedCaller); (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
 			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback})
 		}
 	}
@@ -30,6 +44,36 @@ func (cl *Client) Unfinished(registration wamp.ID, ended time.Time) (work handov
 func (c *call) Serving() bool {
 	_, invocations := c.client.OpenCalls()
 	return invocations > 0
+}
+
+// RefusedInMinority implements handover.MinorityCaller.
+func (c *call) RefusedInMinority() { c.client.dealer.NoteRefusedInMinority(c.client.session.ID) }
+
+// NoteRefusedInMinority notes that a request of a session was refused because the replica has no majority.
+func (d *Dealer) NoteRefusedInMinority(session wamp.ID) { d.refusedInMinority.Store(session, nil) }
+
+// TakeRefusedInMinority returns the sessions that were noted since the last call.
+func (d *Dealer) TakeRefusedInMinority() (sessions []wamp.ID) {
+	for session := range d.refusedInMinority.Range {
+		d.refusedInMinority.Delete(session)
+		sessions = append(sessions, session.(wamp.ID))
+	}
+	return sessions
+}
+
+// declaredID returns the id under which the limits and figures of a registration are declared. That of a procedure
+// which a pattern of a service selects is the id of the pattern.
+func (d *Dealer) declaredID(reg *registration) wamp.ID {
+	realm, ok := d.realm.(interface {
+		CoveredBy(match wamp.Match, uri string) (wamp.ID, bool)
+	})
+	if !ok {
+		return reg.id
+	}
+	if id, covered := realm.CoveredBy(reg.match, reg.uri); covered {
+		return id
+	}
+	return reg.id
 }
 
 // admitFinishing admits a call that a callee may need in order to finish. Called with mu held.

@@ -13,8 +13,10 @@ import (
 
 // Declared is a declared procedure.
 type Declared struct {
-	Match cluster.Match
-	URI   string
+	// Covers reports that it is a pattern of a service. Its figures include the procedures that it selects.
+	Covers bool
+	Match  cluster.Match
+	URI    string
 	// Target is how long 99 % of the calls may take; 0 if no target is declared.
 	Target time.Duration
 }
@@ -98,6 +100,8 @@ type declaredFigures struct {
 	// shared are those of exact procedures whose URI a declared pattern matches, too. The pattern gets
 	// the calls while the exact procedure has no callee.
 	shared map[*Figures]bool
+	// covering are those with Declared.Covers.
+	covering map[*Figures]bool
 }
 
 // SetDeclared sets the declared procedures of the realm. Those that remain keep their counts. When
@@ -107,7 +111,7 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 	if before == nil && len(declared) == 0 {
 		return false
 	}
-	now := &declaredFigures{byID: make(map[wamp.ID]*Figures, len(declared)), exact: map[string]*Figures{}}
+	now := &declaredFigures{byID: make(map[wamp.ID]*Figures, len(declared)), exact: map[string]*Figures{}, covering: map[*Figures]bool{}}
 	for _, p := range declared {
 		id := d.ids.ProcedureID(p.Match, p.URI)
 		var f *Figures
@@ -119,6 +123,10 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 		}
 		f.target.Store(int64(p.Target))
 		now.byID[id] = f
+		if p.Covers {
+			now.covering[f] = true
+		}
+		changed = changed || before != nil && before.covering[f] != p.Covers
 		if p.Match == cluster.Exact {
 			now.exact[p.URI] = f
 			continue
@@ -190,6 +198,9 @@ func (cl *Client) figuresOf(uri string) *Figures {
 		return nil
 	}
 	if id := cl.dealer.realm.Serving(uri); id != 0 {
+		if all.byID[id] == nil && all.covering[best] {
+			return best
+		}
 		return all.byID[id] // nil if the procedure that gets the call is not declared
 	}
 	return best

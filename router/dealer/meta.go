@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -25,6 +26,11 @@ type slowMetaProcedures interface {
 	Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool
 }
 
+// cancelableMetaProcedures are slowMetaProcedures whose calls may return a function that gives them up.
+type cancelableMetaProcedures interface {
+	StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool)
+}
+
 func isMeta(uri string) bool { return strings.HasPrefix(uri, "wamp.") }
 
 // callMeta answers a call of a wamp. procedure.
@@ -34,21 +40,49 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		return
 	}
 	cl.session.Via().BeforeWait() // a procedure may take a while
-	cl.callsOpen.Add(1)
 	c := &call{client: cl, request: m.Request}
+	if cl.startMeta(c, m) {
+		return
+	}
+	cl.callsOpen.Add(1)
 	if slow, ok := cl.dealer.meta.(slowMetaProcedures); !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
 		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 	}
 }
 
-func (c *call) answerMeta(result wamp.Payload, err error) {
+// startMeta begins a call that is answered later, and reports false for all others. CANCEL and the end of the session
+// give a switchover up. A request for a lease does not count as an open call: a callee always has one, and a drain
+// or a handover would wait for it for ever.
+func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
+	meta, ok := cl.dealer.meta.(cancelableMetaProcedures)
+	if !ok {
+		return false
+	}
+	if m.URI == handover.LeaseProcedure {
+		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, func(result wamp.Payload, err error) { c.finish(metaAnswer(result, err)) })
+		return started
+	}
+	c.extras = &callExtras{}
+	cl.callsOpen.Add(1)
+	cancel, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerMeta)
+	if !started {
+		cl.callsOpen.Add(-1)
+	} else if cancel != nil {
+		c.extras.setWake(func() { go cancel() })
+		cl.calls.Put(c.request, c)
+	}
+	return started
+}
+
+func (c *call) answerMeta(result wamp.Payload, err error) { c.Answer(metaAnswer(result, err)) }
+
+func metaAnswer(result wamp.Payload, err error) *cluster.Answer {
 	if err != nil {
 		var refusal *cluster.Error
 		if !errors.As(err, &refusal) {
 			refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 		}
-		c.Answer(failure(refusal.URI, refusal.Message))
-		return
+		return failure(refusal.URI, refusal.Message)
 	}
-	c.Answer(&cluster.Answer{Payload: result})
+	return &cluster.Answer{Payload: result}
 }

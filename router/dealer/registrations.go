@@ -18,6 +18,7 @@ import (
 // registration is a procedure that the session has registered or is registering. The cluster may
 // route calls to it shortly before it confirms the registration.
 type registration struct {
+	declaredAs     wamp.ID // see Dealer.declaredID
 	id             wamp.ID // of this replica, held until the registration is removed
 	given          wamp.ID // the id that the client knows; 0 until confirmed
 	uri            string
@@ -128,7 +129,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 			return err
 		}
 		reg = &registration{id: cl.dealer.ids.HoldProcedureID(options.match, uri), uri: uri, match: options.match}
-		cl.applyOptions(id, reg, options)
+		cl.applyOptions(reg, options)
 		cl.registrations[id] = reg
 	}
 	reg.requests++
@@ -136,10 +137,9 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 }
 
 // applyOptions applies the options of the latest REGISTER.
-func (cl *Client) applyOptions(id wamp.ID, r *registration, o *registerOptions) {
+func (cl *Client) applyOptions(r *registration, o *registerOptions) {
 	r.asked = int(min(o.concurrency, math.MaxInt32))
-	r.limit = cl.dealer.concurrencyLimit(id, r.asked)
-	r.measure(cl.dealer, id)
+	cl.applyDeclaration(r)
 	r.answer.Store(o.answer)
 	r.forwardTimeout, r.discloseCaller = o.forwardTimeout, o.discloseCaller
 }
@@ -168,7 +168,7 @@ func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err 
 	} else {
 		reg.confirmed = true
 		cl.giveID(reg)
-		cl.applyOptions(id, reg, options)
+		cl.applyOptions(reg, options)
 		_ = send(cl.session, nil, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
 	}
 	failed := cl.dispatch(reg)

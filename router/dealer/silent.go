@@ -16,10 +16,12 @@ func (cl *Client) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits li
 	defer cl.mu.Unlock()
 	add := func(id wamp.ID) {
 		if reg := cl.registrations[id]; reg != nil && reg.confirmed {
-			limits = limits.Min(declared[id])
+			limits = limits.Min(declared[reg.declaredAs])
 		}
 	}
-	if len(declared) < len(cl.registrations) { // either can be very large
+	figures := cl.dealer.figures.Load()
+	covered := figures != nil && len(figures.covering) > 0
+	if !covered && len(declared) < len(cl.registrations) { // either can be very large
 		for id := range declared {
 			add(id)
 		}
@@ -85,4 +87,23 @@ func (cl *Client) WhenResponsive(f func()) {
 		return
 	}
 	f()
+}
+
+// Probe implements handover.Prober.
+func (cl *Client) Probe(answered func()) bool {
+	conn := cl.session.Liveness()
+	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
+		return false
+	}
+	cl.WhenResponsive(func() { go answered() })
+	return true
+}
+
+// Drop implements handover.Prober.
+func (cl *Client) Drop(why string) {
+	if conn := cl.session.Liveness(); conn != nil {
+		conn.Drop(why)
+		return
+	}
+	go cl.session.Expire(why)
 }

@@ -39,12 +39,27 @@ func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activ
 	return d
 }
 
-// registrationOrURI returns the registration that the first argument names by its id or its URI, and that name.
+// registrationOrURI returns the registration that the first argument names by its id or its URI, and that name. In its
+// place, the argument service may name a service.
 func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
+	service, given, err := a.str(named, "service", false)
+	if err != nil {
+		return 0, "", err
+	}
+	if given {
+		id, err := m.findService(a, service)
+		return id, "in a service " + service + " with invoke single, first or last", err
+	}
 	if _, isURI, _ := a.str(0, "registration", false); !isURI {
 		id, err := a.id(0, "registration", true)
 		return m.findRegistration(a, id), strconv.FormatUint(uint64(id), 10), err
 	}
+	match, uri, err := a.procedureName()
+	return m.procedureID(a.caller.Realm, match, uri), uri, err
+}
+
+// procedureName returns the URI in the first argument, and the argument match.
+func (a *arguments) procedureName() (cluster.Match, string, error) {
 	name, _, err := a.str(named, "match", false)
 	if err != nil {
 		return 0, "", err
@@ -54,7 +69,7 @@ func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 		return 0, "", a.invalid("match", "must be exact, prefix or wildcard")
 	}
 	uri, err := a.uri("registration", match)
-	return m.procedureID(a.caller.Realm, match, uri), uri, err
+	return match, uri, err
 }
 
 // activation returns the procedure in the first argument and its active callee.
@@ -78,38 +93,46 @@ func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control
 
 func (m *Meta) getActive(a *arguments) (result, error) {
 	p, active, err := m.activation(a)
-	return single(activeDetails(m.registrationID(a.caller.ID, &p), p.URI, p.Match, &active)), err
+	details := activeDetails(m.registrationID(a.caller.ID, &p), p.URI, p.Match, &active)
+	return single(m.withService(details, p.Match, p.URI)), err
 }
 
 // Start begins a call of a procedure that waits for other calls to end, and reports false for all others. The
 // caller's connection must be read meanwhile, since these calls may be its own. done is called once.
 func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool {
-	realm, ok := m.realm.(failoverRealm)
-	if !ok || procedure != switchover {
-		return false
-	}
-	m.realm.Refresh(caller.Context())
-	request, err := m.parseSwitchover(newArguments(caller, procedure, p))
+	_, started := m.StartCancelable(caller, procedure, p, done)
+	return started
+}
+
+// startSwitchover begins a call of wamp.registration.switchover. It returns a function that cancels it, or nil.
+func (m *Meta) startSwitchover(realm failoverRealm, a *arguments, done func(wamp.Payload, error)) (cancel func()) {
+	m.realm.Refresh(a.caller.Context())
+	request, err := m.parseSwitchover(a)
 	if err != nil {
 		done(wamp.Payload{}, err)
-		return true
+		return nil
 	}
-	realm.Switchover(request, func(s control.Switched) {
+	format := a.caller.Format()
+	answer := func(s control.Switched) {
 		if s.Error != nil {
 			done(wamp.Payload{}, s.Error)
 			return
 		}
-		done(wamp.NewPayload(caller.Format(), []any{map[string]any{
+		done(wamp.NewPayload(format, []any{map[string]any{
 			"from": calleeDetails(s.From), "to": calleeDetails(s.To), "term": s.Term, "procedures": append([]string{}, s.Procedures...),
 		}}, nil))
-	})
-	return true
+	}
+	if cancelable, ok := realm.(serviceRealm); ok {
+		return cancelable.StartSwitchover(request, answer)
+	}
+	realm.Switchover(request, answer)
+	return nil
 }
 
 func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
 	for name := range a.dict.All() { // a mistyped "to" would choose some standby
-		if !slices.Contains([]string{"registration", "registration_id", "match", "to", "timeout", "force"}, name) {
-			return s, a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use match, to, timeout or force")
+		if !slices.Contains([]string{"registration", "registration_id", "match", "service", "to", "timeout", "force"}, name) {
+			return s, a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use match, service, to, timeout or force")
 		}
 	}
 	p, _, err := m.activation(a)

@@ -30,11 +30,14 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 		m.broker.Testament(e.Testament)
 		return
 	}
+	if e.Elected && m.publishElection(e) {
+		return
+	}
 	topic := topics[e.Kind]
 	if topic == "" || ofMeta(e) || !m.broker.HasSubscribers(topic) {
 		return
 	}
-	args := eventArguments(e)
+	args := m.eventArguments(e)
 	if e.Kind == cluster.SessionLeft && m.crossbar() {
 		args = args[:1]
 	}
@@ -55,7 +58,7 @@ func ofMeta(e *cluster.MetaEvent) bool {
 }
 
 // eventArguments returns the arguments of a meta event.
-func eventArguments(e *cluster.MetaEvent) []any {
+func (m *Meta) eventArguments(e *cluster.MetaEvent) []any {
 	switch e.Kind {
 	case cluster.SessionJoined:
 		return []any{details(e.Info)}
@@ -64,7 +67,7 @@ func eventArguments(e *cluster.MetaEvent) []any {
 	case cluster.RegistrationCreated:
 		return []any{uint64(e.Session), registrationDetails(e.ID, e.Created, e.URI, e.Match, e.Invoke)}
 	case control.RegistrationActive:
-		return []any{uint64(e.Session), uint64(e.ID), activeDetails(e.ID, e.URI, e.Match, e.Active)}
+		return []any{uint64(e.Session), uint64(e.ID), m.withService(activeDetails(e.ID, e.URI, e.Match, e.Active), e.Match, e.URI)}
 	case cluster.SubscriptionCreated:
 		return []any{uint64(e.Session), subscriptionDetails(e.ID, e.Created, e.URI, e.Match)}
 	}

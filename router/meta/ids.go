@@ -114,7 +114,7 @@ func (m *Meta) publishWithGivenIDs(topic string, e *cluster.MetaEvent) (served [
 			own.ID = m.registrationID(receiver, &cluster.ProcedureInfo{Registration: m.procedureID(e.Realm, e.Match, e.URI), PublicID: e.ID})
 		}
 		if own.ID != e.ID {
-			m.broker.PublishLocalTo(receiver, topic, wamp.MustPayload(wamp.MessagePack, eventArguments(&own), nil))
+			m.broker.PublishLocalTo(receiver, topic, wamp.MustPayload(wamp.MessagePack, m.eventArguments(&own), nil))
 			served = append(served, receiver)
 		}
 	}

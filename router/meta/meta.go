@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -108,6 +109,8 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.registration.remove_callee": (*Meta).removeCallee,
 	"wamp.registration.get_active":    (*Meta).getActive,
 
+	handover.ReleaseProcedure: (*Meta).releaseLease,
+
 	"wamp.subscription.list":              (*Meta).subscriptionList,
 	"wamp.subscription.lookup":            (*Meta).subscriptionLookup,
 	"wamp.subscription.match":             (*Meta).subscriptionMatch,
@@ -125,7 +128,7 @@ func (m *Meta) Call(caller *session.Session, procedure string, _ wamp.Dict, p wa
 	if f == nil {
 		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrNoSuchProcedure, Message: fmt.Sprintf("the router has no procedure %q", procedure)}
 	}
-	if procedure != addTestament && procedure != flushTestaments { // these are about the caller alone
+	if procedure != addTestament && procedure != flushTestaments && procedure != handover.ReleaseProcedure { // these are about the caller alone
 		m.realm.Refresh(caller.Context())
 	}
 	r, err := f(m, newArguments(caller, procedure, p))

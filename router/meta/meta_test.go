@@ -56,7 +56,7 @@ func TestEveryChangeIsTold(t *testing.T) {
 		if want == 0 {
 			want = 2
 		}
-		if args := eventArguments(e); topics[kind] == "" || len(args) != want {
+		if args := New(Config{}).eventArguments(e); topics[kind] == "" || len(args) != want {
 			t.Errorf("kind %d: %q %v", kind, topics[kind], args)
 		}
 	}

@@ -19,6 +19,9 @@ func Info(s *session.Session) *cluster.SessionInfo {
 	if s.Identity.Instance != "" {
 		details["instance"] = s.Identity.Instance
 	}
+	if s.Identity.PodNamespace != "" {
+		details["pod_namespace"] = s.Identity.PodNamespace
+	}
 	if s.Crossbar() {
 		details["realm"], details["authextra"] = s.Realm, crossbarExtra(s)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -96,7 +97,7 @@ func (s *Session) question(m *wamp.Message) *access.Question {
 		name, _ := m.Dict.Str("match")
 		r.Match, err = wamp.ParseMatch(name)
 	}
-	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil {
+	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && handover.IsLeaseProcedure(m.URI) {
 		return nil
 	}
 	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {

@@ -26,12 +26,16 @@ type pendingAsk struct {
 	sentTo    *registry.Member // the owner that has it; nil if it must be sent
 	queued    bool             // it is in unsentAsks
 	closed    bool             // the session is closed, so a grant must be declined
+	refusal   *registry.Error  // why it has failed, for its followers
 }
 
 // Register asks the owner of the procedure's slot for a place in the callee list. done is called
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := m.Table.IDOf(k.Procedure())
+	if m.registerInSingleService(k, invoke, flags, c, done) {
+		return
+	}
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
 		return
 	}
@@ -116,6 +120,7 @@ func (m *Machine) UnregisterAll(session wamp.ID) (more bool) {
 }
 
 func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bool) {
+	m.resign(session, away)
 	keys, more := m.ownKeys(session, all)
 	for _, k := range keys {
 		m.endOwn(k, away)
@@ -191,6 +196,9 @@ func (m *Machine) sendAsk(a *pendingAsk) bool {
 		m.endAsk(a)
 		return true
 	}
+	if m.awaitsGhost(a) {
+		return false
+	}
 	owner := a.slot.Owner.Load()
 	msg := &ask{Ask: a.number, Key: a.key, Invoke: a.invoke}
 	switch p := m.ownerPeer(owner); {
@@ -233,7 +241,8 @@ func (m *Machine) queueAsks(which func(*pendingAsk) bool) {
 }
 
 // failAsk answers an ask with an error, unless its session is closed.
-func (m *Machine) failAsk(a *pendingAsk, err error) {
+func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
+	a.refusal = err
 	if !a.closed {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { a.done(0, err) })
 	}
@@ -293,7 +302,9 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	if from == m.Self {
 		m.settleGrant(m.Self.ID, a.key)
 	}
-	m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
+	if !a.key.Procedure().IsService() { // a candidacy is confirmed with the registrations that follow it
+		m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
+	}
 	m.startFollowers(a)
 }
 

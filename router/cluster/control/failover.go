@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -12,10 +13,17 @@ import (
 
 // Failover is level-triggered. When a callee list, the members or the time have changed, a replica derives the
 // standing of each of its own callees from the list, and writes it into the callee's record. See places.go for
-// names and returns, tenure.go for who is active, and votes.go for how that is confirmed.
+// names and returns, tenure.go for who is active, and votes.go for how that is confirmed. services.go
+// lets the procedures of a service share one election, planned.go has the conditions of a planned change, and
+// leases.go the lease of the active callee.
 
 // protocolFailover is the first version of the link protocol with standings, votes and switchovers.
 const protocolFailover = 5
+
+// protocolServices is the first version with services, leases, probes of callees and drained instances.
+const protocolServices = 6
+
+func (p *Peer) supportsServices() bool { return p.Protocol.Load() >= protocolServices }
 
 func (p *Peer) supportsFailover() bool { return p.Protocol.Load() >= protocolFailover }
 
@@ -31,19 +39,40 @@ type failoverState struct {
 	switchovers        []*switchover         // of callees here
 	requests           []*switchoverRequest  // made here
 	failbacks          map[wamp.ID]*failback // by session
+	// finishing has the procedures of each session here whose records are in phase Finishing.
+	finishing map[wamp.ID]map[wamp.ID]struct{}
+	// candidacies has the services in whose lists a session here has a record.
+	candidacies map[wamp.ID][]registry.ProcedureKey
+	// endings has the sessions here that are about to end.
+	endings map[wamp.ID]ending
+	// closing has the sessions here that have closed, and whose records are still being removed.
+	closing map[wamp.ID]struct{}
+	leases  leaseTable
+	probes  probeState
+	// derivations counts the calls of reconcileCallee, each of which may read a whole callee list.
+	derivations int
 }
 
 func newFailoverState() failoverState {
 	return failoverState{
 		failbacks: map[wamp.ID]*failback{},
 		watches:   map[wamp.ID]*watch{}, dirty: map[wamp.ID]struct{}{}, timed: map[wamp.ID]struct{}{},
+
+		finishing:   map[wamp.ID]map[wamp.ID]struct{}{},
+		candidacies: map[wamp.ID][]registry.ProcedureKey{},
+		endings:     map[wamp.ID]ending{},
+		closing:     map[wamp.ID]struct{}{},
+		leases:      leaseTable{byElection: map[registry.ProcedureKey]*lease{}},
+		probes:      newProbeState(),
 	}
 }
 
 // memberSummary changes whenever something about the members does that standings depend on.
 type memberSummary struct {
-	hash   uint64
-	mixed  bool // the release of a member has no failover
+	hash  uint64
+	mixed bool // the release of a member has no failover
+	// older reports that the release of a member has no services and leases.
+	older  bool
 	cutOff bool // this replica is alone or without a majority
 }
 
@@ -53,6 +82,13 @@ type watch struct {
 	publicID wamp.ID // the last one that the procedure had
 	key      registry.ProcedureKey
 	seats    map[uint64]*seat // by stamp
+	// allDue makes all callees here due at the next reconciliation, renamed those with one of these instance names.
+	allDue  bool
+	renamed map[string]struct{}
+	// resumeAt is the stamp of the first standby that the last reconciliation had to leave for later.
+	resumeAt uint64
+	// largestTerm is the largest term in which a callee is known to have been active.
+	largestTerm uint64
 	observed
 }
 
@@ -69,6 +105,17 @@ type seat struct {
 	cutOffAt         time.Time // when the replica was last cut off
 	stepsBack        bool      // it has unregistered and registered again while it was the holder
 	switchover       *switchover
+	// due reports that the standing must be derived at the next reconciliation. wakeAt is when it must be at the
+	// latest, or zero. Other standbys are skipped, so that a change costs the same however many there are.
+	due    bool
+	wakeAt time.Time
+	// predates reports that the callee registered before the procedure had failover, and that no holder has been
+	// elected since. It has no rank meanwhile, so that the callee that was active stays active.
+	predates bool
+	// announced is the last term whose event was published to the sessions here.
+	announced uint64
+	readiness
+	leaseSeat
 	ballot
 }
 
@@ -106,16 +153,58 @@ func (m *Machine) declaresActive(key registry.ProcedureKey) bool {
 }
 
 func (m *Machine) touchAll() {
-	for id := range m.failover.watches {
+	for id, w := range m.failover.watches {
+		w.allDue = true
 		m.failover.dirty[id] = struct{}{}
 	}
 }
 
-// again reconciles a callee's procedure at the next tick.
-func (m *Machine) again(c *callee) { m.failover.timed[c.p.ID] = struct{}{} }
+// again derives the standing of a callee again, at the next tick at the latest.
+func (m *Machine) again(c *callee) {
+	c.due = true
+	m.failover.timed[c.p.ID] = struct{}{}
+}
+
+// againAt derives the standing of a callee again at a time.
+func (m *Machine) againAt(c *callee, at time.Time) {
+	if c.wakeAt.IsZero() || at.Before(c.wakeAt) {
+		c.wakeAt = at
+	}
+	m.failover.timed[c.p.ID] = struct{}{}
+}
+
+// wake returns a callee here, and derives its standing in this step.
+func (m *Machine) wake(p *registry.Procedure, e *registry.Entry) *callee {
+	c := m.callee(m.touch(p, &registry.Record{Invoke: registry.First}), p, e)
+	c.due = true
+	return c
+}
+
+// noteChange notes that the record of a callee is added, changed or removed. w may be nil.
+func (w *watch) noteChange(e *registry.Entry) {
+	if w == nil {
+		return
+	}
+	s := e.Standing()
+	if own := w.seats[e.Stamp]; own != nil && e.Handle != nil {
+		own.due = true
+	}
+	if s.Phase.Holds() || s.Phase == standing.Released {
+		w.largestTerm = max(w.largestTerm, s.Term)
+	}
+	if s.Instance == "" || len(w.seats) == 0 {
+		return
+	}
+	if w.renamed == nil {
+		w.renamed = map[string]struct{}{}
+	}
+	w.renamed[s.Instance] = struct{}{}
+}
 
 func (m *Machine) tickFailover() {
 	m.tickFailbacks()
+	m.expireLeases()
+	m.expireProofs()
 	maps.Copy(m.failover.dirty, m.failover.timed)
 	clear(m.failover.timed)
 }
@@ -133,6 +222,7 @@ func (m *Machine) summarizeMembers() memberSummary {
 		}
 		s.hash += registry.Score(p.Hash+state, 0)
 		s.mixed = s.mixed || p.Live() && !p.supportsFailover()
+		s.older = s.older || p.Live() && !p.supportsServices()
 		s.cutOff = s.cutOff && !p.Up.Load()
 	}
 	s.cutOff = s.cutOff || !m.Table.HasLease(m.Now)
@@ -146,9 +236,15 @@ const maxRounds = 8
 func (m *Machine) reconcileFailover() {
 	f := &m.failover
 	if members := m.summarizeMembers(); members != f.members {
+		before := f.members
 		f.members = members
 		m.touchAll()
+		if before.older != members.older {
+			m.touchServices()
+			m.reportServices()
+		}
 	}
+	m.advanceSwitchovers()
 	for round := 0; len(f.dirty) > 0 && round < maxRounds; round++ {
 		ids := slices.Sorted(maps.Keys(f.dirty))
 		f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
@@ -168,10 +264,9 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 	if p, ok := m.Table.Procedures.Get(w.id); ok {
 		v = p.Callees()
 		w.publicID = p.PublicID()
-		declared := m.declaredFailover(p.Key) != nil
-		for i := range v.Entries {
-			if e := &v.Entries[i]; e.Handle != nil && (declared || v.Held || w.seats[e.Stamp] != nil) {
-				m.reconcileCallee(m.callee(w, p, p.Callees().FindLocal(e.Stamp)), working)
+		for _, stamp := range m.dueCallees(w, v) {
+			if e := p.Callees().FindLocal(stamp); e != nil {
+				m.reconcileCallee(m.callee(w, p, e), working)
 			}
 		}
 	}
@@ -184,10 +279,62 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 	}
 	// Most procedures have only ever had one callee. Their state follows from the list.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
-	if plain && !v.Guarded && !m.declaresActive(w.key) {
+	_, waits := m.failover.timed[w.id]
+	if plain && !v.Guarded && !m.declaresActive(w.key) || !waits && m.restsInService(w.key, v) {
 		delete(m.failover.watches, w.id)
 		m.Table.Release(w.id)
 	}
+}
+
+// maxStandbysPerRound bounds how many standbys of a procedure one reconciliation derives. The next one continues.
+const maxStandbysPerRound = 32
+
+// dueCallees returns the stamps of the callees here whose standing may change. It reads the list once.
+func (m *Machine) dueCallees(w *watch, v *registry.CalleeList) (stamps []uint64) {
+	d := m.Table.Declaration(w.key)
+	declared := m.declaredFailover(w.key) != nil || d != nil && d.Traffic != nil && !v.Open()
+	var next *registry.Entry
+	if v.Held && v.Holder() == nil {
+		next = v.Next()
+	}
+	standbys := 0
+	postponed := false
+	start := max(0, slices.IndexFunc(v.Entries, func(e registry.Entry) bool { return e.Stamp >= w.resumeAt }))
+	w.resumeAt = 0
+	for i := range v.Entries {
+		e := &v.Entries[(start+i)%len(v.Entries)]
+		if e.Handle == nil {
+			continue
+		}
+		s := w.seats[e.Stamp]
+		switch {
+		case s == nil && !declared && !v.Held:
+		case e == next || e.Standing().Phase != standing.Standby:
+			stamps = append(stamps, e.Stamp)
+		case s != nil && !w.isDue(s, m.Now):
+			postponed = postponed || !s.wakeAt.IsZero()
+		case standbys < maxStandbysPerRound:
+			standbys++
+			stamps = append(stamps, e.Stamp)
+		default:
+			if s != nil {
+				s.due = true
+			}
+			w.resumeAt = cmp.Or(w.resumeAt, e.Stamp)
+			postponed = true
+		}
+	}
+	if postponed {
+		m.failover.timed[w.id] = struct{}{}
+	}
+	w.allDue = false
+	w.renamed = nil
+	return stamps
+}
+
+func (w *watch) isDue(s *seat, now time.Time) bool {
+	_, renamed := w.renamed[s.instance]
+	return s.due || w.allDue || renamed || !s.wakeAt.IsZero() && !now.Before(s.wakeAt)
 }
 
 // declaredFailover returns the failover that applies to a procedure, or nil.
@@ -201,7 +348,7 @@ func (m *Machine) declaredFailover(key registry.ProcedureKey) *registry.Failover
 func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *callee {
 	s := w.seats[e.Stamp]
 	if s == nil {
-		s = &seat{}
+		s = &seat{predates: !e.Standing().Declared}
 		s.instance, s.authID, s.identity = m.Table.InstanceOf(e.Session)
 		s.principal = m.Table.PrincipalOf(e.Session)
 		if w.seats == nil {
@@ -213,23 +360,33 @@ func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *ca
 }
 
 func (m *Machine) reconcileCallee(c *callee, working workCache) {
+	m.failover.derivations++
+	c.due = false
+	c.wakeAt = time.Time{}
+	if c.p.Key.IsService() && !m.maintainCandidacy(c) {
+		return
+	}
+	m.deriveService(c)
 	m.derivePlace(c)
+	_, follows := c.list.Follows()
 	switch {
 	case c.next != *c.entry.Standing(): // the tenure depends on the list with this change
+	case follows, m.yieldToService(c, working):
 	case c.list.Held && !m.failover.members.mixed:
 		m.deriveTenure(c, working)
 	default:
 		c.next.Tenure = standing.Tenure{}
 	}
-	if c.next.Left {
-		if c.next.Phase == standing.Standby && !m.keepsPlace(c) {
-			m.RemoveOwn(c.p.Record(c.entry).Key)
-			return
-		}
+	if c.next.Left && c.next.Phase == standing.Standby && !m.keepsPlace(c) {
+		m.RemoveOwn(c.p.Record(c.entry).Key)
+		return
+	}
+	if c.next.Left && c.next.Phase != standing.Standby {
 		m.again(c)
 	}
-	c.stepsBack = c.stepsBack && c.next.Phase == standing.Finishing
+	c.stepsBack = c.stepsBack && c.next.Phase.Holds()
 	m.store(c)
+	m.serveLease(c)
 }
 
 // store writes the derived standing into the callee's record.
@@ -247,6 +404,25 @@ func (m *Machine) setStanding(p *registry.Procedure, e *registry.Entry, s standi
 		m.updateRecord(m.Self, &r)
 		m.Own.insert(r)
 	}
+}
+
+// noteOwnChange keeps the state that depends on the records here up to date. old is nil for a new record, and next
+// for one that is removed. It is called before the list changes.
+func (m *Machine) noteOwnChange(p *registry.Procedure, old, next *registry.Entry) {
+	f := &m.failover
+	session := cmp.Or(next, old).Session
+	if next != nil && next.Standing().Phase == standing.Finishing {
+		if f.finishing[session] == nil {
+			f.finishing[session] = map[wamp.ID]struct{}{}
+		}
+		f.finishing[session][p.ID] = struct{}{}
+	} else if of := f.finishing[session]; of != nil {
+		delete(of, p.ID)
+		if len(of) == 0 {
+			delete(f.finishing, session)
+		}
+	}
+	m.noteServiceChange(p, old, next)
 }
 
 // ownCallees yields the registrations of a session here, in the order of their ids.
@@ -270,10 +446,14 @@ func entryOf(p *registry.Procedure, who *registry.Member, session wamp.ID) *regi
 
 // SetUnreachable marks all registrations of a session here as unreachable, or removes the mark.
 func (m *Machine) SetUnreachable(session wamp.ID, unreachable bool) {
+	m.markUnreachable(session, unreachable)
+	m.EndStep()
+}
+
+func (m *Machine) markUnreachable(session wamp.ID, unreachable bool) {
 	for p, e := range m.ownCallees(session) {
 		s := *e.Standing()
-		s.Unreachable = unreachable
+		s.Unreachable = unreachable && s.Service == "" // in a service, the candidacy has the mark
 		m.setStanding(p, e, s)
 	}
-	m.EndStep()
 }

@@ -27,8 +27,15 @@ func (m *Machine) finishWithin(p *registry.Procedure) time.Duration {
 // work returns what a callee here has to finish. A call that has ended for its caller may still run, so it
 // counts for another finishWithin.
 func (m *Machine) work(p *registry.Procedure, e *registry.Entry) handover.Work {
+	ended := m.Now.Add(-m.finishWithin(p))
+	if c, ok := e.Handle.(handover.ServiceCallee); ok && p.Key.IsService() {
+		return c.UnfinishedOf(func(match wamp.Match, uri string) bool {
+			d := m.Table.Declaration(registry.ProcedureKey{Realm: p.Key.Realm, Match: match, URI: uri})
+			return d != nil && d.Service == p.Key.ServiceID()
+		}, ended)
+	}
 	if c, ok := e.Handle.(handover.Callee); ok {
-		return c.Unfinished(p.ID, m.Now.Add(-m.finishWithin(p)))
+		return c.Unfinished(p.ID, ended)
 	}
 	return handover.Work{}
 }
@@ -47,10 +54,11 @@ func (m *Machine) workOfSession(session wamp.ID, cache workCache) sessionWork {
 	if known {
 		return all
 	}
-	for p, e := range m.ownCallees(session) {
-		if s := e.Standing(); s.Phase == standing.Finishing {
+	for id := range m.failover.finishing[session] {
+		if p, ok := m.Table.Procedures.Get(id); ok {
+			e := entryOf(p, m.Self, session)
 			all.Add(m.work(p, e))
-			all.callbacks = all.callbacks || s.Callbacks
+			all.callbacks = all.callbacks || e.Standing().Callbacks
 		}
 	}
 	cache[session] = all
@@ -73,10 +81,12 @@ func (m *Machine) needsCallbacks(c *callee, working workCache) bool {
 // tickFailbacks give up changes that take too long.
 func (m *Machine) finished(c *callee, cause standing.Cause, working workCache) bool {
 	session := c.entry.Session
+	if c.next.Left && !m.sessionOpen(session) {
+		return true
+	}
 	all := m.workOfSession(session, working)
-	_, open := m.Table.Sessions.Get(session)
 	switch {
-	case all.Done() && !all.callbacks && m.work(c.p, c.entry).Done(), c.next.Left && !open:
+	case all.Done() && !all.callbacks && m.work(c.p, c.entry).Done():
 		return true
 	case !c.list.Exclusive && (c.next.Unreachable || cause == standing.Ejected): // its calls may never end
 		return true

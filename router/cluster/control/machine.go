@@ -109,6 +109,9 @@ type Machine struct {
 	// MaxStepSize is the largest number of messages and records that one step handles. MaxScan is
 	// the largest number of procedures that a step looks through.
 	MaxStepSize, MaxScan int
+	// Resume runs a further step of the machine. Callbacks use it to report what callees have done. If it is nil,
+	// callees are not probed, and calls do not wait for the event that announces a term.
+	Resume func(step func(*Machine))
 }
 
 // Output contains the actions that result from a step. The messages must be sent in order, and
@@ -303,6 +306,16 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.onSwitchoverAsk(p, msg)
 	case *switchoverAnswer:
 		m.onSwitchoverAnswer(msg)
+	case *switchoverCancel:
+		m.cancelSwitchover(p, msg.Number)
+	case *calleeProbe:
+		m.onCalleeProbe(p, msg)
+	case *calleeAlive:
+		m.onCalleeAlive(msg.Session)
+	case *electionNews:
+		m.onElectionNews(p, msg)
+	case *leaseAck:
+		m.onLeaseAck(p, msg)
 	case *deposed:
 		m.onDeposed(msg)
 	case *KeptEventsRequest:
@@ -318,14 +331,22 @@ func (m *Machine) SetDeclared(declared map[registry.ProcedureKey]registry.Declar
 	}
 	previous := m.Table.SetDeclared(next)
 	m.touchAll()
+	hasServices := false
 	for _, keys := range []map[registry.ProcedureKey]*registry.Declaration{previous, next} {
 		for k := range keys {
+			if k.IsService() {
+				hasServices = true
+				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
+			}
 			if p, ok := m.Table.Find(k); ok {
 				m.touch(p, &registry.Record{})
 				m.Table.UpdateCallees(p, nil, nil)
 				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
 			}
 		}
+	}
+	if hasServices {
+		m.touchServices()
 	}
 	m.EndStep()
 }

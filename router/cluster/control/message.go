@@ -44,6 +44,11 @@ const (
 	kindVote
 	kindSwitchoverAsk
 	kindSwitchoverAnswer
+	kindSwitchoverCancel
+	kindCalleeProbe
+	kindCalleeAlive
+	kindElectionNews
+	kindLeaseAck
 )
 
 // Greet is the first message on new links. Have is the version of the receiver's list that the
@@ -340,6 +345,16 @@ func Parse(b []byte) (Message, error) {
 		m = &switchoverAsk{}
 	case kindSwitchoverAnswer:
 		m = &switchoverAnswer{}
+	case kindSwitchoverCancel:
+		m = &switchoverCancel{}
+	case kindCalleeProbe:
+		m = &calleeProbe{}
+	case kindCalleeAlive:
+		m = &calleeAlive{}
+	case kindElectionNews:
+		m = &electionNews{}
+	case kindLeaseAck:
+		m = &leaseAck{}
 	default:
 		return nil, fmt.Errorf("control message of kind %d is not known", b[0])
 	}

@@ -47,6 +47,11 @@ type MetaEvent struct {
 	Testament []byte
 	// Active is set for RegistrationActive.
 	Active *Activation
+	// Elected reports, for RegistrationActive, that the event is the result of an election: that of a service, whose
+	// key URI then has, or that of a procedure outside of a service.
+	Elected bool
+	// Announcement is not nil if calls wait for the event.
+	Announcement *Announcement
 }
 
 // emit reports a change to the router. While a member is joining it learns the existing state,
@@ -58,6 +63,9 @@ func (m *Machine) emit(e MetaEvent) {
 }
 
 func (m *Machine) emitProcedure(kind MetaKind, p *registry.Procedure, e *registry.Record) {
+	if p.Key.IsService() {
+		return
+	}
 	m.emit(MetaEvent{
 		Kind: kind, Realm: p.Key.Realm, Session: e.Key.Session, URI: p.Key.URI, Match: p.Key.Match,
 		ID: p.PublicID(), Created: registry.StampTime(e.Stamp), Invoke: e.Invoke,

@@ -112,7 +112,7 @@ func (g *grant) publicID() wamp.ID {
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
 	m.Table.UpdateCallees(p, add, drop)
-	if before == 0 || before == p.PublicID() {
+	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return
 	}
 	m.emit(MetaEvent{Kind: RegistrationDeleted, Realm: p.Key.Realm, Session: e.Key.Session, URI: p.Key.URI, Match: p.Key.Match, ID: before})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -38,6 +39,10 @@ type observed struct {
 	newest     uint64 // the latest place so far
 	changes    []ActiveChange
 	counts     map[string]uint64 // by cause
+	// lastPreferred is the identity of last if failover.prefer names it, else 0. lastSince is when it became active.
+	lastPreferred uint64
+	lastSince     time.Time
+	failures      map[uint64]int // in a row, by identity; see failbackWait
 }
 
 func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
@@ -47,6 +52,9 @@ func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
 	}
 	if e != nil {
 		o.current = Activation{CalleeName: t.NameOf(e), Stamp: e.Stamp, Cause: string(standing.Registered)}
+		if _, follows := v.Follows(); follows {
+			o.current.Term = v.Tenure(e).Term
+		}
 		o.last, o.lastPlace, o.newest = o.current, e.Place(), e.Place()
 	}
 }
@@ -99,7 +107,11 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
 	if e != nil {
-		now = Activation{Stamp: e.Stamp, Term: e.Standing().Term, Cause: string(e.Standing().Cause)}
+		now = Activation{Stamp: e.Stamp, Term: v.Tenure(e).Term, Cause: string(v.Tenure(e).Cause)}
+	}
+	if _, follows := v.Follows(); follows {
+		m.observeFollower(w, e, now)
+		return true
 	}
 	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure needs no holder any more
 		w.current.Term = now.Term
@@ -113,13 +125,14 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		case e != nil:
 			now.CalleeName = m.Table.NameOf(e)
 			m.recordChange(w, now, e.Place())
+			w.lastSince = m.Now
 		case w.lastLeft == standing.RouterLost && (m.failover.members.cutOff || w.lastCutOff):
 			w.lastCutOff = true
 		case len(v.Entries) == 0:
 			m.recordChange(w, now, 0)
 		}
-		if announced := now; now.Stamp != 0 || w.current.Stamp != 0 {
-			m.emit(MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.publicID, Active: &announced})
+		if now.Stamp != 0 || w.current.Stamp != 0 {
+			m.announce(w, e, now)
 		}
 		w.current = now
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
@@ -127,7 +140,68 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	for i := range v.Entries {
 		w.newest = max(w.newest, v.Entries[i].Place())
 	}
+	if e != nil && e.Standing().Rank > 0 {
+		w.lastPreferred = e.Standing().Identity
+	}
 	return true
+}
+
+// observeFollower reports that the active instance of a service has registered or unregistered a procedure. Changes
+// of the active instance are reported once, for the service.
+func (m *Machine) observeFollower(w *watch, e *registry.Entry, now Activation) {
+	if now.Stamp == w.current.Stamp && now.Term == w.current.Term {
+		return
+	}
+	if e != nil {
+		now.CalleeName = m.Table.NameOf(e)
+		w.last = now
+		w.lastPlace = e.Place()
+	}
+	w.current = now
+	m.emit(activeEvent(w, now))
+}
+
+func activeEvent(w *watch, now Activation) MetaEvent {
+	return MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.publicID, Active: &now}
+}
+
+// announce reports the active callee e, which may be nil. A holder here gets no calls until the event has been
+// published, so that it has its term before its first INVOCATION.
+func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
+	event := activeEvent(w, now)
+	event.Elected = w.key.IsService() || m.declaredFailover(w.key) != nil || now.Term != 0
+	if e != nil && e.Handle != nil && now.Term != 0 && m.Resume != nil {
+		key := w.key
+		event.Announcement = &Announcement{func() {
+			m.Resume(func(m *Machine) { m.noteAnnounced(key, now) })
+		}}
+	}
+	m.emit(event)
+}
+
+// Announcement is the part of a MetaEvent that calls wait for.
+type Announcement struct{ published func() }
+
+// Published must be called, without the lock of the machine, when the event has been written to its subscribers.
+func (a *Announcement) Published() { a.published() }
+
+func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
+	defer m.EndStep()
+	p, ok := m.Table.Find(key)
+	if !ok {
+		return
+	}
+	if e := p.Callees().FindLocal(active.Stamp); e != nil {
+		m.wake(p, e).announced = active.Term
+		r := p.Record(e)
+		m.updateRecord(m.Self, &r)
+	}
+}
+
+// awaitsAnnouncement reports whether a callee here holds a term that has not been published yet.
+func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
+	term := e.Standing().Term
+	return m.Resume != nil && m.State != Joining && term != 0 && announced != term
 }
 
 // recordChange counts a change, unless the same instance is active again.
@@ -144,12 +218,23 @@ func (m *Machine) recordChange(w *watch, now Activation, place uint64) {
 		}
 		w.changes = append(w.changes[max(0, len(w.changes)+1-maxActiveChanges):], change)
 		w.counts[change.To.Cause]++
+		w.noteFailure(standing.Cause(change.To.Cause), m.Now)
 	}
+	w.lastPreferred = 0
 	w.last, w.lastPlace, w.lastLeft, w.lastCutOff = now, place, "", false
 }
 
 // Activation returns the active callee of a procedure.
 func (m *Machine) Activation(p *registry.Procedure) Activation {
+	if service := m.electionOf(p); service != p {
+		active := m.Activation(service)
+		e := p.Callees().Find(func(e *registry.Entry) bool { return e.Session == active.Session })
+		if e == nil {
+			return Activation{Cause: active.Cause}
+		}
+		active.Stamp = e.Stamp
+		return active
+	}
 	if w := m.failover.watches[p.ID]; w != nil {
 		return w.current
 	}
@@ -161,7 +246,7 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 // Describe is p.Info with the callee that was last reported as active, for as long as that is listed.
 func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 	info, w := p.Info(), m.failover.watches[p.ID]
-	if w != nil && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
+	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
 		info.Active, info.Term = w.last.Stamp, w.current.Term
 	}
 	return info

@@ -139,6 +139,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	if ended := m.failover.endedTerm; ended != 0 && p.supportsFailover() {
 		m.Send(p, &vote{Ended: ended})
 	}
+	m.sendElectionNews(p)
 	for _, q := range m.Peers {
 		if q != p {
 			m.Send(q, &linkChange{Member: p.ID})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -14,12 +15,24 @@ import (
 // derivePlace derives the part of a standing that follows from the declaration and the callee's name.
 func (m *Machine) derivePlace(c *callee) {
 	s, d := &c.next, c.declared
+	m.deriveDrained(c)
 	if d == nil {
-		*s = standing.Standing{Unreachable: s.Unreachable, Left: s.Left, Tenure: s.Tenure}
+		c.predates = true
+		*s = standing.Standing{
+			Declared: m.outlastsDeclaration(c), Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
+		}
 		return
 	}
 	s.Declared, s.Exclusive = true, d.Exclusive
 	if s.Left {
+		return
+	}
+	if s.Service != "" { // the candidacy has rank and place
+		s.Instance = c.instance
+		s.Identity = c.identity
+		s.Principal = c.principal
+		s.Returns = s.Identity != 0 && d.ReturnWithin > 0
+		s.Returning = false
 		return
 	}
 	if c.identity != 0 {
@@ -27,6 +40,12 @@ func (m *Machine) derivePlace(c *callee) {
 		m.inheritPlace(c)
 	}
 	s.Returns = s.Identity != 0 && d.ReturnWithin > 0
+	if c.predates && s.Rank > 0 && c.list.Holder() == nil {
+		s.Rank = 0
+		m.again(c)
+	} else {
+		c.predates = false
+	}
 	if handicap, _ := c.entry.Handicap(); handicap > 0 || s.Rank == 0 {
 		c.healthySince, s.Settled = time.Time{}, false
 		return
@@ -34,9 +53,39 @@ func (m *Machine) derivePlace(c *callee) {
 	if c.healthySince.IsZero() {
 		c.healthySince = m.healthySince(c.entry.Session)
 	}
-	if s.Settled = s.Settled || m.Now.Sub(c.healthySince) >= d.FailbackAfter; !s.Settled {
-		m.again(c)
+	settledAt := c.healthySince.Add(c.watch.failbackWait(c.identity, d.FailbackAfter))
+	s.Settled = s.Settled || !m.Now.Before(settledAt)
+	if !s.Settled {
+		m.againAt(c, settledAt)
 	}
+}
+
+// deriveDrained marks a callee of single, first or last to which spec.traffic gives no calls. A callee that is
+// active without a tenure becomes the holder, so that it can hand the procedure over.
+func (m *Machine) deriveDrained(c *callee) {
+	d := m.Table.Declaration(c.p.Key)
+	s := &c.next
+	s.Drained = d != nil && !c.list.Open() && !m.failover.members.older && d.Traffic.Drains(c.instance, c.authID)
+	if s.Drained && !c.list.Held && c.list.Active() == c.entry {
+		s.Phase = standing.Active
+	}
+}
+
+// outlastsDeclaration reports whether a callee stays the holder of a procedure that has no failover any more. It
+// does while the policy alone would choose another callee, which would begin beside its open calls.
+func (m *Machine) outlastsDeclaration(c *callee) bool {
+	s, v := &c.next, c.list
+	if s.Phase == standing.Standby || s.Phase == standing.Released || v.Open() || m.failover.members.mixed {
+		return false
+	}
+	if v.Find(func(e *registry.Entry) bool { return e.Standing().Drained }) != nil {
+		return true
+	}
+	chosen := &v.Entries[0]
+	if v.Invoke == registry.Last {
+		chosen = &v.Entries[len(v.Entries)-1]
+	}
+	return s.Declared && (chosen != c.entry || c.p.Key.IsService() || m.ownLease(c) != nil)
 }
 
 // healthySince returns when failbackAfter began for a registration of a session that is still waiting for it, or
@@ -79,8 +128,7 @@ func (m *Machine) deriveName(c *callee) {
 	s.Identity = c.identity
 	s.Principal = c.principal
 	at := slices.IndexFunc(c.declared.Prefer, func(preferred string) bool {
-		instance, authID, qualified := strings.Cut(preferred, "@")
-		return instance == c.instance && (qualified && authID == c.authID || !qualified && !c.nameTaken)
+		return instances.Match(preferred, c.instance, c.authID) && (strings.Contains(preferred, "@") || !c.nameTaken)
 	})
 	if at >= 0 {
 		s.Rank = len(c.declared.Prefer) - at
@@ -116,13 +164,28 @@ func (m *Machine) keepsPlace(c *callee) bool {
 	if !c.next.Away {
 		return false
 	}
-	if _, open := m.Table.Sessions.Get(c.entry.Session); open {
-		return c.heir() == nil || !m.work(c.p, c.entry).Done()
+	if c.next.Service != "" {
+		m.again(c)
+		_, candidate := m.candidacy(serviceKey(c.p, &c.next), c.entry.Session)
+		return candidate != nil
+	}
+	if m.sessionOpen(c.entry.Session) {
+		m.again(c)
+		return !m.hasReturned(c) || !m.work(c.p, c.entry).Done()
 	}
 	if c.closedAt.IsZero() {
 		c.closedAt = m.Now
 	}
-	return c.heir() == nil && m.Now.Sub(c.closedAt) < c.declared.ReturnWithin
+	deadline := c.closedAt.Add(c.declared.ReturnWithin)
+	m.againAt(c, deadline)
+	return !m.hasReturned(c) && m.Now.Before(deadline)
+}
+
+// hasReturned reports whether the instance of a callee that is away has registered again. The active instance of a
+// service has returned when it has all its procedures.
+func (m *Machine) hasReturned(c *callee) bool {
+	heir := c.heir()
+	return heir != nil && (!c.next.Phase.Holds() || m.lacking(c, heir) == "")
 }
 
 // endOwn ends a record of a session here. That of a holder stays until it has handed the procedure over,
@@ -134,8 +197,12 @@ func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 		return
 	}
 	e := entryOf(p, m.Self, k.Session)
+	if e == nil {
+		return
+	}
 	s := *e.Standing()
-	s.Left, s.Away = true, away && s.Returns && !s.Unreachable
+	s.Left = true
+	s.Away = s.Returns && (away && !s.Unreachable || m.failover.endings[k.Session] == endingGhost)
 	if !s.Away && !s.Phase.Holds() && s.Phase != standing.Released {
 		m.RemoveOwn(k)
 		return
@@ -173,12 +240,20 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 		m.Confirm(func() { done(0, refused) })
 		return true
 	}
-	m.maxStamp++
-	s.Left, s.Away, s.Place = false, false, m.maxStamp
-	m.callee(m.touch(p, &r), p, e).stepsBack = p.Callees().Invoke == registry.First
-	m.setStanding(p, e, s)
+	m.revive(p, e)
 	m.ConfirmRegistration(k, registrationAnswer(p.ID, done))
 	return true
+}
+
+// revive uses the record of a registration that has ended for a new one, which has the last place.
+func (m *Machine) revive(p *registry.Procedure, e *registry.Entry) {
+	m.maxStamp++
+	s := *e.Standing()
+	s.Left = false
+	s.Away = false
+	s.Place = m.maxStamp
+	m.wake(p, e).stepsBack = p.Callees().Invoke == registry.First
+	m.setStanding(p, e, s)
 }
 
 // SendAway is UnregisterAll for a session that this replica ends, and that is expected to connect again.
@@ -226,9 +301,17 @@ func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 
 // describeOwn gives a new callee here its standing before calls can see it.
 func (m *Machine) describeOwn(w *watch, p *registry.Procedure, e registry.Entry, r *registry.Record) {
-	if m.declaredFailover(p.Key) != nil {
-		c := m.callee(w, p, &e)
-		m.derivePlace(c)
-		r.Detail = c.next.Encode()
+	d := m.Table.Declaration(p.Key)
+	if d == nil || m.declaredFailover(p.Key) == nil && d.Traffic == nil {
+		return
 	}
+	c := m.callee(w, p, &e)
+	c.predates = false
+	c.due = true
+	if len(c.list.Entries) == 0 { // the policy of an empty list means nothing
+		c.list = &registry.CalleeList{Invoke: e.Invoke}
+	}
+	m.deriveService(c)
+	m.derivePlace(c)
+	r.Detail = c.next.Encode()
 }

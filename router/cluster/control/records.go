@@ -49,10 +49,15 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
 			PublicID: e.PublicID,
 		}
-		if w := m.touch(p, e); w != nil && c != nil {
+		w := m.touch(p, e)
+		if w != nil && c != nil {
 			m.describeOwn(w, p, entry, e)
 		}
 		entry.SetStanding(e.Detail, nil)
+		w.noteChange(&entry)
+		if who == m.Self {
+			m.noteOwnChange(p, nil, &entry)
+		}
 		m.noteTerms(0, entry.Standing().Term)
 		m.updateCallees(p, e, &entry, nil)
 		m.noteRivals(p)
@@ -80,6 +85,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		m.Table.Sessions.Set(e.Key.Session, info)
 		m.Table.Principals.Add(info)
+		m.noteSession(&info.SessionInfo, true)
 		m.emit(MetaEvent{Kind: SessionJoined, Realm: e.Key.Realm, Session: e.Key.Session, Info: &info.SessionInfo})
 	}
 }
@@ -90,14 +96,24 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	if !ok || who != m.Self && m.Table.Flaw.Is(registry.FlawSecretEjection) {
 		return
 	}
+	w := m.touch(p, e)
 	var votes []registry.Vote
-	if w := m.touch(p, e); w != nil && who == m.Self && w.seats[e.Stamp] != nil {
+	var announced uint64
+	if w != nil && who == m.Self && w.seats[e.Stamp] != nil {
 		votes = w.seats[e.Stamp].binding
+		announced = w.seats[e.Stamp].announced
 	}
 	old := entryOf(p, who, e.Key.Session)
 	next := *old
 	next.EjectedUntil = e.EjectedUntil
 	next.SetStanding(e.Detail, votes)
+	w.noteChange(&next)
+	if who == m.Self {
+		m.noteOwnChange(p, old, &next)
+		if m.awaitsAnnouncement(&next, announced) {
+			next.AwaitAnnouncement()
+		}
+	}
 	m.noteTerms(old.Standing().Term, next.Standing().Term)
 	m.updateCallees(p, e, &next, func(o *registry.Entry) bool { return o == old })
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
@@ -119,7 +135,14 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		m.hashSum -= e.Hash()
 		entry := entryOf(p, who, e.Key.Session)
 		if w := m.touch(p, e); w != nil {
+			if own := w.seats[entry.Stamp]; own != nil && who == m.Self {
+				m.dropLeaseCalls(own)
+			}
+			w.noteChange(entry)
 			w.forget(entry)
+		}
+		if who == m.Self {
+			m.noteOwnChange(p, entry, nil)
 		}
 		m.noteTerms(entry.Standing().Term, 0)
 		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
@@ -141,6 +164,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 	case registry.SessionRecord:
 		if info, ok := m.Table.Sessions.Take(e.Key.Session); ok {
 			m.Table.Principals.Remove(info)
+			m.noteSession(&info.SessionInfo, false)
 			m.emit(MetaEvent{Kind: SessionLeft, Realm: e.Key.Realm, Session: e.Key.Session, Info: &info.SessionInfo})
 		}
 	case registry.TestamentRecord:

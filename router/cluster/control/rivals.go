@@ -117,7 +117,12 @@ func (m *Machine) isRival(k registry.RecordKey) bool {
 // onRevoke revokes a registration of a session here. If it is not confirmed to the session yet, it
 // is withdrawn.
 func (m *Machine) onRevoke(r *revoke) {
-	if e, ok := m.OwnRecord(r.Key); ok && e.Stamp == r.Stamp && !m.withdrawRegistration(r.Key) {
+	e, ok := m.OwnRecord(r.Key)
+	switch {
+	case !ok || e.Stamp != r.Stamp:
+	case r.Key.Procedure().IsService():
+		m.revokeService(r.Key)
+	case !m.withdrawRegistration(r.Key):
 		m.Out.Revoked = append(m.Out.Revoked, r.Key)
 	}
 }

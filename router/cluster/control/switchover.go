@@ -45,6 +45,11 @@ type switchoverAnswer struct {
 	Outcome Switched
 }
 
+// switchoverCancel withdraws a switchoverAsk.
+type switchoverCancel struct{ Number uint64 }
+
+func (*switchoverCancel) kind() MessageKind { return kindSwitchoverCancel }
+
 func (*switchoverAsk) kind() MessageKind { return kindSwitchoverAsk }
 
 func (*switchoverAnswer) kind() MessageKind { return kindSwitchoverAnswer }
@@ -67,6 +72,18 @@ type switchover struct {
 	callees  []*callee // as they were at the start; the first one was asked for
 	outcome  Switched
 	answer   func(Switched)
+	origin   switchoverOrigin
+	// pauses reports that the successor has proved alive and the leases are back, so that new calls wait.
+	pauses bool
+	// refusal is why the successor is not fit, or "".
+	refusal  string
+	canceled bool
+}
+
+// switchoverOrigin identifies the request that started a switchover. peer is nil for one that was made here.
+type switchoverOrigin struct {
+	peer   *Peer
+	number uint64
 }
 
 func failedSwitch(uri, format string, args ...any) Switched {
@@ -74,26 +91,52 @@ func failedSwitch(uri, format string, args ...any) Switched {
 }
 
 // Switchover starts a switchover. done is called when the new callee is active, or the switchover has failed.
-func (m *Machine) Switchover(s Switchover, done func(Switched)) {
+func (m *Machine) Switchover(s Switchover, done func(Switched)) { m.StartSwitchover(s, done) }
+
+// StartSwitchover is Switchover, and returns a number for CancelSwitchover.
+func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uint64) {
 	defer m.EndStep()
+	m.lastAsk++
+	number = m.lastAsk
 	answer := func(outcome Switched) { m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) }) }
 	if p, ok := m.Table.Procedures.Get(s.Registration); ok && !m.failover.members.mixed {
+		p = m.electionOf(p)
 		if e := p.Callees().Active(); e != nil && m.ownerPeer(e.Member) != nil {
 			peer := m.ownerPeer(e.Member)
-			m.lastAsk++
 			m.failover.requests = append(m.failover.requests, &switchoverRequest{m.lastAsk, peer, peer.linkCount, answer})
 			m.Send(peer, &switchoverAsk{Number: m.lastAsk, Request: s, Procedure: &p.Key})
-			return
+			return number
 		}
 	}
-	m.startSwitchover(s, answer)
+	m.startSwitchover(s, switchoverOrigin{number: number}, answer)
+	return number
+}
+
+// CancelSwitchover gives up a switchover, unless the active callee has handed over already. Its done is still called.
+func (m *Machine) CancelSwitchover(number uint64) {
+	for _, r := range m.failover.requests {
+		if r.number == number && r.peer.supportsServices() {
+			m.Send(r.peer, &switchoverCancel{Number: number})
+		}
+	}
+	m.cancelSwitchover(nil, number)
+	m.EndStep()
+}
+
+func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
+	for _, o := range m.failover.switchovers {
+		if o.origin == (switchoverOrigin{peer: from, number: number}) {
+			o.canceled = true
+		}
+	}
 }
 
 func (m *Machine) onSwitchoverAsk(from *Peer, a *switchoverAsk) {
 	if a.Procedure != nil {
 		a.Request.Registration = m.Table.IDOf(*a.Procedure)
 	}
-	m.startSwitchover(a.Request, func(outcome Switched) { m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome}) })
+	origin := switchoverOrigin{peer: from, number: a.Number}
+	m.startSwitchover(a.Request, origin, func(outcome Switched) { m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome}) })
 }
 
 func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
@@ -104,22 +147,28 @@ func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
 	}
 }
 
-func (m *Machine) startSwitchover(s Switchover, answer func(Switched)) {
+func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer func(Switched)) {
 	p, ok := m.Table.Procedures.Get(s.Registration)
 	if !ok {
 		answer(failedSwitch(wamp.ErrNoSuchRegistration, "the realm has no registration %d", s.Registration))
 		return
 	}
+	p = m.electionOf(p)
 	from, to, outcome := m.planSwitchover(p, s.To)
 	if outcome.Error != nil || from == to {
 		answer(outcome)
 		return
 	}
-	o := &switchover{from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome, answer: answer}
+	o := &switchover{from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome, answer: answer, origin: origin}
 	m.addToSwitchover(o, p, from)
 	for other, e := range m.ownCallees(o.from) {
 		v := other.Callees()
-		if other != p && v.Active() == e && v.Best(func(e *registry.Entry) bool { return e.Session == o.to }) != nil {
+		if other == p || v.Active() != e || v.Best(func(e *registry.Entry) bool { return e.Session == o.to }) == nil {
+			continue
+		}
+		if _, follows := v.Follows(); follows {
+			o.outcome.Procedures = append(o.outcome.Procedures, other.Key.URI)
+		} else {
 			m.addToSwitchover(o, other, e)
 		}
 	}
@@ -131,6 +180,7 @@ func (m *Machine) startSwitchover(s Switchover, answer func(Switched)) {
 // planSwitchover returns the active callee here and the one with the given name, or an outcome with an error.
 func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *registry.Entry, outcome Switched) {
 	v := p.Callees()
+	subject := cmp.Or(p.Key.ServiceID(), p.Key.URI)
 	from = v.Active()
 	meant := func(e *registry.Entry) bool {
 		if name == "" {
@@ -142,22 +192,24 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 	to = v.Best(meant)
 	switch {
 	case v.Invoke != registry.First && v.Invoke != registry.Last:
-		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", p.Key.URI, v.Invoke)
+		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, v.Invoke)
 	case m.failover.members.mixed:
 		outcome = failedSwitch(wamp.ErrUnavailable, "a router of the cluster is too old for switchovers; upgrade all routers")
 	case from == nil || from.Member != m.Self,
 		slices.ContainsFunc(m.failover.switchovers, func(o *switchover) bool { return o.from == from.Session }):
-		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", p.Key.URI)
+		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
+	case to == nil && name != "" && v.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Drained }) != nil:
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: spec.traffic drains it", name, subject)
 	case to == nil && name == "":
-		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", p.Key.URI)
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", subject)
 	case to == nil:
-		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no callee %q", p.Key.URI, name)
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no callee %q", subject, name)
 	case name != "" && v.Best(func(e *registry.Entry) bool { return meant(e) && !m.sameInstance(e, to) }) != nil:
-		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", p.Key.URI, name)
+		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", subject, name)
 	default:
 		outcome = Switched{From: m.Table.NameOf(from), To: m.Table.NameOf(to), Term: from.Standing().Term}
 		if handicap, why := to.Handicap(); handicap > 0 && to != from {
-			outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: %s", outcome.To, p.Key.URI, why)
+			outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: %s", outcome.To, subject, why)
 		}
 	}
 	return from, to, outcome
@@ -170,14 +222,67 @@ func (m *Machine) sameInstance(a, b *registry.Entry) bool {
 	return x == y
 }
 
-// addToSwitchover makes an active callee finish. Without failover it becomes a holder by that.
+// addToSwitchover adds an active callee to a switchover. Without failover it becomes a holder by that.
 func (m *Machine) addToSwitchover(o *switchover, p *registry.Procedure, e *registry.Entry) {
-	r := p.Record(e)
-	r.Invoke = registry.First // it may have registered before the policy was overridden
-	c := m.callee(m.touch(p, &r), p, e)
-	c.switchover, c.next.Phase, c.next.Switching = o, standing.Finishing, true
+	c := m.wake(p, e)
+	c.switchover = o
+	c.next.Switching = true
+	if !c.next.Phase.Holds() {
+		c.next.Phase = standing.Active
+	}
 	m.store(c)
-	o.callees, o.outcome.Procedures = append(o.callees, c), append(o.outcome.Procedures, p.Key.URI)
+	o.callees = append(o.callees, c)
+	if !p.Key.IsService() {
+		o.outcome.Procedures = append(o.outcome.Procedures, p.Key.URI)
+	}
+}
+
+// advanceSwitchovers makes the callees of a switchover finish their calls, all at once, when their successor has
+// proved alive and they have released their leases.
+func (m *Machine) advanceSwitchovers() {
+	for _, o := range m.failover.switchovers {
+		if o.pauses {
+			continue
+		}
+		callees := m.calleesOf(o)
+		if len(callees) == 0 {
+			continue
+		}
+		to := callees[0].list.Find(func(e *registry.Entry) bool { return e.Session == o.to })
+		if to == nil || slices.ContainsFunc(callees, func(c *callee) bool { return m.whyUnfit(c, to) != "" }) || !m.provedAlive(to) {
+			continue
+		}
+		waits := false
+		for _, c := range callees {
+			if c.recall.since.IsZero() {
+				m.wake(c.p, c.entry)
+			}
+			waits = m.recallLease(c, standing.Switchover) || waits
+		}
+		if waits {
+			continue
+		}
+		o.pauses = true
+		for _, c := range callees {
+			c.next.Phase = standing.Finishing
+			m.store(c)
+		}
+	}
+}
+
+// calleesOf returns the callees of a switchover that still hold their procedures, as they are now.
+func (m *Machine) calleesOf(o *switchover) (callees []*callee) {
+	for _, c := range o.callees {
+		e := c.p.Callees().FindLocal(c.entry.Stamp)
+		if e != nil && c.switchover == o && e.Standing().Phase.Holds() {
+			callees = append(callees, m.callee(c.watch, c.p, e))
+		}
+	}
+	return callees
+}
+
+func (m *Machine) awaitsLeases(o *switchover) bool {
+	return slices.ContainsFunc(o.callees, func(c *callee) bool { return m.ownLease(c) != nil })
 }
 
 // answerSwitchovers answers the switchovers that are over.
@@ -196,6 +301,7 @@ func (m *Machine) answerSwitchovers() {
 			for _, c := range o.callees {
 				c.switchover = nil
 				m.again(c)
+				m.failover.dirty[c.p.ID] = struct{}{}
 			}
 			o.answer(outcome)
 		}
@@ -207,7 +313,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	changing, finishing, released := false, false, false
 	for _, c := range o.callees {
 		switch e := c.p.Callees().FindLocal(c.entry.Stamp); {
-		case e != nil && e.Standing().Switching && e.Standing().Phase == standing.Finishing:
+		case e != nil && e.Standing().Switching && e.Standing().Phase.Holds():
 			finishing = true
 		case e != nil && e.Standing().Switching:
 			changing, released = true, true
@@ -219,10 +325,16 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	v := o.callees[0].p.Callees()
 	active := v.Active()
 	switch {
+	case finishing && !released && o.canceled:
+		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
+	case finishing && !released && !o.force && !m.Now.Before(o.deadline) && m.awaitsLeases(o):
+		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
 	case finishing && !released && !o.force && !m.Now.Before(o.deadline):
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case finishing || changing:
 		return Switched{}, false
+	case o.refusal != "" && (active == nil || active.Session != o.to):
+		return failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q cannot take over: %s", o.outcome.To, o.refusal), true
 	case o.released && v.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
 		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
 	case active == nil || active.Session != o.to:

@@ -33,6 +33,9 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 	default:
 		m.countVotes(c)
 	}
+	if !s.Phase.Holds() {
+		c.recall = recall{}
+	}
 	m.deriveCutOff(c)
 }
 
@@ -68,65 +71,97 @@ func (m *Machine) deriveCutOff(c *callee) {
 	}
 }
 
-// hold decides whether the holder continues, finishes its calls, or releases the procedure.
+// hold decides whether the holder continues, finishes its calls, or releases the procedure. A planned change has
+// three steps: the successor proves that it is alive, the holder returns its lease, and the holder finishes its calls.
+// Calls wait during the last one only.
 func (m *Machine) hold(c *callee, working workCache) {
 	s := &c.next
-	successor, cause := m.successor(c)
+	change := m.nextChange(c)
 	s.Switching, s.Callbacks = c.switchover != nil, false
 	backed := m.renewVotes(c)
+	leaves := change.to != nil || s.Left || s.Drained && c.list.Best(anyCallee) == nil
+	if !leaves {
+		c.recall = recall{}
+	}
 	switch {
-	case successor == nil && !s.Left:
-		if s.Phase = standing.Active; !backed || s.Term == 0 {
-			s.Cause = standing.Recovered
-			m.claimTerm(c)
-		}
+	case !leaves, !s.Left && !m.mayPause(c, change):
+		m.stay(c, backed)
 	case s.Phase == standing.Active:
 		s.Phase = standing.Finishing // calls are counted only after no more can be delivered
-	case m.keepsPlace(c) && cause != standing.Switchover, !m.finished(c, cause, working):
+	case m.recallLease(c, change.cause), m.keepsPlace(c) && change.cause != standing.Switchover,
+		!m.finished(c, change.cause, working), change.planned && !m.provedAlive(change.to):
 		s.Callbacks = m.needsCallbacks(c, working)
 		m.again(c)
-	case successor == nil:
+	case change.to == nil:
 		s.Tenure = standing.Tenure{}
 	default:
-		s.Phase, s.Successor, s.Handover = standing.Released, successor.Stamp, cause
+		s.Phase, s.Successor, s.Handover = standing.Released, change.to.Stamp, change.cause
 	}
 }
 
-// successor returns the callee that the holder should hand the procedure to, or nil, and why.
-func (m *Machine) successor(c *callee) (*registry.Entry, standing.Cause) {
+func anyCallee(*registry.Entry) bool { return true }
+
+// stay keeps the holder active. It claims a new term if it has lost its own, or if another callee has been active in
+// a later one, as on the other side of a split. A database that has seen that term would refuse it for ever.
+func (m *Machine) stay(c *callee, backed bool) {
+	s := &c.next
+	s.Phase = standing.Active
+	if s.Term == 0 && (s.Switching || s.Drained) { // it holds the procedure only in order to hand it over
+		return
+	}
+	outdated := s.Term < c.watch.largestTerm && !m.contested(c.list, c.entry)
+	if backed && s.Term != 0 && !outdated {
+		return
+	}
+	hasTerm := s.Term != 0
+	s.Cause = standing.Recovered
+	m.claimTerm(c)
+	if hasTerm && !m.needsMajority(c.list) {
+		s.Phase = standing.Active // without a holder, the other callee might take over before it has stepped down
+	}
+}
+
+// change is a change away from the holder.
+type change struct {
+	to    *registry.Entry // nil if there is no successor
+	cause standing.Cause
+	// planned reports that the holder could go on serving. The successor must be fit then; see planned.go.
+	planned bool
+}
+
+// successor returns the change that is due among the callees that allowed selects.
+func (m *Machine) successor(c *callee, allowed func(*registry.Entry) bool) change {
 	s, v := &c.next, c.list
 	if o := c.switchover; o != nil {
-		if e := v.Best(func(e *registry.Entry) bool { return e.Session == o.to }); e != nil {
+		if e := v.Best(func(e *registry.Entry) bool { return e.Session == o.to && allowed(e) }); e != nil {
 			if handicap, _ := e.Handicap(); handicap == 0 {
-				return e, standing.Switchover
+				return change{to: e, cause: standing.Switchover, planned: !s.Left}
 			}
 		}
 		c.switchover = nil
 	}
 	if s.Away && c.heir() != nil {
-		return c.heir(), standing.Returned
+		return change{to: c.heir(), cause: standing.Returned}
 	}
-	best := v.Best(func(e *registry.Entry) bool { return e != c.entry })
+	best := v.Best(func(e *registry.Entry) bool { return e != c.entry && allowed(e) })
 	if s.Left || c.stepsBack || best == nil {
-		return best, causeOfLeaving(c.entry)
+		return change{to: best, cause: causeOfLeaving(c.entry), planned: !s.Left && best != nil}
 	}
 	own, cause := c.entry.Handicap()
-	if other, _ := best.Handicap(); other < own {
-		return best, cause
+	if other, _ := best.Handicap(); other < own || s.Drained && other == own {
+		return change{to: best, cause: cause, planned: !s.Unreachable}
 	}
 	best = v.Best(func(e *registry.Entry) bool {
 		o, newcomer := e.Standing(), e.Place() > s.Horizon
-		if handicap, _ := e.Handicap(); handicap > 0 {
+		if handicap, _ := e.Handicap(); handicap > 0 || !allowed(e) {
 			return false
 		}
-		return o.Rank > s.Rank && o.Settled && (newcomer || !s.Pinned) ||
+		// A holder whose declaration has not arrived, or has just been removed, does not know its own rank.
+		return o.Rank > s.Rank && o.Settled && (newcomer || !s.Pinned) && c.declared != nil ||
 			o.Rank == s.Rank && newcomer && v.Invoke == registry.Last
 	})
 	if best != nil && best.Standing().Rank > s.Rank {
-		if !m.mayFailBack(c) {
-			return nil, ""
-		}
-		return best, standing.Failback
+		return change{to: best, cause: standing.Failback, planned: true}
 	}
-	return best, standing.Registered
+	return change{to: best, cause: standing.Registered, planned: best != nil}
 }

@@ -92,7 +92,11 @@ func (m *Machine) requestVotes(c *callee) (missing bool) {
 // countVotes activates a callee whose claim has the votes.
 func (m *Machine) countVotes(c *callee) {
 	m.again(c)
-	if c.stale {
+	if m.leasedToOther(c) {
+		c.phaseSince = m.Now // the wait for votes begins when the lease has ended
+		return
+	}
+	if c.stale || c.next.Term < c.watch.largestTerm {
 		m.claimTerm(c)
 		return
 	}
@@ -153,6 +157,7 @@ func (m *Machine) onVoteRequest(from *Peer, r *voteRequest) {
 		if old := p.Callees().LastReleased(); old != nil {
 			answer.Ended = max(answer.Ended, old.Standing().Term)
 		}
+		m.sendLease(from, p.Key)
 	}
 	m.FlushOwn()
 	m.sendAfterTransfer(from, answer)
@@ -165,7 +170,7 @@ func (m *Machine) onVote(from *Peer, v *vote) {
 		return
 	}
 	r := p.Record(e)
-	c := m.callee(m.touch(p, &r), p, e)
+	c := m.wake(p, e)
 	c.asked = slices.DeleteFunc(c.asked, func(o registry.Vote) bool { return o.Member == from.Member })
 	strict := m.needsMajority(c.list)
 	c.stale = c.stale || strict && v.Ended >= c.next.Term

@@ -14,6 +14,8 @@ type entryState struct {
 	standing.Standing
 	encoded cbor.ByteString
 	votes   []Vote // for a callee here
+	// unannounced reports that a callee here has not been sent the event with its term yet.
+	unannounced bool
 }
 
 var noStanding standing.Standing
@@ -37,6 +39,9 @@ func (e *Entry) SetStanding(detail cbor.ByteString, votes []Vote) {
 	}
 }
 
+// AwaitAnnouncement keeps calls from a holder here, which must learn its term first. It is called after SetStanding.
+func (e *Entry) AwaitAnnouncement() { e.state.unannounced = true }
+
 // Unreachable reports whether the callee's host is silent.
 func (e *Entry) Unreachable() bool { return e.state != nil && e.state.Unreachable }
 
@@ -47,7 +52,9 @@ func (e *Entry) Left() bool { return e.state != nil && e.state.Left }
 func (e *Entry) Place() uint64 { return cmp.Or(e.Standing().Place, e.Stamp) }
 
 // Eligible reports whether the callee can become the active one.
-func (e *Entry) Eligible() bool { return !e.Left() && e.Member.Up.Load() }
+func (e *Entry) Eligible() bool {
+	return (e.state == nil || !e.state.Left && !e.state.Drained) && e.Member.Up.Load()
+}
 
 // Handicap returns why other callees should be active rather than this one, and how grave that is.
 // It returns 0 for a healthy callee.
@@ -59,6 +66,8 @@ func (e *Entry) Handicap() (int, standing.Cause) {
 		return 3, standing.Unreachable
 	case e.EjectedUntil != 0:
 		return 2, standing.Ejected
+	case e.Standing().Drained:
+		return 1, standing.InstanceDrained
 	case e.Member.Draining.Load() && !e.Standing().Returns:
 		return 1, standing.Drain
 	}
@@ -67,16 +76,21 @@ func (e *Entry) Handicap() (int, standing.Cause) {
 
 // readStandings derives the fields of the list that depend on the standings of its callees.
 func (v *CalleeList) readStandings() {
+	drained := 0
 	for i := range v.Entries {
 		s := v.Entries[i].state
 		if s == nil {
 			continue
 		}
-		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching)
+		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching || s.Drained)
 		v.Exclusive = v.Exclusive || !v.Open() && s.Exclusive
 		v.Guarded = v.Guarded || v.Held || s.Left
 		v.hasUnreachable = v.hasUnreachable || s.Unreachable
+		if s.Drained && !s.Phase.Holds() {
+			drained++
+		}
 	}
+	v.allDrained = v.Held && drained == len(v.Entries)
 }
 
 // Find returns the first callee that which selects, or nil.
@@ -92,6 +106,9 @@ func (v *CalleeList) Find(which func(*Entry) bool) *Entry {
 // Holder returns the callee that holds the procedure, or nil. Of several, as after a split, it returns
 // the one that stays.
 func (v *CalleeList) Holder() *Entry {
+	if v.service != nil {
+		return v.SameSession(v.service.list.Load().Holder())
+	}
 	var best *Entry
 	for i := range v.Entries {
 		e := &v.Entries[i]
@@ -127,18 +144,27 @@ func trueFirst(a, b bool) int {
 func (v *CalleeList) compareCandidates(a, b *Entry) int {
 	x, _ := a.Handicap()
 	y, _ := b.Handicap()
-	order := cmp.Or(cmp.Compare(a.Place(), b.Place()), compareEntries(*a, *b))
-	if v.Invoke == Last || v.latestStays {
-		order = -order
+	if x != y {
+		return cmp.Compare(x, y)
 	}
-	return cmp.Or(cmp.Compare(x, y), cmp.Compare(b.Standing().Rank, a.Standing().Rank), order)
+	if a.Standing().Rank != b.Standing().Rank {
+		return cmp.Compare(b.Standing().Rank, a.Standing().Rank)
+	}
+	order := cmp.Compare(a.Place(), b.Place())
+	if order == 0 {
+		order = compareEntries(*a, *b)
+	}
+	if v.Invoke == Last || v.latestStays {
+		return -order
+	}
+	return order
 }
 
 // Best returns the eligible callee that should be active among those that which selects, or nil.
 func (v *CalleeList) Best(which func(*Entry) bool) *Entry {
 	var best *Entry
 	for i := range v.Entries {
-		if e := &v.Entries[i]; e.Eligible() && which(e) && (best == nil || v.compareCandidates(e, best) < 0) {
+		if e := &v.Entries[i]; which(e) && e.Eligible() && (best == nil || v.compareCandidates(e, best) < 0) {
 			best = e
 		}
 	}
@@ -167,6 +193,9 @@ func (v *CalleeList) Predecessor(e *Entry) *Entry {
 // Next returns the callee that should claim a procedure without a holder, or nil: the successor of the last
 // holder, else a holder that has only lost its term, else the best one.
 func (v *CalleeList) Next() *Entry {
+	if v.service != nil {
+		return v.SameSession(v.service.list.Load().Next())
+	}
 	if old := v.LastReleased(); old != nil {
 		if e := v.Best(func(e *Entry) bool { return e.Stamp == old.Standing().Successor }); e != nil {
 			return e
@@ -196,6 +225,9 @@ func (v *CalleeList) Target() *Entry {
 	if e := v.Active(); e != nil || !v.Held {
 		return e
 	}
+	if !v.Served() {
+		return nil
+	}
 	if e := v.Next(); e != nil {
 		return e
 	}
@@ -204,7 +236,7 @@ func (v *CalleeList) Target() *Entry {
 
 // Paused reports whether calls for a callee must wait, because it is away, finishing or not yet active.
 func (v *CalleeList) Paused(e *Entry) bool {
-	return v.Guarded && (e.Left() || v.Held && e.Standing().Phase != standing.Active)
+	return v.Guarded && (e.Left() || v.Held && v.Tenure(e).Phase != standing.Active)
 }
 
 // Vote is the consent of a member to an activation. It lasts as long as the links that it was given on.
@@ -233,6 +265,10 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 		return 0, true
 	}
 	e := v.FindLocal(stamp)
+	if e == nil || e.Left() {
+		return 0, false
+	}
+	v, e = v.elected(e) // read once, so that phase and term belong together
 	if e == nil || v.Paused(e) {
 		return 0, false
 	}
@@ -241,8 +277,15 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 
 // TermOf returns the term of a holder here if the procedure is exclusive, and reports whether it is valid.
 func (t *Table) TermOf(v *CalleeList, e *Entry, now func() time.Time) (term uint64, ok bool) {
+	v, e = v.elected(e)
+	if e == nil || e.state != nil && e.state.unannounced {
+		return 0, false
+	}
 	if !v.Exclusive {
 		return 0, true
+	}
+	if !e.Standing().Phase.Holds() {
+		return 0, false
 	}
 	return e.state.Term, t.Backed(e.state.votes, now())
 }

@@ -32,6 +32,14 @@ type Declaration struct {
 	Failover *Failover
 	// Traffic divides the calls among groups of instances, and drains instances.
 	Traffic *Traffic
+	// Service is the id of the WampService that the procedure belongs to, or "". If the policy has one active callee,
+	// the service has a declaration too, under its ServiceKey.
+	Service string
+	// Covers is set for a pattern of a service. It is the declaration of the procedures that the pattern selects,
+	// unless they have their own.
+	Covers *Declaration
+	// Refined reports, for a procedure of a service, that a WampProcedure names it.
+	Refined bool
 }
 
 // Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
@@ -42,6 +50,7 @@ type Failover struct {
 	Prefer                              []string
 	FailbackAfter, FinishWithin         time.Duration
 	Exclusive                           bool
+	LeaseDuration                       time.Duration
 }
 
 // CallLimits are the declared limits of calls, by URI. A call may have no callee yet, so they
@@ -53,6 +62,7 @@ type CallLimits struct {
 
 type realmHolds struct {
 	exact    map[string]time.Duration
+	refined  map[string]bool // exact URIs of services, whose hold may be shorter than that of their pattern
 	patterns pattern.Index[time.Duration]
 }
 
@@ -60,16 +70,17 @@ type realmHolds struct {
 func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	all := CallLimits{holds: map[string]*realmHolds{}, Timeouts: newTimeouts(declared)}
 	for k, d := range declared {
-		if d.Hold <= 0 {
+		if d.Hold <= 0 && d.Service == "" {
 			continue
 		}
 		r := all.holds[k.Realm]
 		if r == nil {
-			r = &realmHolds{exact: map[string]time.Duration{}}
+			r = &realmHolds{exact: map[string]time.Duration{}, refined: map[string]bool{}}
 			all.holds[k.Realm] = r
 		}
 		if k.Match == Exact {
 			r.exact[k.URI] = d.Hold
+			r.refined[k.URI] = d.Service != ""
 		} else {
 			r.patterns.Add(k.Match, k.URI, d.Hold)
 		}
@@ -88,6 +99,9 @@ func (h *CallLimits) Hold(realm, uri string) time.Duration {
 		return 0
 	}
 	hold := r.exact[uri]
+	if r.refined[uri] {
+		return hold
+	}
 	r.patterns.Each(uri, func(d time.Duration) { hold = max(hold, d) })
 	return hold
 }

@@ -22,6 +22,8 @@ const (
 	FlawSecretEjection        // the other members do not apply ejections
 	FlawEndlessTerm           // the callee of an exclusive procedure keeps its term without a majority
 	FlawBlindVote             // members vote for a callee while another one may hold the procedure
+	FlawSplitService          // each procedure of a service has its own election
+	FlawIgnoredLease          // a callee becomes active while the lease of another one lasts
 )
 
 // Is reports whether f is flaw and in effect. Without the build tag "flaws" it is constantly

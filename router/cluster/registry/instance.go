@@ -14,6 +14,8 @@ import (
 type CalleeName struct {
 	Session                   wamp.ID
 	Instance, AuthID, Address string
+	// PodNamespace is the namespace of the pod that the callee's token is bound to, or "".
+	PodNamespace string `cbor:",omitempty"`
 }
 
 // String returns the instance, else authid@address.
@@ -34,6 +36,7 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
 	name.AuthID = s.AuthID
 	name.Instance, _ = details.Str("instance")
+	name.PodNamespace, _ = details.Str("pod_namespace")
 	if v, ok := details.Get("transport"); ok {
 		transport, _ := v.Dict()
 		peer, _ := transport.Str("peer")
@@ -45,7 +48,8 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 }
 
 // InstanceOf returns the instance of a session, its authid if that was authenticated, and a hash of instance
-// and principal. Anonymous sessions of one role are one principal. All are zero for a session without a name.
+// and principal. Anonymous sessions of one role are one principal, unless an authenticator has named them. All
+// are zero for a session without a name.
 func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity uint64) {
 	s, ok := t.Sessions.Get(session)
 	if !ok {
@@ -55,9 +59,7 @@ func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity u
 	if instance, _ = details.Str("instance"); instance == "" {
 		return "", "", 0
 	}
-	if method, _ := details.Str("authmethod"); method != "anonymous" {
-		authID = s.AuthID
-	}
+	authID = authenticatedID(&s.SessionInfo)
 	return instance, authID, xxhash.Sum64String(strconv.Quote(s.AuthRole)+strconv.Quote(authID)+instance) | 1
 }
 
@@ -70,4 +72,28 @@ func (t *Table) PrincipalOf(session wamp.ID) string {
 		return ""
 	}
 	return strconv.Quote(s.AuthRole) + authID
+}
+
+// authenticatedID returns the authid of a session, or "" if the router has made it up.
+func authenticatedID(s *SessionInfo) string {
+	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
+	method, _ := details.Str("authmethod")
+	provider, _ := details.Str("authprovider")
+	named := provider == "dynamic" && !strings.HasPrefix(s.AuthID, "anonymous-")
+	if method == "anonymous" && !named {
+		return ""
+	}
+	return s.AuthID
+}
+
+// Instance identifies a named callee across its sessions.
+type Instance struct{ Realm, AuthRole, AuthID, Name string }
+
+// Instance returns the instance of a session, and reports whether the session has a name.
+func (s *SessionInfo) Instance() (Instance, bool) {
+	name, _ := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}.Str("instance")
+	if name == "" {
+		return Instance{}, false
+	}
+	return Instance{Realm: s.Realm, AuthRole: s.AuthRole, AuthID: authenticatedID(s), Name: strings.Clone(name)}, true
 }

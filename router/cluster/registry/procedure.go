@@ -91,12 +91,14 @@ type CalleeList struct {
 	// Guarded reports that callees may be paused; see Table.Admits.
 	Held, Exclusive, Guarded bool
 	hasUnreachable           bool
+	allDrained               bool    // every instance is drained, and has finished its calls
 	latestStays              bool    // of rivals; see Survivor
 	avoidsEjected            bool    // see Avoids
 	Concurrency              int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
 	Entries                  []Entry // by stamp, then by session
 
 	division *division // nil unless spec.traffic divides the callees
+	service  *election // nil unless the list follows a service
 
 	index atomic.Pointer[listIndex] // nil until it is needed; see indexed
 }
@@ -374,8 +376,9 @@ func (p *Procedure) Info() ProcedureInfo {
 	v := p.Callees()
 	info := ProcedureInfo{ProcedureKey: p.Key, Registration: p.ID, PublicID: p.PublicID(), Invoke: v.Invoke}
 	if e := v.Target(); e != nil {
-		if info.Active = e.Stamp; e.Standing().Phase.Holds() {
-			info.Term = e.Standing().Term
+		info.Active = e.Stamp
+		if tenure := v.Tenure(e); tenure.Phase.Holds() {
+			info.Term = tenure.Term
 		}
 	}
 	for _, e := range v.Entries {
@@ -387,6 +390,9 @@ func (p *Procedure) Info() ProcedureInfo {
 		}
 		callee := CalleeInfo{Stamp: e.Stamp, Replica: e.Member.Replica, Session: e.Session}
 		callee.Unreachable, callee.Left = e.Unreachable(), e.Left()
+		if _, candidate := v.elected(&e); candidate != nil {
+			callee.Unreachable = candidate.Unreachable()
+		}
 		callee.Away, callee.Instance = e.Standing().Away, e.Standing().Instance
 		if v.Avoids(&e) {
 			callee.EjectedUntil = ejectedTime(e.EjectedUntil)
@@ -410,9 +416,9 @@ func (v *CalleeList) Survivor() *Entry {
 
 // Rivals returns all callees but the Survivor if the policy is Single, which allows one callee.
 // Callees that registered under another policy are not rivals: a change of policy removes no
-// callee.
+// callee. The rivals of a service are in its own list.
 func (v *CalleeList) Rivals() []Entry {
-	if len(v.Entries) < 2 || v.Entries[0].Invoke != Single {
+	if len(v.Entries) < 2 || v.Entries[0].Invoke != Single || v.service != nil {
 		return nil
 	}
 	var rivals []Entry

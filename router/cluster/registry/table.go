@@ -52,6 +52,9 @@ type Table struct {
 	CallLimits atomic.Pointer[CallLimits]
 	declaredMu sync.RWMutex
 	declared   map[ProcedureKey]*Declaration
+	covering   covering
+
+	elections sync.Map // by the key of a service: *election
 }
 
 // Slot is a share of the procedures. It has one owner at a time.
@@ -162,6 +165,7 @@ func (t *Table) MatchPattern(realm, uri string) *Procedure {
 func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) {
 	v := p.Callees().with(add, drop, t.Declaration(p.Key))
 	t.divide(v, p.Callees(), t.Declaration(p.Key))
+	t.linkService(p, v)
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0
 	t.indexPublicIDs(p, p.Callees(), v)
 	p.view.Store(v)
@@ -185,8 +189,10 @@ func (t *Table) SetDeclared(declared map[ProcedureKey]*Declaration) (previous ma
 	for key := range declared {
 		t.Hold(key)
 	}
+	covering := newCovering(declared)
 	t.declaredMu.Lock()
 	previous, t.declared = t.declared, declared
+	t.covering = covering
 	t.declaredMu.Unlock()
 	for key := range previous {
 		t.Release(t.IDOf(key))
@@ -195,11 +201,15 @@ func (t *Table) SetDeclared(declared map[ProcedureKey]*Declaration) (previous ma
 	return previous
 }
 
-// Declaration returns the declaration of a procedure, or nil.
+// Declaration returns the declaration of a procedure, or nil. It may be that of a pattern of a service.
 func (t *Table) Declaration(key ProcedureKey) *Declaration {
 	t.declaredMu.RLock()
 	defer t.declaredMu.RUnlock()
-	return t.declared[key]
+	d := t.declared[key]
+	if d == nil && len(t.covering) > 0 {
+		return t.covering.find(key).declaration
+	}
+	return d
 }
 
 // Declarations returns all declarations. The map must not be modified.

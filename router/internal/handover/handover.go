@@ -14,6 +14,21 @@ type Callee interface {
 	Unfinished(registration wamp.ID, ended time.Time) Work
 }
 
+// ServiceCallee is a Callee that finds the work of many registrations at once.
+type ServiceCallee interface {
+	// UnfinishedOf is Unfinished for all registrations that selects reports true for.
+	UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) Work
+}
+
+// Prober is a Callee whose connection can be checked.
+type Prober interface {
+	// Probe pings the callee, and calls answered at its next input, which may never come. It reports false, and does
+	// not call answered, if the callee cannot be pinged.
+	Probe(answered func()) bool
+	// Drop ends the connection of a silent callee.
+	Drop(why string)
+}
+
 // Caller is a call of a session.
 type Caller interface {
 	// Serving reports whether the session has an open invocation, which may have caused the call.
@@ -39,3 +54,19 @@ func (w *Work) Add(o Work) {
 		*w = Work{min(w.Oldest, o.Oldest), max(w.Newest, o.Newest), w.Calling || o.Calling}
 	}
 }
+
+// MinorityCaller is a call whose session is sent away if a replica without a majority has to refuse it.
+type MinorityCaller interface {
+	// RefusedInMinority is called before the refusal. It must not block.
+	RefusedInMinority()
+}
+
+// The meta procedures with which the active callee takes and releases its lease.
+const (
+	LeaseProcedure   = "wamp.service.lease"
+	ReleaseProcedure = "wamp.service.release"
+)
+
+// IsLeaseProcedure reports whether a URI is one of these. They need no permission, since they concern only the
+// caller's own registrations.
+func IsLeaseProcedure(uri string) bool { return uri == LeaseProcedure || uri == ReleaseProcedure }

@@ -111,16 +111,16 @@ func failover(f *v1alpha1.Failover) *registry.Failover {
 		UnreachableAfter: duration(f.UnreachableAfter), UnresponsiveAfter: duration(f.UnresponsiveAfter),
 		MaxAttempts: int(ptr.Deref(f.MaxAttempts, 0)), ReturnWithin: duration(f.ReturnWithin),
 		Prefer: f.Prefer, FailbackAfter: duration(f.FailbackAfter), FinishWithin: duration(f.FinishWithin),
-		Exclusive: f.Exclusive,
+		Exclusive: f.Exclusive, LeaseDuration: f.Lease(),
 	}
 }
 
 // measured returns the procedures of each realm whose calls are counted.
-func measured(procedures []*v1alpha1.WampProcedure) map[string][]dealer.Declared {
+func measured(procedures []effective) map[string][]dealer.Declared {
 	all := map[string][]dealer.Declared{}
 	for _, p := range procedures {
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		d := dealer.Declared{Match: match, URI: p.Spec.URI}
+		d := dealer.Declared{Match: match, URI: p.Spec.URI, Covers: p.covers}
 		if p.Spec.LatencyTarget != nil {
 			d.Target = p.Spec.LatencyTarget.Duration
 		}

@@ -49,6 +49,7 @@ func (h *handler) Handle(m *wamp.Message) {
 		h.broker.Publish(m)
 	case wamp.Register:
 		h.watchSilence()
+		h.noteExclusiveInMinority(m)
 		h.dealer.Register(m)
 	case wamp.Unregister:
 		h.dealer.Unregister(m)

@@ -26,6 +26,9 @@ func (h *handler) list() {
 // Its subscriptions end first: otherwise the client could get the event that it left before its GOODBYE.
 func (h *handler) unlist(endCalls func()) {
 	h.broker.EndSubscriptions()
+	if h.dealer.Registered() {
+		h.set.Node.Resign(h.session.ID, h.dealer.GoodbyeSent)
+	}
 	if !h.realm.subscribed(onLeave) {
 		h.set.Node.CloseSession(h.session.ID)
 		endCalls()

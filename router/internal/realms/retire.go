@@ -27,6 +27,10 @@ func (h *handler) retire(ctx context.Context) {
 	if !ok {
 		deadline = now.Add(24 * time.Hour)
 	}
+	if h.dealer.Registered() {
+		h.awaitLeases(ctx, now.Add(deadline.Sub(now)/2))
+		now = time.Now()
+	}
 	s := retiring{h.dealer, h}
 	if d := departure.New(s, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
 		poll(ctx, func() bool { return d.Step(time.Now()) })
@@ -40,6 +44,14 @@ func (h *handler) retire(ctx context.Context) {
 		calls, invocations := s.Open()
 		return calls+invocations == 0
 	})
+}
+
+// awaitLeases asks the session for its leases, and waits until it has released them, so that its background work
+// can finish. It is served meanwhile.
+func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	poll(ctx, func() bool { return !h.set.Node.RecallLeases(h.session.ID) })
 }
 
 // withdraw ends the registrations of a session right before its GOODBYE.

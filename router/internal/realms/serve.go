@@ -26,9 +26,10 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	for _, realm := range docs.Realms {
 		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
 	}
-	r.serve(rules, history, r.concurrencies(docs.Procedures), measured(docs.Procedures))
+	procedures := effectiveProcedures(docs)
+	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measured(procedures))
 	r.watchAuthorizers(rules)
-	r.describeProcedures(docs.Procedures)
+	r.describeProcedures(proceduresOf(procedures))
 }
 
 // serve sets the rules, the history, the declared procedures and their concurrency limits of the

@@ -21,11 +21,20 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 		}
 	}
 	out := v1alpha1.RouterLoad{Complete: true, Replica: r.realms.Replica}
+	loads := map[cluster.ProcedureKey]*v1alpha1.RouterProcedureLoad{}
 	for key, p := range r.realms.Node.Load(blocked) {
-		load := v1alpha1.RouterProcedureLoad{
-			Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String()), Callees: len(p.Callees), Waiting: p.Waiting,
-			Running: finishing[p.ID],
+		key = r.realms.Node.DeclaredAs(key) // a pattern of a service has the load of all procedures that it selects
+		load := loads[key]
+		if load == nil {
+			load = &v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
+			loads[key] = load
 		}
+		if d := r.realms.Node.Declaration(key); d != nil {
+			load.Service = d.Service
+		}
+		load.Callees = max(load.Callees, len(p.Callees))
+		load.Waiting += p.Waiting
+		load.Running += finishing[p.ID]
 		for _, callee := range p.Callees {
 			if callee, ok := callee.(*dealer.Client); ok {
 				running, queued := callee.Calls(p.ID)
@@ -33,7 +42,9 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 				load.Waiting += queued
 			}
 		}
-		out.Procedures = append(out.Procedures, load)
+	}
+	for _, load := range loads {
+		out.Procedures = append(out.Procedures, *load)
 	}
 	slices.SortFunc(out.Procedures, func(a, b v1alpha1.RouterProcedureLoad) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))

@@ -20,7 +20,8 @@ func clusterKey(named admin.ProcedureKey) cluster.ProcedureKey {
 
 // Declared implements admin.Source.
 func (r *Reporter) Declared(named admin.ProcedureKey) bool {
-	return r.realms.Node.Declared(clusterKey(named))
+	d := r.realms.Node.Declaration(clusterKey(named))
+	return d != nil && (d.Service == "" || d.Refined)
 }
 
 // Procedure implements admin.Source.
@@ -43,19 +44,29 @@ func (r *Reporter) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterPro
 		Active:        info.Active,
 		Term:          info.Term,
 		ActiveChanges: r.activeChanges(info.ProcedureKey),
+		Lease:         r.leaseState(info.ProcedureKey),
+	}
+	if d := r.realms.Node.Declaration(info.ProcedureKey); d != nil {
+		state.Service = d.Service
 	}
 	for _, c := range info.Callees {
-		name := r.realms.Node.CalleeName(&c)
-		callee := v1alpha1.RouterCalleeState{
-			Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),
-			Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
-		}
-		if !c.EjectedUntil.IsZero() {
-			callee.EjectedUntil = c.EjectedUntil.Unix()
-		}
-		state.Callees = append(state.Callees, callee)
+		state.Callees = append(state.Callees, r.calleeState(info.ProcedureKey, &c))
 	}
 	return state
+}
+
+// calleeState describes a callee of a procedure, or an instance of a service.
+func (r *Reporter) calleeState(key cluster.ProcedureKey, c *registry.CalleeInfo) v1alpha1.RouterCalleeState {
+	name := r.realms.Node.CalleeName(c)
+	callee := v1alpha1.RouterCalleeState{
+		Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),
+		Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
+		PodNamespace: name.PodNamespace,
+	}
+	if !c.EjectedUntil.IsZero() {
+		callee.EjectedUntil = c.EjectedUntil.Unix()
+	}
+	return callee
 }
 
 // activeChanges returns the last changes of the active callee of a procedure.

@@ -36,6 +36,8 @@ const (
 	Switchover  Cause = "Switchover"
 	Failback    Cause = "Failback"
 	Returned    Cause = "Returned"
+
+	InstanceDrained Cause = "InstanceDrained"
 )
 
 // Standing is the state of one registration. It is zero for most.
@@ -66,6 +68,11 @@ type Standing struct {
 	// until all replicas have the new record.
 	Place     uint64 `cbor:"11,keyasint,omitempty"`
 	Returning bool   `cbor:"12,keyasint,omitempty"`
+
+	// Service is the id of the service whose election decides for this registration. Drained reports that
+	// spec.traffic gives the instance no calls. Both are set only while all replicas know these fields.
+	Service string `cbor:"23,keyasint,omitempty"`
+	Drained bool   `cbor:"24,keyasint,omitempty"`
 
 	Tenure
 }

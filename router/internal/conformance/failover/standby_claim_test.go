@@ -58,12 +58,11 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 	})
 }
 
-// A callee in the minority has claimed a term long before it gets the vote of a restarted replica.
+// The replica of the last callee has not seen the term before, and its voter has restarted.
 func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
 	withStandbys(t, "first", "failover: {exclusive: true}", majorityOfThree, func(t *testing.T, s *standbyService) {
 		active := s.start(1, "a")
 		s.start(2, "b")
-		s.start(0, "c")
 		s.c.Split(0)
 		time.Sleep(5 * time.Second)
 		s.meta(active, switchoverURI, nil)
@@ -73,6 +72,7 @@ func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
 		s.c.Heal()
 		s.c.Start(1)
 		time.Sleep(3 * time.Second)
+		s.start(0, "c")
 		if s.answers(1, "c"); len(s.terms) != 2 || !slices.IsSorted(s.terms) {
 			t.Errorf("terms: %v", s.terms)
 		}

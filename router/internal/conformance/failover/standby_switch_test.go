@@ -227,7 +227,11 @@ func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
 				s.answers(0, "b")
 				stop()
 				s.worked("a", "b")
-				if revoked.Load() != (tc.invoke == "single") {
+				if exclusive {
+					if end := old.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
+						t.Errorf("the minority's callee was not sent away: %v", end)
+					}
+				} else if revoked.Load() != (tc.invoke == "single") {
 					t.Errorf("the minority's callee is revoked: %v", revoked.Load())
 				}
 				if exclusive && (len(s.terms) != 2 || s.terms[0] == 0 || !slices.IsSorted(s.terms)) {

@@ -1,0 +1,98 @@
+package admin
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// ServiceKey identifies a WampService. ID is its WampService.ID.
+type ServiceKey struct{ Realm, ID string }
+
+// ServiceSource describes the WampServices for the state stream.
+type ServiceSource interface {
+	// ServiceKeys returns the declared services.
+	ServiceKeys() []ServiceKey
+	// Services returns the states of services, in the same order.
+	Services([]ServiceKey) []v1alpha1.RouterServiceState
+	// ServiceOf returns the service that a changed procedure belongs to, or the zero value. itself reports that the key
+	// is not that of a procedure, but stands for the election of the service.
+	ServiceOf(ProcedureKey) (service ServiceKey, itself bool)
+	// Followers returns the procedures whose active callee is that of a service.
+	Followers(ServiceKey) []ProcedureKey
+}
+
+// serviceChange is a change of a service that a stream has not reported yet.
+type serviceChange struct {
+	since time.Time
+	// election reports that the active callee of its procedures may have changed too.
+	election bool
+}
+
+// allServices returns the states of the services that have instances.
+func (s *Server) allServices() []v1alpha1.RouterServiceState {
+	source := s.cfg.Services
+	if source == nil {
+		return nil
+	}
+	return slices.DeleteFunc(source.Services(source.ServiceKeys()), func(state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
+}
+
+// changedServices returns the states of the services that have changed, and adds to procedures those that have changed
+// with them.
+func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]time.Time) []v1alpha1.RouterServiceState {
+	changed := changes.takeServices()
+	if len(changed) == 0 {
+		return nil
+	}
+	var keys []ServiceKey
+	for key, change := range changed {
+		keys = append(keys, key)
+		if !change.election {
+			continue
+		}
+		for _, follower := range s.cfg.Services.Followers(key) {
+			if _, noted := procedures[follower]; !noted && changes.wanted(follower) {
+				procedures[follower] = change.since
+			}
+		}
+	}
+	states := s.cfg.Services.Services(keys)
+	for i, key := range keys {
+		states[i].ChangedAgo = time.Since(changed[key].since).Microseconds()
+	}
+	return states
+}
+
+// noteService notes the change of the service that a key belongs to, and reports whether the key stands for the service
+// itself.
+func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (itself bool) {
+	if source == nil || w.wanted == nil || key.URI == "" {
+		return false
+	}
+	service, itself := source.ServiceOf(key)
+	if service == (ServiceKey{}) {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change, noted := w.services[service]
+	if !noted {
+		change.since = time.Now()
+	}
+	change.election = change.election || itself
+	if w.services == nil {
+		w.services = map[ServiceKey]serviceChange{}
+	}
+	w.services[service] = change
+	return itself
+}
+
+func (w *watcher) takeServices() map[ServiceKey]serviceChange {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	changed := w.services
+	w.services = nil
+	return changed
+}

@@ -1,0 +1,221 @@
+package registry
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+)
+
+// A service is elected like a procedure, in a callee list of its own that clients can neither register nor call.
+// That list has one record, the candidacy, for each session that has registered a procedure of the service. The
+// records of these procedures name the service, and their lists follow its list: their holder is the session that
+// holds the service. So a take-over changes two records, however many procedures there are.
+
+// servicePrefix begins the URI of a service's list. URIs that begin with wamp. are reserved.
+const servicePrefix = "wamp.service."
+
+// ServiceKey returns the key of the list in which a service is elected. id is "namespace/name".
+func ServiceKey(realm, id string) ProcedureKey {
+	return ProcedureKey{Realm: realm, URI: servicePrefix + id}
+}
+
+// IsService reports whether the key is that of a service's list, and not that of a procedure.
+func (k ProcedureKey) IsService() bool { return strings.HasPrefix(k.URI, servicePrefix) }
+
+// ServiceID returns the id that was passed to ServiceKey, or "" for the key of a procedure.
+func (k ProcedureKey) ServiceID() string {
+	if !k.IsService() {
+		return ""
+	}
+	return k.URI[len(servicePrefix):]
+}
+
+// election links the lists of a service's procedures to its own list. It outlives that list, which is removed with
+// its last candidacy.
+type election struct {
+	key  ProcedureKey
+	list atomic.Pointer[CalleeList]
+
+	mu sync.Mutex
+	// followers are the procedures whose lists point to this election.
+	followers map[*Procedure]struct{}
+}
+
+func (t *Table) election(key ProcedureKey) *election {
+	found, ok := t.elections.Load(key)
+	if !ok {
+		added := &election{key: key, followers: map[*Procedure]struct{}{}}
+		added.list.Store(NoCallees)
+		found, _ = t.elections.LoadOrStore(key, added)
+	}
+	return found.(*election)
+}
+
+// linkService connects next, which is about to become the list of p, with the service that it follows or elects.
+func (t *Table) linkService(p *Procedure, next *CalleeList) {
+	if p.Key.IsService() {
+		t.election(p.Key).list.Store(next)
+		return
+	}
+	before := p.Callees().service
+	id := next.followedService()
+	switch {
+	case id == "":
+	case before != nil && before.key.ServiceID() == id:
+		next.service = before
+	default:
+		next.service = t.election(ServiceKey(p.Key.Realm, id))
+	}
+	if before == next.service {
+		return
+	}
+	if before != nil {
+		before.mu.Lock()
+		delete(before.followers, p)
+		before.mu.Unlock()
+	}
+	if after := next.service; after != nil {
+		after.mu.Lock()
+		after.followers[p] = struct{}{}
+		after.mu.Unlock()
+	}
+}
+
+// followedService returns the id of the service that the records name, or "". While a procedure moves into or out
+// of a service, a callee has a tenure in the procedure's own list. The list follows no service for that time.
+func (v *CalleeList) followedService() (id string) {
+	if !v.Held {
+		return ""
+	}
+	for i := range v.Entries {
+		s := v.Entries[i].Standing()
+		if s.Phase != standing.Standby {
+			return ""
+		}
+		if id == "" {
+			id = s.Service
+		}
+	}
+	return id
+}
+
+// Followers returns the procedures that follow a service, in no order.
+func (t *Table) Followers(service ProcedureKey) []*Procedure {
+	found, ok := t.elections.Load(service)
+	if !ok {
+		return nil
+	}
+	e := found.(*election)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Collect(maps.Keys(e.followers))
+}
+
+// Follows returns the key of the service that elects the holder of this list, and reports whether there is one.
+func (v *CalleeList) Follows() (ProcedureKey, bool) {
+	if v.service == nil {
+		return ProcedureKey{}, false
+	}
+	return v.service.key, true
+}
+
+// SameSession returns the callee of this list that has the session of e, or nil. e may be of another list, or nil.
+func (v *CalleeList) SameSession(e *Entry) *Entry {
+	if e == nil {
+		return nil
+	}
+	for i := range v.Entries {
+		if o := &v.Entries[i]; o.Session == e.Session && o.Member == e.Member {
+			return o
+		}
+	}
+	return nil
+}
+
+// elected returns the list in which a callee is elected, and its entry there. The entry is nil for a callee of a
+// service that has no candidacy.
+func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
+	if v.service == nil {
+		return v, e
+	}
+	list := v.service.list.Load()
+	return list, list.SameSession(e)
+}
+
+// Tenure returns the tenure of a callee, which in a service is that of its candidacy. It must not be modified.
+func (v *CalleeList) Tenure(e *Entry) *standing.Tenure {
+	_, candidate := v.elected(e)
+	if candidate == nil {
+		return &noStanding.Tenure
+	}
+	return &candidate.Standing().Tenure
+}
+
+// Served reports whether calls of the procedure have a callee to go to or to wait for. They have none if the list is
+// empty, if all its instances are drained, or if the active instance of its service has not registered it.
+func (v *CalleeList) Served() bool {
+	if v.service == nil {
+		return len(v.Entries) > 0 && !v.allDrained
+	}
+	list := v.service.list.Load()
+	holder := list.Holder()
+	if holder == nil || list.Paused(holder) {
+		return !list.allDrained
+	}
+	return v.SameSession(holder) != nil
+}
+
+// covering finds the declarations of procedures that the patterns of services select, by realm.
+type covering map[string]*pattern.Index[cover]
+
+type cover struct {
+	pattern     ProcedureKey
+	declaration *Declaration
+}
+
+func newCovering(declared map[ProcedureKey]*Declaration) covering {
+	all := covering{}
+	for key, d := range declared {
+		if d.Covers == nil {
+			continue
+		}
+		if all[key.Realm] == nil {
+			all[key.Realm] = &pattern.Index[cover]{}
+		}
+		all[key.Realm].Add(key.Match, key.URI, cover{pattern: key, declaration: d.Covers})
+	}
+	return all
+}
+
+// find returns the pattern that selects a procedure, or the zero value. A prefix selects every registration below
+// it, a wildcard only those of exact URIs.
+func (c covering) find(key ProcedureKey) cover {
+	index := c[key.Realm]
+	if index == nil || key.IsService() {
+		return cover{}
+	}
+	found, ok := index.Best(key.URI)
+	if !ok || found.pattern.Match != Prefix && key.Match != Exact {
+		return cover{}
+	}
+	return found
+}
+
+// DeclaredAs returns the key of the declaration of a procedure: its own, or that of the pattern of a service that
+// selects it. It returns key itself if there is no declaration.
+func (t *Table) DeclaredAs(key ProcedureKey) ProcedureKey {
+	t.declaredMu.RLock()
+	defer t.declaredMu.RUnlock()
+	if len(t.covering) == 0 || t.declared[key] != nil {
+		return key
+	}
+	if found := t.covering.find(key); found.declaration != nil {
+		return found.pattern
+	}
+	return key
+}

@@ -1,0 +1,206 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// calleesChanged wakes the calls that a change of a callee list concerns. For the list of a service these are the
+// calls of all its procedures, which are looked up outside of the control step.
+func (x *calls) calleesChanged(p *registry.Procedure) {
+	if !p.Key.IsService() {
+		x.listChanged(p)
+		return
+	}
+	x.clock.AfterFunc(0, func() {
+		for _, id := range x.waitingProcedures() {
+			waiting, ok := x.table.Procedures.Get(id)
+			if !ok {
+				continue
+			}
+			if service, _ := waiting.Callees().Follows(); service == p.Key {
+				x.listChanged(waiting)
+			}
+		}
+	})
+}
+
+// waitingProcedures returns the sorted ids of the procedures that have a line or a gate here.
+func (x *calls) waitingProcedures() (ids []wamp.ID) {
+	if x.lines.n.Load() > 0 {
+		x.lines.byID.Each(func(id wamp.ID, _ *line) { ids = append(ids, id) })
+	}
+	if x.gates.n.Load() > 0 {
+		x.gates.byKey.Each(func(key gateKey, _ *gate) { ids = append(ids, key.procedure) })
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+const (
+	// fewProcedures is how many registrations of a session can be removed without delaying a take-over noticeably.
+	fewProcedures = 32
+	// takeOverHeadStart is the longest time that the removal of more registrations waits for a take-over.
+	takeOverHeadStart = 50 * time.Millisecond
+)
+
+// Resign lets standbys take over the large services of a session that has ended, before its registrations are
+// removed. endCalls is called if there are any, to answer its open calls. CloseSession must follow.
+func (n *Node) Resign(session wamp.ID, endCalls func()) {
+	var services []registry.ProcedureKey
+	n.stepInOrder(session, func(m *control.Machine) { services = m.Resign(session, fewProcedures) })
+	if len(services) == 0 {
+		return
+	}
+	endCalls()
+	vacant := func(key registry.ProcedureKey) bool {
+		p, ok := n.table.Find(key)
+		return ok && p.Callees().Holder() == nil
+	}
+	const pause = takeOverHeadStart / 10
+	for waited := time.Duration(0); waited < takeOverHeadStart; waited += pause {
+		wasVacant := slices.ContainsFunc(services, vacant)
+		time.Sleep(pause) // also after the take-over, for the calls that have waited for it
+		if !wasVacant {
+			return
+		}
+	}
+}
+
+// Declaration returns the declaration that applies to a procedure, or nil. It must not be modified.
+func (n *Node) Declaration(key registry.ProcedureKey) *registry.Declaration {
+	return n.table.Declaration(key)
+}
+
+// DeclaredAs returns the key of the declaration of a procedure: its own, or that of a pattern of its service.
+func (n *Node) DeclaredAs(key registry.ProcedureKey) registry.ProcedureKey {
+	return n.table.DeclaredAs(key)
+}
+
+// CoveredBy returns the id of the pattern of a service that declares a procedure, and reports whether there is one.
+func (r *Realm) CoveredBy(match registry.Match, uri string) (wamp.ID, bool) {
+	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
+	pattern := r.node.table.DeclaredAs(key)
+	if pattern == key {
+		return 0, false
+	}
+	return r.node.table.IDOf(pattern), true
+}
+
+// declaredProcedures yields the keys of the declared procedures, and of the registered ones that a pattern of a
+// service selects.
+func (n *Node) declaredProcedures(declared map[registry.ProcedureKey]*registry.Declaration) func(func(registry.ProcedureKey) bool) {
+	return func(yield func(registry.ProcedureKey) bool) {
+		covers := false
+		for key, d := range declared {
+			covers = covers || d.Covers != nil
+			if !key.IsService() && !yield(key) {
+				return
+			}
+		}
+		more := covers
+		if covers {
+			n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+				if more && n.table.DeclaredAs(p.Key) != p.Key {
+					more = yield(p.Key)
+				}
+			})
+		}
+	}
+}
+
+// ServiceOf returns the id of the service of a procedure, or "".
+func (r *Realm) ServiceOf(match registry.Match, uri string) string {
+	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
+	if d := r.node.table.Declaration(key); d != nil {
+		return d.Service
+	}
+	return key.ServiceID()
+}
+
+// Services returns the sorted ids of the services that are declared in the realm.
+func (r *Realm) Services() (ids []string) {
+	for _, key := range r.node.ServiceKeys() {
+		if key.Realm == r.name {
+			ids = append(ids, key.ServiceID())
+		}
+	}
+	return ids
+}
+
+// ServiceKeys returns the keys of all declared services, sorted.
+func (n *Node) ServiceKeys() (keys []registry.ProcedureKey) {
+	for key := range n.table.Declarations() {
+		if key.IsService() {
+			keys = append(keys, key)
+		}
+	}
+	slices.SortFunc(keys, func(a, b registry.ProcedureKey) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI))
+	})
+	return keys
+}
+
+// Followers describes the procedures whose active callee is that of a service, sorted by URI.
+func (n *Node) Followers(service registry.ProcedureKey) (all []registry.ProcedureInfo) {
+	for _, p := range n.table.Followers(service) {
+		all = append(all, p.Info())
+	}
+	slices.SortFunc(all, func(a, b registry.ProcedureInfo) int {
+		return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	})
+	return all
+}
+
+// Followers is Node.Followers for the service of the realm with this id.
+func (r *Realm) Followers(id string) []registry.ProcedureInfo {
+	return r.node.Followers(registry.ServiceKey(r.name, id))
+}
+
+// ProceduresOfServices describes the registered procedures of some services, by the key of the service. It reads all
+// procedures once.
+func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[registry.ProcedureKey][]registry.ProcedureInfo {
+	all := make(map[registry.ProcedureKey][]registry.ProcedureInfo, len(services))
+	for _, key := range services {
+		all[key] = nil
+	}
+	if len(all) == 0 {
+		return all
+	}
+	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+		d := n.table.Declaration(p.Key)
+		if d == nil || d.Service == "" || p.Key.IsService() {
+			return
+		}
+		key := registry.ServiceKey(p.Key.Realm, d.Service)
+		if _, wanted := all[key]; wanted {
+			all[key] = append(all[key], p.Info())
+		}
+	})
+	return all
+}
+
+// ElectsServices reports whether all replicas have a release with services, leases and drained instances.
+func (n *Node) ElectsServices() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.m.ElectsServices()
+}
+
+// ListedProcedures returns the procedures that a service names by their exact URI.
+func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.ProcedureKey) {
+	for key, d := range n.table.Declarations() {
+		if d.Service == service.ServiceID() && key.Realm == service.Realm && key.Match == registry.Exact && !key.IsService() {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// MaySplit reports whether this replica belongs to a cluster that serves on both sides of a split.
+func (n *Node) MaySplit() bool { return n.gossip != nil && n.table.Quorum.Load() == 0 }

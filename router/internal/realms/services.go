@@ -1,0 +1,108 @@
+package realms
+
+import (
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// effective is a procedure or pattern with the settings that apply to it.
+type effective struct {
+	*v1alpha1.WampProcedure
+	// service is the one that it belongs to, or nil.
+	service *v1alpha1.WampService
+	// refined reports that a WampProcedure names it, and covers that it is a pattern in spec.procedures of its service.
+	refined, covers bool
+}
+
+type procedureName struct {
+	realm string
+	match v1alpha1.MatchPolicy
+	uri   string
+}
+
+// effectiveProcedures returns the WampProcedures and the entries of the WampServices, each once. Those inside a
+// service have its settings.
+func effectiveProcedures(docs *config.Documents) (all []effective) {
+	index := services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
+	positions := map[procedureName]int{}
+	for _, p := range docs.Procedures {
+		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+		if service != nil {
+			p = &v1alpha1.WampProcedure{Spec: spec}
+		}
+		positions[procedureName{p.Spec.Realm, p.Spec.Match, p.Spec.URI}] = len(all)
+		all = append(all, effective{WampProcedure: p, service: service, refined: service != nil})
+	}
+	for _, service := range docs.Services {
+		for _, entry := range service.Spec.Procedures {
+			name := procedureName{service.Spec.Realm, entry.Match, entry.URI}
+			if _, listed := positions[name]; !listed {
+				_, spec := index.Lookup(name.realm, name.match, name.uri)
+				positions[name] = len(all)
+				all = append(all, effective{WampProcedure: &v1alpha1.WampProcedure{Spec: spec}, service: service})
+			}
+			all[positions[name]].covers = entry.Match != v1alpha1.MatchExact
+		}
+	}
+	return all
+}
+
+func proceduresOf(all []effective) []*v1alpha1.WampProcedure {
+	procedures := make([]*v1alpha1.WampProcedure, len(all))
+	for i, p := range all {
+		procedures[i] = p.WampProcedure
+	}
+	return procedures
+}
+
+// DeclarationsOf returns the procedures and services of documents in the form that the cluster uses.
+func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.Declaration, error) {
+	all := effectiveProcedures(docs)
+	declared, err := Declarations(proceduresOf(all))
+	if err != nil {
+		return nil, err
+	}
+	// A WampProcedure with the pattern of an entry refines that registration only, and not those below it.
+	unrefined := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
+	for _, p := range all {
+		if p.service == nil {
+			continue
+		}
+		match, _ := cluster.ParseMatch(string(p.Spec.Match)) // Declarations has parsed it
+		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
+		d := declared[key]
+		d.Service = p.service.ID()
+		d.Refined = p.refined
+		if p.covers {
+			_, spec := unrefined.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+			d.Covers, err = serviceDeclaration(p.service, &spec)
+			if err != nil {
+				return nil, err
+			}
+		}
+		declared[key] = d
+	}
+	for _, service := range docs.Services {
+		spec := service.Spec.ProcedureSpec(docs.PartitionPolicy())
+		d, err := serviceDeclaration(service, &spec)
+		if err != nil {
+			return nil, err
+		}
+		d.Override = true
+		declared[registry.ServiceKey(service.Spec.Realm, service.ID())] = *d
+	}
+	return declared, nil
+}
+
+// serviceDeclaration returns the declaration with the settings of a service, or of one of its patterns.
+func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec) (*cluster.Declaration, error) {
+	procedure := &v1alpha1.WampProcedure{Spec: *spec}
+	procedure.Spec.Match = v1alpha1.MatchExact
+	one, err := Declarations([]*v1alpha1.WampProcedure{procedure})
+	d := one[cluster.ProcedureKey{Realm: spec.Realm, URI: spec.URI}]
+	d.Service = service.ID()
+	return &d, err
+}

@@ -1,0 +1,195 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var _ admin.ServiceSource = (*Reporter)(nil)
+
+const (
+	olderRouters = "A router of the cluster is older than 0.4.0. Until it is replaced, each procedure has its own active callee " +
+		"and term, leases and drained instances do not hold, and that router applies none of the service's settings."
+	notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
+)
+
+// ServiceOf implements admin.ServiceSource.
+func (r *Reporter) ServiceOf(named admin.ProcedureKey) (service admin.ServiceKey, itself bool) {
+	key := clusterKey(named)
+	if key.IsService() {
+		return admin.ServiceKey{Realm: key.Realm, ID: key.ServiceID()}, true
+	}
+	if d := r.realms.Node.Declaration(key); d != nil && d.Service != "" {
+		return admin.ServiceKey{Realm: key.Realm, ID: d.Service}, false
+	}
+	return admin.ServiceKey{}, false
+}
+
+// ServiceKeys implements admin.ServiceSource.
+func (r *Reporter) ServiceKeys() (keys []admin.ServiceKey) {
+	for _, key := range r.realms.Node.ServiceKeys() {
+		keys = append(keys, admin.ServiceKey{Realm: key.Realm, ID: key.ServiceID()})
+	}
+	return keys
+}
+
+// Followers implements admin.ServiceSource.
+func (r *Reporter) Followers(service admin.ServiceKey) (keys []admin.ProcedureKey) {
+	for _, p := range r.realms.Node.Followers(registry.ServiceKey(service.Realm, service.ID)) {
+		keys = append(keys, admin.ProcedureKey{Realm: p.Realm, Match: v1alpha1.MatchPolicy(p.Match.String()), URI: p.URI})
+	}
+	return keys
+}
+
+// Services implements admin.ServiceSource.
+func (r *Reporter) Services(named []admin.ServiceKey) (states []v1alpha1.RouterServiceState) {
+	var keys []cluster.ProcedureKey
+	for _, service := range named {
+		keys = append(keys, registry.ServiceKey(service.Realm, service.ID))
+	}
+	procedures := r.realms.Node.ProceduresOfServices(keys)
+	for _, key := range keys {
+		states = append(states, r.serviceState(key, procedures[key]))
+	}
+	return states
+}
+
+// instance is a session with the procedures of a service that it has registered.
+type instance struct {
+	callee     registry.CalleeInfo
+	procedures map[cluster.ProcedureKey]bool
+	// activeFor is the number of procedures whose calls go to it.
+	activeFor int
+}
+
+// instancesOf returns the instances of a service by session. election is its own list, which may be empty.
+func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.ProcedureInfo) map[wamp.ID]*instance {
+	all := map[wamp.ID]*instance{}
+	for i := range procedures {
+		p := &procedures[i]
+		for _, c := range p.Callees {
+			found := all[c.Session]
+			if found == nil {
+				found = &instance{callee: c, procedures: map[cluster.ProcedureKey]bool{}}
+				all[c.Session] = found
+			}
+			found.procedures[p.ProcedureKey] = true
+			found.callee.Stamp = min(found.callee.Stamp, c.Stamp)
+			if c.EjectedUntil.After(found.callee.EjectedUntil) {
+				found.callee.EjectedUntil = c.EjectedUntil
+			}
+			if c.Stamp == p.Active {
+				found.activeFor++
+			}
+		}
+	}
+	for _, c := range election.Callees {
+		found := all[c.Session]
+		if found == nil {
+			found = &instance{}
+			all[c.Session] = found
+		}
+		c.EjectedUntil = found.callee.EjectedUntil
+		found.callee = c
+	}
+	return all
+}
+
+func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.ProcedureInfo) v1alpha1.RouterServiceState {
+	state := v1alpha1.RouterServiceState{Service: key.ServiceID(), Realm: key.Realm}
+	node := r.realms.Node
+	d := node.Declaration(key)
+	if d == nil {
+		return state
+	}
+	state.Invoke = v1alpha1.InvocationPolicy(d.Invoke.String())
+	state.Exclusive = d.Failover != nil && d.Failover.Exclusive
+	state.Procedures = len(procedures)
+	state.ActiveChanges = r.activeChanges(key)
+	state.Lease = r.leaseState(key)
+	if !node.ElectsServices() {
+		state.Limitations = append(state.Limitations, olderRouters)
+	}
+	if state.Exclusive && node.MaySplit() {
+		state.Limitations = append(state.Limitations, notExclusive)
+	}
+
+	election, _ := node.Procedure(key)
+	instances := slices.SortedFunc(maps.Values(instancesOf(&election, procedures)), func(a, b *instance) int {
+		return cmp.Or(cmp.Compare(a.callee.Stamp, b.callee.Stamp), cmp.Compare(a.callee.Session, b.callee.Session))
+	})
+	var active *instance
+	for _, i := range instances {
+		// Without an election of the service, the instance that most procedures have chosen counts as active.
+		chosen := len(election.Callees) == 0 && i.activeFor > 0 && (active == nil || i.activeFor > active.activeFor)
+		if chosen || i.callee.Stamp == election.Active {
+			active = i
+			state.Active = i.callee.Stamp
+		}
+	}
+	state.Term = election.Term
+	for _, i := range instances {
+		room := v1alpha1.MaxRouterCallees - len(state.Instances)
+		if i != active && (room == 0 || room == 1 && active != nil && active.callee.Stamp > i.callee.Stamp) {
+			state.Omitted++
+			continue
+		}
+		state.Instances = append(state.Instances, r.instanceState(key, i, active))
+	}
+	missing := r.missing(key, procedures, active)
+	state.MissingCount = len(missing)
+	state.Missing = missing[:min(len(missing), v1alpha1.MaxMissingProcedures)]
+	return state
+}
+
+func (r *Reporter) instanceState(service cluster.ProcedureKey, i, active *instance) v1alpha1.RouterInstanceState {
+	state := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(service, &i.callee), Procedures: len(i.procedures)}
+	if active == nil {
+		return state
+	}
+	for key := range active.procedures {
+		if !i.procedures[key] {
+			state.Lacks++
+		}
+	}
+	return state
+}
+
+// missing returns the sorted URIs of the procedures of a service that are not served. active may be nil.
+func (r *Reporter) missing(service cluster.ProcedureKey, procedures []cluster.ProcedureInfo, active *instance) (uris []string) {
+	served := map[cluster.ProcedureKey]bool{}
+	for _, key := range r.realms.Node.ListedProcedures(service) {
+		served[key] = false
+	}
+	for i := range procedures {
+		key := procedures[i].ProcedureKey
+		served[key] = active == nil || active.procedures[key] || !r.realms.Node.ElectsServices()
+	}
+	for key, ok := range served {
+		if !ok {
+			uris = append(uris, key.URI)
+		}
+	}
+	slices.Sort(uris)
+	return uris
+}
+
+func (r *Reporter) leaseState(key cluster.ProcedureKey) v1alpha1.LeaseState {
+	if !r.realms.Node.HasFailover(key) {
+		return ""
+	}
+	switch lease := r.realms.Node.LeaseOf(key); {
+	case lease.Recalled:
+		return v1alpha1.LeaseRecalled
+	case lease.Session != 0:
+		return v1alpha1.LeaseHeld
+	}
+	return ""
+}

@@ -1,0 +1,148 @@
+package meta
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// onServiceActive has one event for each result of an election, however many procedures that concerns.
+const onServiceActive = "wamp.service.on_active"
+
+// serviceRealm is a Realm with services and leases.
+type serviceRealm interface {
+	ServiceOf(match cluster.Match, uri string) string
+	Services() []string
+	Followers(service string) []cluster.ProcedureInfo
+	Lease(request control.LeaseRequest, done func(control.Leased))
+	ReleaseLease(procedure cluster.ProcedureKey, session wamp.ID)
+	StartSwitchover(s control.Switchover, done func(control.Switched)) (cancel func())
+}
+
+var _ serviceRealm = (*cluster.Realm)(nil)
+
+// withService adds the service of a procedure to the details of its active callee. If uri is that of a service's own
+// list, the details name no procedure.
+func (m *Meta) withService(details map[string]any, match cluster.Match, uri string) map[string]any {
+	id := ""
+	if realm, ok := m.realm.(serviceRealm); ok {
+		id = realm.ServiceOf(match, uri)
+	}
+	details["namespace"], details["service"], _ = strings.Cut(id, "/")
+	if !strings.Contains(id, "/") {
+		details["namespace"] = ""
+		details["service"] = id
+	}
+	if (cluster.ProcedureKey{URI: uri}).IsService() {
+		details["uri"] = ""
+		details["registration"] = uint64(0)
+	}
+	return details
+}
+
+// findService returns the id that this replica uses for the list of the service with a name or "namespace/name".
+func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
+	var found []string
+	if realm, ok := m.realm.(serviceRealm); ok {
+		found = slices.DeleteFunc(realm.Services(), func(id string) bool { return id != name && !strings.HasSuffix(id, "/"+name) })
+	}
+	switch len(found) {
+	case 0:
+		return 0, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
+	case 1:
+		return m.procedureID(a.caller.Realm, cluster.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
+	}
+	return 0, a.invalid("service", "is the name of services in several namespaces: use namespace/name")
+}
+
+// publishElection publishes the result of an election. For a service it also publishes on_active for each of its
+// procedures, and reports true.
+func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
+	if m.broker.HasSubscribers(onServiceActive) {
+		details := m.withService(activeDetails(e.ID, e.URI, e.Match, e.Active), e.Match, e.URI)
+		m.broker.PublishLocal(onServiceActive, wamp.MustPayload(wamp.MessagePack, []any{uint64(e.Session), details}, nil))
+	}
+	service := cluster.ProcedureKey{URI: e.URI}.ServiceID()
+	realm, ok := m.realm.(serviceRealm)
+	if service == "" || !ok || !m.broker.HasSubscribers(topics[control.RegistrationActive]) {
+		return service != ""
+	}
+	for _, p := range realm.Followers(service) {
+		active := e.Active
+		if !slices.ContainsFunc(p.Callees, func(c registry.CalleeInfo) bool { return c.Session == e.Session }) {
+			active = &control.Activation{Cause: e.Active.Cause}
+		}
+		m.Event(&cluster.MetaEvent{Kind: e.Kind, Realm: e.Realm, Session: active.Session, URI: p.URI, Match: p.Match, ID: p.PublicID, Active: active})
+	}
+	return true
+}
+
+// leasedProcedure returns the procedure in the first argument of a call about a lease.
+func (m *Meta) leasedProcedure(a *arguments) (cluster.ProcedureKey, error) {
+	if _, isURI, _ := a.str(0, "registration", false); isURI {
+		match, uri, err := a.procedureName()
+		return cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, err
+	}
+	id, name, err := m.registrationOrURI(a)
+	if err != nil {
+		return cluster.ProcedureKey{}, err
+	}
+	if realm, ok := m.realm.(failoverRealm); ok {
+		if p, _, found := realm.Activation(id); found {
+			return p.ProcedureKey, nil
+		}
+	}
+	return cluster.ProcedureKey{}, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "the realm has no registration " + name}
+}
+
+// startLease begins a call of wamp.service.lease.
+func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
+	procedure, err := m.leasedProcedure(a)
+	if err != nil {
+		done(wamp.Payload{}, err)
+		return
+	}
+	wait, err := a.boolean(named, "wait")
+	if err != nil {
+		done(wamp.Payload{}, err)
+		return
+	}
+	format := a.caller.Format()
+	realm.Lease(control.LeaseRequest{Procedure: procedure, Session: a.caller.ID, Wait: wait}, func(l control.Leased) {
+		if l.Error != nil {
+			done(wamp.Payload{}, l.Error)
+			return
+		}
+		done(wamp.NewPayload(format, []any{map[string]any{
+			"held": l.Held, "term": l.Term, "duration": l.Duration.Milliseconds(), "release": l.Recalled, "exclusive": l.Exclusive,
+		}}, nil))
+	})
+}
+
+// releaseLease implements wamp.service.release.
+func (m *Meta) releaseLease(a *arguments) (result, error) {
+	procedure, err := m.leasedProcedure(a)
+	if realm, ok := m.realm.(serviceRealm); ok && err == nil {
+		realm.ReleaseLease(procedure, a.caller.ID)
+	}
+	return result{}, err
+}
+
+// StartCancelable is Start, and also returns a function that gives the call up, or nil.
+func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
+	if realm, ok := m.realm.(serviceRealm); ok && procedure == handover.LeaseProcedure {
+		m.startLease(realm, newArguments(caller, procedure, p), done)
+		return nil, true
+	}
+	if realm, ok := m.realm.(failoverRealm); ok && procedure == switchover {
+		return m.startSwitchover(realm, newArguments(caller, procedure, p), done), true
+	}
+	return nil, false
+}

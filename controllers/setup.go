@@ -33,6 +33,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/cluster"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/calleepods"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
@@ -212,7 +213,8 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 				firstRetry, cmp.Or(options.Retry, maxRetry)),
 		}
 	}
-	declarations := &procedure.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Watcher: watcher, Events: recorder, Now: time.Now}
+	pods := &calleepods.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Resolver: resolver, Events: recorder, Now: time.Now}
+	declarations := &procedure.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Watcher: watcher, Events: recorder, Pods: pods, Now: time.Now}
 	for _, r := range []struct {
 		kind  string
 		setup func() error
@@ -238,6 +240,9 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		}},
 		{v1alpha1.KindWampService, func() error {
 			return declarations.SetupServicesWithManager(mgr, concurrency(v1alpha1.KindWampService, 4))
+		}},
+		{"CalleePods", func() error {
+			return pods.SetupWithManager(mgr, concurrency("CalleePods", 4))
 		}},
 	} {
 		if err := r.setup(); err != nil {

@@ -46,6 +46,8 @@ func read(t *testing.T, path string) (out []document) {
 			d = &WampRealm{}
 		case KindWampProcedure:
 			d = &WampProcedure{}
+		case KindWampService:
+			d = &WampService{}
 		case KindWampCluster:
 			d = &WampCluster{}
 		default:

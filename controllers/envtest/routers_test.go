@@ -31,6 +31,7 @@ type fakeRouter struct {
 	frozen     atomic.Bool
 	state      v1alpha1.RouterReplicaState
 	procedures map[string]v1alpha1.RouterProcedureState
+	services   []v1alpha1.RouterServiceState
 	listeners  map[chan v1alpha1.RouterState]struct{}
 	connects   int
 	load       loadReport
@@ -140,7 +141,7 @@ func (f *fakeRouter) listen(token string, withProcedures bool) (chan v1alpha1.Ro
 	lines := make(chan v1alpha1.RouterState, 1000)
 	f.listeners[lines] = struct{}{}
 	state := f.state
-	first := v1alpha1.RouterState{Complete: true, Router: &state}
+	first := v1alpha1.RouterState{Complete: true, Router: &state, Services: f.services}
 	for _, p := range f.procedures {
 		first.Procedures = append(first.Procedures, p)
 	}

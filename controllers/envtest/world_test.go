@@ -168,6 +168,8 @@ func (w *world) condition(o client.Object, kind string) func() metav1.Condition 
 			conditions = o.Status.Conditions
 		case *v1alpha1.WampRealm:
 			conditions = o.Status.Conditions
+		case *v1alpha1.WampService:
+			conditions = o.Status.Conditions
 		case *v1alpha1.WampProcedure:
 			conditions = o.Status.Conditions
 		}

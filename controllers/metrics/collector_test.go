@@ -34,7 +34,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			t.Errorf("%s is of no cluster", d)
 		}
 	}
-	if count != 13 {
+	if count != 16 {
 		t.Errorf("%d metrics are described", count)
 	}
 }

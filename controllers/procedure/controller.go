@@ -20,6 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/calleepods"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -33,6 +34,8 @@ type Reconciler struct {
 	Resolver *attachment.Resolver
 	Watcher  *routerstate.Watcher
 	Events   events.EventRecorder
+	// Pods knows the nodes of callees. It may be nil.
+	Pods *calleepods.Reconciler
 	// Now is the clock.
 	Now func() time.Time
 
@@ -89,6 +92,9 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	}
 	view := r.Watcher.View(o.Cluster)
 	o.missingFeatures = view.MissingFeatures()
+	o.nodeOf = func(callee *v1alpha1.RouterCalleeState) string {
+		return r.Pods.NodeOf(o.procedure.Namespace, o.Cluster, callee)
+	}
 	if o.procedure.Spec.Failover == nil {
 		return nil
 	}
@@ -116,6 +122,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		For(&v1alpha1.WampProcedure{}).
 		Watches(&v1alpha1.WampCluster{}, ofCluster(r.all), builder.WithPredicates(clusterChanged)).
 		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
+		WatchesRawSource(r.Pods.NodeSource(v1alpha1.KindWampProcedure)).
 		Complete(r)
 }
 

@@ -38,6 +38,7 @@ func (r *Reconciler) SetupServicesWithManager(mgr ctrl.Manager, options controll
 		WatchesRawSource(r.resolver().Services.Source(&handler.EnqueueRequestForObject{})).
 		Watches(&v1alpha1.WampCluster{}, ofCluster(services.all), builder.WithPredicates(clusterChanged)).
 		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampService, services.all, changedServices)).
+		WatchesRawSource(r.Pods.NodeSource(v1alpha1.KindWampService)).
 		Complete(services)
 }
 

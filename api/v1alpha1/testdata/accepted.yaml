@@ -331,3 +331,18 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: webhooks}
 spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, url: "https://a.test"}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.billing., match: prefix}, {uri: com.billing.balance, idempotent: true}], failover: {prefer: [billing-east-*]}, traffic: [{instances: billing-0, percent: 0}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: pool}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com..work, match: wildcard}], invoke: roundrobin, traffic: []}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: canary}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, traffic: [{instances: canary-*, percent: 100}, {instances: b, percent: 0}]}

@@ -966,3 +966,73 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: egress-port, annotations: {says: "spec.egress.allow[0].ports|must be between 1 and 65535"}}
 spec: {egress: {allow: [{host: a.test, ports: [0]}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-without-procedures, annotations: {says: "spec.procedures|should have at least 1 items"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: []}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-a-bad-uri, annotations: {says: "spec.procedures[0].uri|must be a URI of dot-separated components"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a.}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-a-reserved-uri, annotations: {says: "spec.procedures[0].uri|must not begin with 'wamp.'"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: wamp., match: prefix}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-an-entry-twice, annotations: {says: "spec.procedures[1]|Duplicate value", validate: "an earlier entry has the same uri and match"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}, {uri: com.a, match: exact}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-a-long-hold, annotations: {says: "spec.procedures[0].hold|must be a duration between 0s and 5m"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a, hold: 1h}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-selection, annotations: {says: "spec.selection|selection may only be set when invoke is random or roundrobin"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}], selection: {by: LeastBusy}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: exclusive-pool, annotations: {says: "spec.failover.exclusive|exclusive may only be set when invoke is single, first or last"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}], invoke: random, failover: {exclusive: true}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: service-with-a-short-lease, annotations: {says: "spec.failover.leaseDuration|must be a duration between 1s and 5m"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}], failover: {leaseDuration: 10ms}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: canary-of-a-standby, annotations: {says: "spec.traffic|percent must be 0 when invoke is single, first or last"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}], traffic: [{instances: a, percent: 5}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: short-lease, annotations: {says: "spec.failover.leaseDuration|must be a duration between 1s and 5m"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, failover: {leaseDuration: 10ms}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: canary-of-single, annotations: {says: "spec.traffic|percent must be 0 when invoke is single, first or last"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, traffic: [{instances: a, percent: 5}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: traffic-above-all, annotations: {says: "spec.traffic|the percentages must not add up to more than 100"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, traffic: [{instances: a, percent: 60}, {instances: b, percent: 41}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: negative-traffic, annotations: {says: "spec.traffic[0].percent|must be between 0 and 100"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, traffic: [{instances: a, percent: -1}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: traffic-with-http, annotations: {says: "spec.traffic|traffic may not be set together with http"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, http: {url: "https://example.com"}, traffic: [{instances: a, percent: 0}]}

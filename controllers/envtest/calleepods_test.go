@@ -1,0 +1,176 @@
+package envtest
+
+import (
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+const (
+	registeredGate = "wamp-operator.io/registered"
+	activeLabel    = "wamp-operator.io/active"
+)
+
+// calleePod returns a pod of an application that lists the readiness gate.
+func (w *world) calleePod(name, node string) *corev1.Pod {
+	return &corev1.Pod{ObjectMeta: w.meta(name), Spec: corev1.PodSpec{
+		NodeName:       node,
+		Containers:     []corev1.Container{{Name: "app", Image: "example.com/app"}},
+		ReadinessGates: []corev1.PodReadinessGate{{ConditionType: registeredGate}},
+	}}
+}
+
+// runPod creates a pod unless it exists, and reports its address as a kubelet does.
+func (w *world) runPod(pod *corev1.Pod, ip string) {
+	w.t.Helper()
+	if pod.UID == "" {
+		w.create(pod)
+	}
+	patch := client.MergeFrom(pod.DeepCopy())
+	pod.Status.Phase = corev1.PodRunning
+	pod.Status.PodIP = ip
+	pod.Status.PodIPs = []corev1.PodIP{{IP: ip}}
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}}
+	w.Expect(admin.Status().Patch(w.ctx, pod, patch)).To(Succeed())
+}
+
+// podMarks is what the operator can write to the pod of a callee.
+type podMarks struct{ gate, label, cost string }
+
+var (
+	standbyMarks = podMarks{gate: "True"}
+	activeMarks  = podMarks{gate: "True", label: "true", cost: "1000000"}
+)
+
+// marks polls the marks of a pod.
+func (w *world) marks(pod *corev1.Pod) func() podMarks {
+	return func() podMarks {
+		var stored corev1.Pod
+		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(pod), &stored)).To(Succeed())
+		marks := podMarks{label: stored.Labels[activeLabel], cost: stored.Annotations[corev1.PodDeletionCost]}
+		for _, condition := range stored.Status.Conditions {
+			if condition.Type == registeredGate {
+				marks.gate = string(condition.Status)
+			}
+		}
+		if stored.Status.PodIP != "" {
+			w.Expect(stored.Status.Conditions).To(ContainElement(HaveField("Type", corev1.ContainersReady)), "the kubelet's conditions stay")
+		}
+		return marks
+	}
+}
+
+// The gate opens at the registration and stays open. Label and deletion cost follow the active instance.
+func TestPodsOfAService(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.startDemo()
+	billing := w.wampService("billing", "com.billing.")
+	a := w.calleePod("billing-a", "node-1")
+	b := w.calleePod("billing-b", "node-1")
+	c := w.calleePod("billing-c", "node-2")
+	w.create(billing, b)
+	w.runPod(a, "10.1.0.1")
+	w.runPod(c, "10.1.0.3")
+	state := instancesOf(billing, "billing-a", "billing-b")
+	w.reportService(state)
+	w.Eventually(w.marks(a)).Should(Equal(activeMarks))
+	w.Expect(w.marks(b)()).To(BeZero(), "the kubelet has not reported the address yet")
+	w.runPod(b, "10.1.0.2")
+	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
+	w.Expect(w.marks(c)()).To(BeZero(), "the pod has not registered")
+	redundant := w.condition(billing, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(And(be(metav1.ConditionTrue, "SharedNode"), HaveField("Message", ContainSubstring("node-1"))))
+
+	state = instancesOf(billing, "billing-a", "billing-b", "billing-c")
+	state.Instances[2].Lacks = 3
+	w.reportService(state)
+	w.Eventually(w.marks(c)).Should(Equal(podMarks{gate: "False"}), "a release with too few procedures stops")
+	state.Instances[2].Lacks = 0
+	w.reportService(state)
+	w.Eventually(w.marks(c)).Should(Equal(standbyMarks))
+	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
+
+	// Without a report of the routers nothing is concluded.
+	w.routers.of("demo-0").setSilent(true)
+	w.routers.of("demo-1").setSilent(true)
+	w.Eventually(redundant).Should(be(metav1.ConditionUnknown, "RoutersSilent"))
+	w.Consistently(w.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
+
+	// The active instance changes while no operator runs.
+	w.stop()
+	state.Instances = state.Instances[1:]
+	state.Active = 1001
+	w.reportService(state)
+	w.routers.of("demo-0").setSilent(false)
+	w.routers.of("demo-1").setSilent(false)
+	w.startOperator()
+	w.Eventually(w.marks(b)).Should(Equal(activeMarks))
+	w.Eventually(w.marks(a)).Should(Equal(standbyMarks), "the gate stays open without a session")
+
+	w.Expect(admin.Delete(w.ctx, billing)).To(Succeed())
+	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
+}
+
+// Only the address or the token of a callee connects it to a pod, and only a pod that opted in, in the namespace of
+// the declaration, is written.
+func TestWhichPodsAreWritten(t *testing.T) {
+	t.Parallel()
+	other := newNamespace(t, nil)
+	w := newWorld(t, other)
+	w.startDemo()
+	w.create(w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst))
+
+	unnamed := w.calleePod("unnamed", "node-1")
+	unnamed.Annotations = map[string]string{corev1.PodDeletionCost: "5"}
+	withToken := w.calleePod("with-token", "node-1")
+	merelyNamed := w.calleePod("merely-named", "node-1")
+	tokenElsewhere := w.calleePod("token-elsewhere", "node-1")
+	notOptedIn := w.calleePod("not-opted-in", "node-1")
+	notOptedIn.Spec.ReadinessGates = nil
+	hostNetwork := w.calleePod("host-network", "node-1")
+	hostNetwork.Spec.HostNetwork = true
+	foreign := w.calleePod("foreign", "node-1")
+	foreign.Namespace = other
+
+	state := callees("com.example.add", v1alpha1.InvokeFirst)
+	for i, test := range []struct {
+		pod    *corev1.Pod
+		ip     string
+		callee v1alpha1.RouterCalleeState
+	}{
+		{unnamed, "fd00::1", v1alpha1.RouterCalleeState{Address: "[fd00::1]:40000"}},
+		{withToken, "10.1.0.2", v1alpha1.RouterCalleeState{Instance: "with-token", PodNamespace: w.namespace, Address: "127.0.0.6:40000"}},
+		{merelyNamed, "10.1.0.3", v1alpha1.RouterCalleeState{Instance: "merely-named", Address: "10.9.9.9:40000"}},
+		{tokenElsewhere, "10.1.0.4", v1alpha1.RouterCalleeState{Instance: "token-elsewhere", PodNamespace: other, Address: "10.9.9.9:40001"}},
+		{notOptedIn, "10.1.0.5", v1alpha1.RouterCalleeState{Instance: "not-opted-in", Address: "10.1.0.5:40000"}},
+		{hostNetwork, "192.168.0.1", v1alpha1.RouterCalleeState{Address: "192.168.0.1:40000"}},
+		{foreign, "10.1.0.7", v1alpha1.RouterCalleeState{Instance: "foreign", Address: "10.1.0.7:40000"}},
+		{nil, "", v1alpha1.RouterCalleeState{Instance: "../" + other + "/pods/foreign", Address: "10.1.0.7:40001"}},
+	} {
+		if test.pod != nil {
+			w.runPod(test.pod, test.ip)
+		}
+		test.callee.Replica = "demo-0"
+		test.callee.Session = uint64(100 + i)
+		test.callee.Stamp = uint64(1000 + i)
+		state.Callees = append(state.Callees, test.callee)
+	}
+	w.routers.of("demo-0").register(state)
+	w.Eventually(w.marks(unnamed)).Should(Equal(podMarks{gate: "True", label: "true", cost: "5"}))
+	w.Eventually(w.marks(withToken)).Should(Equal(standbyMarks))
+	w.Eventually(func() []string { return w.notes(merelyNamed, "CalleeNotVerified") }).Should(ConsistOf(ContainSubstring("connects from 10.9.9.9")))
+
+	state.Active = 1004
+	w.routers.of("demo-0").register(state)
+	w.Eventually(w.marks(unnamed)).Should(Equal(podMarks{gate: "True", cost: "5"}), "the user's deletion cost stays")
+	for _, pod := range []*corev1.Pod{merelyNamed, tokenElsewhere, notOptedIn, hostNetwork, foreign} {
+		w.Consistently(w.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Name)
+	}
+}

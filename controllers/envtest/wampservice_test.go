@@ -1,0 +1,311 @@
+package envtest
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	"google.golang.org/grpc/codes"
+	grpcstatus "google.golang.org/grpc/status"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// wampService returns a service of the cluster demo with all procedures below a prefix.
+func (w *world) wampService(name, prefix string) *v1alpha1.WampService {
+	return &v1alpha1.WampService{ObjectMeta: w.meta(name), Spec: v1alpha1.WampServiceSpec{
+		ClusterRef: v1alpha1.ClusterReference{Name: "demo"},
+		Realm:      "realm1",
+		Procedures: []v1alpha1.ServiceProcedure{{URI: prefix, Match: v1alpha1.MatchPrefix}},
+	}}
+}
+
+// upgradeRouter makes a router report all features. A new fakeRouter has none, like a router before 0.4.0.
+func (w *world) upgradeRouter(names ...string) {
+	for _, name := range names {
+		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
+			s.Features = []v1alpha1.RouterFeature{
+				v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
+			}
+		})
+	}
+}
+
+// startDemo starts the cluster demo with realm1 and two routers of this release.
+func (w *world) startDemo() {
+	w.t.Helper()
+	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"))
+	w.upgradeRouter("demo-0", "demo-1")
+	w.startPods("demo", 2)
+}
+
+// reportService makes both routers of the cluster demo report a service.
+func (w *world) reportService(state v1alpha1.RouterServiceState) {
+	for _, name := range []string{"demo-0", "demo-1"} {
+		f := w.routers.of(name)
+		f.mu.Lock()
+		f.services = []v1alpha1.RouterServiceState{*state.DeepCopy()}
+		f.send(v1alpha1.RouterState{Services: f.services})
+		f.mu.Unlock()
+	}
+}
+
+// instancesOf returns the state of a service with 50 procedures whose instances alternate between two routers. The
+// first one is active. Instance i has the stamp 1000+i and connects from 10.1.0.(i+1).
+func instancesOf(service *v1alpha1.WampService, names ...string) v1alpha1.RouterServiceState {
+	state := v1alpha1.RouterServiceState{
+		Service: service.ID(), Realm: "realm1", Invoke: v1alpha1.InvokeFirst, Procedures: 50, Active: 1000, Term: 7,
+	}
+	for i, name := range names {
+		state.Instances = append(state.Instances, v1alpha1.RouterInstanceState{
+			RouterCalleeState: v1alpha1.RouterCalleeState{
+				Stamp:    uint64(1000 + i),
+				Replica:  fmt.Sprintf("demo-%d", i%2),
+				Session:  uint64(100 + i),
+				Instance: name,
+				Address:  fmt.Sprintf("10.1.0.%d:40000", i+1),
+			},
+			Procedures: 50,
+		})
+	}
+	return state
+}
+
+// serviceStatus polls the status of a service.
+func (w *world) serviceStatus(service *v1alpha1.WampService) func() (v1alpha1.WampServiceStatus, error) {
+	return func() (v1alpha1.WampServiceStatus, error) {
+		var stored v1alpha1.WampService
+		err := admin.Get(w.ctx, client.ObjectKeyFromObject(service), &stored)
+		return stored.Status, err
+	}
+}
+
+// The API server and Default give a service the same defaults.
+func TestDefaultsOfAService(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	stored := w.wampService("billing", "com.billing.")
+	stored.Spec.Procedures = append(stored.Spec.Procedures, v1alpha1.ServiceProcedure{URI: "com.billing.balance"})
+	stored.Spec.OutlierDetection = &v1alpha1.OutlierDetection{}
+	fromFile := stored.DeepCopy()
+	fromFile.Default()
+	w.create(stored)
+	w.Expect(stored.Spec).To(Equal(fromFile.Spec))
+
+	large := w.wampService("large", "com.large.")
+	for i := range 1999 {
+		large.Spec.Procedures = append(large.Spec.Procedures, v1alpha1.ServiceProcedure{
+			URI:     fmt.Sprintf("com.large.%s.p%d", strings.Repeat("x", 60), i),
+			Timeout: &metav1.Duration{Duration: time.Second},
+		})
+	}
+	w.create(large) // within the cost limit of the validation rules
+}
+
+// Status, events and metrics follow a service from its creation through a take-over.
+func TestServiceStatus(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	billing := w.wampService("billing", "com.billing.")
+	w.create(billing)
+	w.Eventually(w.condition(billing, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
+	w.startDemo()
+	ready := w.served("demo", 2, billing, v1alpha1.ConditionReady)
+	w.Eventually(ready).Should(be(metav1.ConditionFalse, "NoCallee"))
+	w.Expect(billing.Status.ActiveInstance).To(Equal("none"))
+
+	state := instancesOf(billing, "billing-a", "billing-b")
+	state.Lease = v1alpha1.LeaseHeld
+	state.ActiveChanges = []v1alpha1.RouterActiveChange{{At: time.Now().UnixMicro(), To: "billing-a", Term: 7, Cause: v1alpha1.CauseRegistered}}
+	w.reportService(state)
+	w.Eventually(w.condition(billing, v1alpha1.ConditionRedundant)).Should(be(metav1.ConditionTrue, "StandbysThere"))
+	w.Eventually(ready).Should(be(metav1.ConditionTrue, "Ready"))
+	w.Eventually(w.serviceStatus(billing)).Should(And(
+		HaveField("ActiveInstance", "billing-a"), HaveField("Term", int64(7)), HaveField("Lease", v1alpha1.LeaseHeld),
+		HaveField("Procedures", int32(50)), HaveField("Instances", int32(2)), HaveField("Standbys", int32(1)),
+		HaveField("InstanceList", HaveLen(2)),
+	))
+
+	state.Instances = state.Instances[1:]
+	state.Active = 1001
+	state.Term = 8
+	state.ActiveChanges = append(state.ActiveChanges, v1alpha1.RouterActiveChange{
+		At: time.Now().UnixMicro(), From: "billing-a", To: "billing-b", Term: 8, Cause: v1alpha1.CauseUnreachable,
+	})
+	w.reportService(state)
+	w.Eventually(w.serviceStatus(billing)).Should(And(HaveField("ActiveInstance", "billing-b"), HaveField("Term", int64(8)), HaveField("Standbys", int32(0))))
+	changes := func() []string { return w.notes(billing, "ActiveCalleeChanged") }
+	w.Eventually(changes).Should(ConsistOf("The active callee changed from billing-a to billing-b (Unreachable)."))
+	w.Eventually(w.shown("demo")).Should(And(
+		HaveKeyWithValue("wamp_operator_services True", 1.0),
+		HaveKeyWithValue("wamp_operator_standby_missing WampService", 1.0),
+		HaveKeyWithValue("wamp_operator_recent_takeovers WampService", 1.0),
+	))
+
+	state.Missing = []string{"com.billing.refund"}
+	state.MissingCount = 5
+	w.reportService(state)
+	w.Eventually(ready).Should(And(be(metav1.ConditionFalse, "ProceduresMissing"),
+		HaveField("Message", ContainSubstring("billing-b has not registered com.billing.refund and 4 more"))))
+
+	version := billing.ResourceVersion
+	w.stop()
+	w.startOperator()
+	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 2.0))
+	w.Consistently(func() string { ready(); return billing.ResourceVersion }, time.Second).Should(Equal(version), "a restart of the operator changes nothing")
+
+	w.patch(billing, `{"spec":{"failover":{"exclusive":true}}}`)
+	w.Eventually(ready).Should(be(metav1.ConditionFalse, "MajorityRequired"))
+}
+
+// A WampProcedure inside a service refines it. A conflict shows on the younger object, and ends with its cause.
+func TestServiceAndProcedures(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.startDemo()
+	billing := w.wampService("billing", "com.billing.")
+	slow := w.procedure("slow", "com.billing.slow", "demo", "")
+	slow.Spec.Timeout = &metav1.Duration{Duration: time.Minute}
+	pool := w.procedure("pool", "com.billing.pool", "demo", v1alpha1.InvokeRoundRobin)
+	w.create(billing, slow, pool)
+	w.Eventually(w.condition(pool, v1alpha1.ConditionAccepted)).Should(And(be(metav1.ConditionFalse, "Conflict"),
+		HaveField("Message", ContainSubstring("The older WampService "+billing.ID()))))
+	w.Eventually(w.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+
+	w.routers.of("demo-0").register(callees("com.billing.slow", v1alpha1.InvokeFirst, "demo-0"))
+	w.Eventually(w.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.Expect(slow.Status.Service).To(Equal("billing"))
+
+	w.Expect(admin.Delete(w.ctx, billing)).To(Succeed())
+	w.Eventually(w.condition(pool, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	w.Eventually(w.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "PolicyDiffers"))
+}
+
+// Beside a router of an earlier release, each declaration says what does not hold, and other objects stay ready.
+func TestServiceBesideOlderRouters(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	billing := w.wampService("billing", "com.billing.")
+	canary := w.procedure("canary", "com.example.canary", "demo", v1alpha1.InvokeRoundRobin)
+	canary.Spec.Traffic = &v1alpha1.Traffic{{Instances: "canary-*", Percent: 5}}
+	east := w.procedure("east", "com.example.east", "demo", v1alpha1.InvokeFirst)
+	east.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-*"}}
+	plain := w.procedure("plain", "com.example.plain", "demo", v1alpha1.InvokeFirst)
+	plain.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-0"}}
+	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"), billing, canary, east, plain)
+	w.upgradeRouter("demo-0")
+	w.startPods("demo", 2)
+
+	ignored := map[client.Object]string{billing: "WampServices", canary: "spec.traffic", east: "patterns in failover.prefer"}
+	for object, what := range ignored {
+		w.Eventually(w.served("demo", 2, object, v1alpha1.ConditionReady)).Should(And(
+			be(metav1.ConditionFalse, "RoutersOutdated"), HaveField("Message", HavePrefix("A router ignores "+what))))
+	}
+	w.Eventually(w.served("demo", 2, plain, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+
+	w.upgradeRouter("demo-1")
+	for object := range ignored {
+		w.Eventually(w.condition(object, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+	}
+}
+
+// withoutServices is an API server that does not serve WampServices to the operator until installed is set.
+type withoutServices struct {
+	next      http.RoundTripper
+	installed *atomic.Bool
+	// forbidden leaves the CRD installed and refuses the requests, as with the role of an earlier release.
+	forbidden bool
+}
+
+func (s withoutServices) RoundTrip(request *http.Request) (*http.Response, error) {
+	if s.installed.Load() {
+		return s.next.RoundTrip(request)
+	}
+	if strings.Contains(request.URL.Path, "/wampservices") {
+		code := http.StatusNotFound
+		if s.forbidden {
+			code = http.StatusForbidden
+		}
+		return &http.Response{StatusCode: code, Header: http.Header{}, Body: http.NoBody, Request: request}, nil
+	}
+	answer, err := s.next.RoundTrip(request)
+	isDiscovery := request.URL.Path == "/apis" || request.URL.Path == "/apis/"+v1alpha1.GroupVersion.String()
+	if err != nil || s.forbidden || !isDiscovery {
+		return answer, err
+	}
+	body, err := io.ReadAll(answer.Body)
+	_ = answer.Body.Close()
+	body = bytes.ReplaceAll(body, []byte("wampservice"), []byte("anotherkind"))
+	body = bytes.ReplaceAll(body, []byte("WampService"), []byte("AnotherKind"))
+	answer.Body = io.NopCloser(bytes.NewReader(body))
+	return answer, err
+}
+
+// An operator that is upgraded before its CRDs or its role serves all other kinds, and services without a restart.
+func TestOperatorWithoutTheServiceKind(t *testing.T) {
+	t.Parallel()
+	for name, forbidden := range map[string]bool{"no CRD": false, "no permission": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newQuietWorld(t)
+			var installed atomic.Bool
+			w.transport = func(next http.RoundTripper) http.RoundTripper { return withoutServices{next, &installed, forbidden} }
+			w.startOperator()
+			w.startDemo()
+			billing := w.wampService("billing", "com.billing.")
+			add := w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
+			w.create(billing, add)
+			w.Eventually(w.served("demo", 2, add, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+			w.Expect(w.condition(billing, v1alpha1.ConditionAccepted)()).To(BeZero())
+
+			installed.Store(true)
+			w.Eventually(w.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+		})
+	}
+}
+
+// KEDA scales by the calls of all procedures of a service.
+func TestScalerOfAService(t *testing.T) {
+	t.Parallel()
+	k := newKEDA(t)
+	billing := k.wampService("billing", "com.billing.")
+	billing.Spec.Invoke = v1alpha1.InvokeRandom
+	billing.Spec.Concurrency = new(int32(4))
+	k.create(billing)
+	k.startDemo()
+	ref := k.ref(k.namespace, "service", "billing")
+	report := func(router, uri, service string, waiting int) {
+		k.routers.of(router).load.set(func(l *loadReport) {
+			l.load = v1alpha1.RouterProcedureLoad{Realm: "realm1", URI: uri, Match: v1alpha1.MatchExact, Service: service, Waiting: waiting}
+		})
+	}
+	report("demo-0", "com.billing.charge", billing.ID(), 2)
+	report("demo-1", "com.other.add", k.namespace+"/other", 100)
+	k.Eventually(k.calls(ref)).Should(Equal(2.0))
+	report("demo-1", "com.billing.refund", billing.ID(), 3)
+	k.Eventually(k.calls(ref)).Should(Equal(5.0))
+	spec, err := k.GetMetricSpec(k.ctx, ref)
+	k.Expect(err).NotTo(HaveOccurred())
+	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(4.0))
+
+	_, err = k.GetMetricSpec(k.ctx, k.ref(k.namespace, "service", "billing", "procedure", "add"))
+	k.Expect(grpcstatus.Code(err)).To(Equal(codes.InvalidArgument))
+
+	// An older router does not count these calls, so no callee may be removed.
+	report("demo-0", "com.billing.charge", billing.ID(), 0)
+	report("demo-1", "com.billing.refund", billing.ID(), 0)
+	k.Eventually(k.calls(ref)).Should(BeZero())
+	k.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Features = nil })
+	k.Eventually(func() (bool, error) {
+		active, err := k.IsActive(k.ctx, ref)
+		return active.GetResult(), err
+	}).Should(BeTrue())
+}

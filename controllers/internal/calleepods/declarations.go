@@ -1,0 +1,150 @@
+package calleepods
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+// session identifies the session of a callee.
+type session struct {
+	cluster types.NamespacedName
+	router  string
+	id      uint64
+}
+
+func sessionOf(cluster types.NamespacedName, state *v1alpha1.RouterCalleeState) session {
+	return session{cluster: cluster, router: state.Replica, id: state.Session}
+}
+
+// callee is a session with what it is to the declarations of a namespace.
+type callee struct {
+	v1alpha1.RouterCalleeState
+	// declarations are those for which the session has registered.
+	declarations []snapshot.ObjectKey
+	// active reports that it is the active callee of at least one of them.
+	active bool
+	// incomplete names a WampService whose active instance has procedures that this session lacks, if any.
+	incomplete string
+}
+
+// declarations is a summary of the WampProcedures and WampServices of a namespace.
+type declarations struct {
+	count   int
+	callees map[session]*callee
+	// complete reports that the callees of all declarations are known.
+	complete bool
+}
+
+// readDeclarations returns the declarations of a namespace with their callees, and records their clusters in state.
+func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, state *namespaceState) (declarations, error) {
+	var procedures v1alpha1.WampProcedureList
+	err := r.Client.List(ctx, &procedures, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	if err != nil {
+		return declarations{}, fmt.Errorf("listing WampProcedures: %w", err)
+	}
+	services, err := r.Resolver.Services.List(ctx, namespace)
+	if err != nil {
+		return declarations{}, err
+	}
+
+	// The clusters are recorded before their routers' reports are read, so that no change in between is missed.
+	clusters := map[types.NamespacedName]bool{}
+	for i := range procedures.Items {
+		clusters[procedures.Items[i].Spec.ClusterRef.Key(namespace)] = true
+	}
+	for i := range services {
+		clusters[services[i].Spec.ClusterRef.Key(namespace)] = true
+	}
+	r.mu.Lock()
+	state.clusters = clusters
+	r.mu.Unlock()
+
+	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}, complete: true}
+	for i := range procedures.Items {
+		if err := r.addProcedure(ctx, &all, &procedures.Items[i]); err != nil {
+			return declarations{}, err
+		}
+	}
+	for i := range services {
+		if err := r.addService(ctx, &all, &services[i]); err != nil {
+			return declarations{}, err
+		}
+	}
+	return all, nil
+}
+
+func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, procedure *v1alpha1.WampProcedure) error {
+	key := snapshot.ProcedureObjectKey(client.ObjectKeyFromObject(procedure))
+	reported, err := r.isReported(ctx, all, procedure, key, procedure.Spec.ClusterRef)
+	if !reported {
+		return err
+	}
+	cluster := procedure.Spec.ClusterRef.Key(procedure.Namespace)
+	live, _ := r.Resolver.Watcher.Procedure(cluster, snapshot.ProcedureKeyOf(procedure))
+	entry, _ := r.Resolver.Snapshots.Entry(cluster, key)
+	active := live.Active()
+	if entry.Service != "" {
+		active = nil // the service decides, also while its active instance lacks this procedure
+	}
+	for i := range live.Callees {
+		all.add(cluster, key, &live.Callees[i], active)
+	}
+	return nil
+}
+
+func (r *Reconciler) addService(ctx context.Context, all *declarations, service *v1alpha1.WampService) error {
+	key := snapshot.ServiceKey(client.ObjectKeyFromObject(service))
+	reported, err := r.isReported(ctx, all, service, key, service.Spec.ClusterRef)
+	if !reported {
+		return err
+	}
+	cluster := service.Spec.ClusterRef.Key(service.Namespace)
+	live, _ := r.Resolver.Watcher.Service(cluster, service.ID())
+	active := live.Active()
+	for i := range live.Instances {
+		instance := &live.Instances[i]
+		added := all.add(cluster, key, &instance.RouterCalleeState, active)
+		if instance.Lacks > 0 {
+			added.incomplete = service.Name
+		}
+	}
+	return nil
+}
+
+// isReported reports whether a declaration is accepted and its routers report its callees. It clears all.complete if
+// the declaration may have callees that are not known.
+func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
+	facts, known, err := r.Resolver.Resolve(ctx, object, key, ref)
+	switch {
+	case err != nil:
+		return false, err
+	case known && (!facts.Accepted.IsTrue() || facts.Reachability == routerstate.NoRouters):
+		return false, nil
+	case !known || facts.Reachability != routerstate.Reachable:
+		all.complete = false
+		return false, nil
+	}
+	return true, nil
+}
+
+// add records a callee of a declaration. active is the declaration's active callee, or nil.
+func (d *declarations) add(cluster types.NamespacedName, key snapshot.ObjectKey, state, active *v1alpha1.RouterCalleeState) *callee {
+	id := sessionOf(cluster, state)
+	added := d.callees[id]
+	if added == nil {
+		added = &callee{RouterCalleeState: *state}
+		d.callees[id] = added
+	}
+	added.declarations = append(added.declarations, key)
+	if active != nil && sessionOf(cluster, active) == id {
+		added.active = true
+	}
+	return added
+}

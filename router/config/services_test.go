@@ -1,0 +1,64 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/optional"
+)
+
+const billingService = `apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing, namespace: apps}
+spec:
+  clusterRef: {name: demo}
+  realm: realm1
+  procedures: [{uri: com.billing., match: prefix}]
+`
+
+func TestServiceInASnapshot(t *testing.T) {
+	hidden, err := optional.Hide([]byte(billingService + "  ofALaterRelease: true\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	snapshot := v1alpha1.SnapshotHeader + "\n---\n" + string(hidden)
+	if err := os.WriteFile(filepath.Join(folder, v1alpha1.SnapshotFileName(0)), []byte(snapshot), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	docs, err := LoadDocuments([]string{folder})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(docs.Services) != 1 || docs.Services[0].Spec.Invoke != v1alpha1.InvokeFirst {
+		t.Errorf("services: %+v", docs.Services)
+	}
+	if len(docs.Unknown) != 1 {
+		t.Errorf("unknown fields: %q", docs.Unknown)
+	}
+	if docs.Hash != v1alpha1.HashDocuments(map[string][]byte{v1alpha1.SnapshotFileName(0): []byte(snapshot)}) {
+		t.Error("the hash is not that of the file")
+	}
+}
+
+func TestMistakesInServices(t *testing.T) {
+	const procedure = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: add}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.billing.add, invoke: random}
+`
+	for content, want := range map[string]string{
+		billingService + procedure:                "wamp.yaml:9: the WampService billing at wamp.yaml:1 contains com.billing.add, and the WampProcedure has invoke: random",
+		billingService + "---\n" + billingService: "service apps/billing is already declared at wamp.yaml:1",
+		billingService + "  trafic: []\n":         "wamp.yaml:8: spec.trafic: unknown field; did you mean traffic?",
+	} {
+		_, err := ParseDocuments("wamp.yaml", []byte(content))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

@@ -1,14 +1,18 @@
 // Calls com.example.greet again and again.
 'use strict';
-const { run, sleep } = require('./connection');
+const { call } = require('./calls');
+const { run, sleep, stopping } = require('./connection');
 
-run(async (session, { done }) => {
-  while (!done.aborted) {
+async function greetUntilStopped() {
+  while (!stopping.aborted) {
     try {
-      console.log(await session.call('com.example.greet', ['world'], {}, { timeout: 10000 }));
+      console.log(await call('com.example.greet', ['world'], { idempotent: true }));
     } catch (error) {
-      console.log('call failed:', error.error ?? error, ...(error.args ?? []));
+      console.log('call failed:', error.error ?? error.message, ...(error.args ?? []));
     }
     await sleep(500);
   }
-});
+}
+
+const greeting = greetUntilStopped(); // outlives each session
+run(() => greeting);

@@ -2,12 +2,12 @@
 import asyncio
 import contextlib
 
-from connection import log, run
+from connection import Session, log, run, stopping
 
 position = ""  # outlives the session; empty is the present
 
 
-async def main(session, stopping):
+async def main(session: Session) -> None:
     global position
     published = asyncio.Event()
     subscription = await session.subscribe(lambda *args, **kwargs: published.set(), "com.example.greeting")

@@ -3,7 +3,7 @@ import asyncio
 
 from autobahn.wamp.types import RegisterOptions
 
-from connection import INSTANCE, log, run
+from connection import INSTANCE, log, run, stopping
 
 PROCEDURE = "com.example.greet"
 active = None
@@ -17,7 +17,7 @@ def set_active(now):
         log(INSTANCE, "is active" if now else "is standby")
 
 
-async def main(session, stopping):
+async def main(session):
     running = 0
 
     async def greet(name):

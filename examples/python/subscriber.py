@@ -1,10 +1,10 @@
 """Prints the events of com.example.greeting."""
 import asyncio
 
-from connection import log, run
+from connection import Session, log, run, stopping
 
 
-async def main(session, stopping):
+async def main(session: Session) -> None:
     await session.subscribe(lambda name, instance: log(instance, "greets", name), "com.example.greeting")
     log("subscribed")
     await stopping.wait()

@@ -2,9 +2,7 @@
 package connection
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"log"
 	"os"
 	"os/signal"
@@ -14,24 +12,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Instance returns the name of this process.
-func Instance() string {
-	host, _ := os.Hostname()
-	return cmp.Or(os.Getenv("INSTANCE"), fmt.Sprint(host, "-", os.Getpid()))
-}
-
 // Run connects and calls main, whose context ends when the program has to stop. From then on the client
 // reconnects by itself, and restores its registrations and subscriptions.
 func Run(main func(context.Context, *client.Client) error) {
+	cfg, err := settings()
+	if err != nil {
+		log.Fatal(err)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	cfg := client.Config{
-		Addresses:  []string{cmp.Or(os.Getenv("WAMP_ADDRESS"), "ws://localhost:8080/ws")},
-		Realm:      cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
-		Instance:   Instance(),
-		MaxBackoff: time.Second,
-		OnError:    func(err error) { fmt.Println("not connected:", err) },
-	}
 	for ctx.Err() == nil {
 		c, err := client.Dial(ctx, cfg)
 		if err != nil {

@@ -1,0 +1,120 @@
+package interop
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	own "github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var exampleLanguages = []string{"python", "javascript", "go"}
+
+// startExample starts a program of the examples with further environment variables.
+func startExample(t *testing.T, command []string, env ...string) *exampleProcess {
+	t.Helper()
+	return startExampleProcess(t, command, append([]string{"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1"}, env...)...)
+}
+
+// startOneRouter starts wamp-router dev with one router, and returns its host and port.
+func startOneRouter(t *testing.T, flags ...string) string {
+	t.Helper()
+	routers := startExampleProcess(t, append([]string{program, "dev", "--replicas", "1", "--listen", "127.0.0.1:0"}, flags...))
+	routers.prints("ws://")
+	return routers.prints("/ws")
+}
+
+// Service and caller pass over an address that hangs, and leave a router that dies without a word.
+func TestExamplesLeaveADeadRouter(t *testing.T) {
+	t.Parallel()
+	for _, language := range exampleLanguages {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			commands := exampleCommands(t, language)
+			router := startOneRouter(t)
+			hanging := newLine(t, router)
+			hanging.dead.Store(true)
+			dying := newLine(t, router)
+			// The first connection has to stay, however busy this machine is.
+			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + ",ws://" + router + "/ws"}
+			service := startExample(t, commands["service"], append(first, "INSTANCE=one")...)
+			caller := startExample(t, commands["caller"], first...)
+			caller.prints("Hello world, from one")
+
+			dying.dead.Store(true)
+			died := time.Now()
+			service.prints("the router sent nothing for")
+			caller.prints("the router sent nothing for")
+			if took := time.Since(died); took > 9*time.Second {
+				t.Errorf("the dead router was found after %v", took)
+			}
+			caller.prints("Hello world, from one")
+		})
+	}
+}
+
+// A call takes 4 s to reach the service, and its event and result take 8 s back. Pings wait behind them.
+func TestExamplesStayOnASlowLine(t *testing.T) {
+	t.Parallel()
+	for _, language := range exampleLanguages {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			router := startOneRouter(t)
+			slow := newLine(t, router)
+			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.url)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			caller, err := own.Dial(ctx, own.Config{Addresses: []string{"ws://" + router}, Realm: "realm1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer caller.Close()
+			for ctx.Err() == nil {
+				if _, err := caller.Call(ctx, "com.example.greet", "world"); err == nil {
+					break
+				}
+				time.Sleep(50 * time.Millisecond)
+			}
+			slow.bytesPerSecond.Store(10_000)
+			if _, err := caller.Call(ctx, "com.example.greet", strings.Repeat("x", 40_000)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestExamplesLogInOverTLS(t *testing.T) {
+	t.Parallel()
+	for _, language := range exampleLanguages { // one after the other, since they share the routers
+		t.Run(language, func(t *testing.T) {
+			commands := exampleCommands(t, language)
+			ticket := filepath.Join(t.TempDir(), "ticket")
+			write := func(text string) {
+				if err := os.WriteFile(ticket, []byte(text+"\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			env := []string{
+				"WAMP_ADDRESS=wss://" + secure.replicas[0] + "/ws", "WAMP_REALM=com.myapp.users",
+				"WAMP_AUTHID=alice", "WAMP_TICKET_FILE=" + ticket, "INSTANCE=" + language,
+			}
+			write("ticket of alice")
+			untrusting := startExample(t, commands["subscriber"], env...)
+			untrusting.prints("certificate")
+			untrusting.stop()
+
+			env = append(env, "WAMP_CA_FILE="+certificates.ca)
+			write("an expired ticket")
+			service := startExample(t, commands["service"], env...)
+			service.prints("wamp.error.authentication_denied")
+			write("ticket of alice")
+			caller := startExample(t, commands["caller"], env...)
+			caller.prints("Hello world, from " + language)
+			caller.stop()
+			service.stop()
+		})
+	}
+}

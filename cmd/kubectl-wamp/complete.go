@@ -54,6 +54,11 @@ func (p *plugin) completeProcedures(cmd *cobra.Command, args []string, _ string)
 		for _, item := range list.Items {
 			names = append(names, item.Name)
 		}
+		var services v1alpha1.WampServiceList
+		_ = s.Client.List(ctx, &services, client.InNamespace(s.namespace))
+		for i := range services.Items {
+			names = append(names, services.Items[i].Name)
+		}
 		return names
 	})
 }

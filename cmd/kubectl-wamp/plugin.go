@@ -140,8 +140,8 @@ func explained(err error) string {
 	case apierrors.IsUnauthorized(err):
 		return "authentication failed (" + text + "): log in again, or choose another --context"
 	case apierrors.IsForbidden(err):
-		return text + "\nRequired permissions: get and list wampclusters, wamprealms, wampprocedures and pods, get the Secret CLUSTER-admin, " +
-			"and create pods/portforward; rotate-gossip-key also requires patch wampclusters"
+		return text + "\nRequired permissions: get and list wampclusters, wamprealms, wampprocedures, wampservices and pods, get the Secret CLUSTER-admin, " +
+			"and create pods/portforward; rotate-gossip-key also requires patch wampclusters, and drain patch of the WampService or WampProcedure"
 	}
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) && isConnection(err) {

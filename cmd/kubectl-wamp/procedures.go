@@ -17,7 +17,7 @@ func proceduresCommand(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "procedures CLUSTER",
 		Short: "List the registered and declared procedures of a WampCluster",
-		Long: `Lists the procedures that have a callee or are declared by a WampProcedure.
+		Long: `Lists the procedures that have a callee or are declared by a WampProcedure or WampService.
 
   ACTIVE   the callee that receives the calls, as router/session; all if the policy shares
            them (roundrobin, random); or none

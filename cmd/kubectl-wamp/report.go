@@ -191,6 +191,9 @@ func (a *archive) resources(ctx context.Context) (operators []corev1.Pod) {
 	for i := range a.c.Procedures {
 		a.object("WampProcedure", &a.c.Procedures[i])
 	}
+	for i := range a.c.Services {
+		a.object("WampService", &a.c.Services[i])
+	}
 	if a.c.Partial != "" {
 		a.lacks("resources", a.c.Partial)
 	}
@@ -250,6 +253,9 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 	for _, r := range a.c.Procedures {
 		namespaces[r.Namespace] = true
 	}
+	for i := range a.c.Services {
+		namespaces[a.c.Services[i].Namespace] = true
+	}
 	for _, pod := range operators {
 		namespaces[pod.Namespace] = true
 	}
@@ -276,6 +282,8 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 func (a *archive) concerns(e *corev1.Event, operators []corev1.Pod) bool {
 	o := e.InvolvedObject
 	switch o.Kind {
+	case "WampService":
+		return slices.ContainsFunc(a.c.Services, func(s v1alpha1.WampService) bool { return s.Namespace == o.Namespace && s.Name == o.Name })
 	case "WampRealm", "WampProcedure":
 		return slices.ContainsFunc(a.c.Realms, func(r v1alpha1.WampRealm) bool {
 			return o.Kind == "WampRealm" && r.Namespace == o.Namespace && r.Name == o.Name

@@ -48,6 +48,7 @@ CLUSTER-admin.`,
 	root.AddCommand(realmCommands(p)...)
 	for _, cmd := range []*cobra.Command{
 		statusCommand(p), uiCommand(p), proceduresCommand(p), calleesCommand(p), topCommand(p), explainCommand(p), reportCommand(p), rotateCommand(p), versionCommand(p),
+		drainCommand(p), undrainCommand(p),
 	} {
 		cmd.GroupID = clusterGroup
 		root.AddCommand(cmd)

@@ -73,7 +73,11 @@ and the documents, so run it where the router will run.`,
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "good: %s, %s\n", count(len(docs.Realms), "realm"), count(len(docs.Procedures), "procedure"))
+			summary := count(len(docs.Realms), "realm") + ", " + count(len(docs.Procedures), "procedure")
+			if len(docs.Services) > 0 {
+				summary += ", " + count(len(docs.Services), "service")
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), "good:", summary)
 			return nil
 		},
 	}

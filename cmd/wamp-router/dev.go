@@ -27,8 +27,8 @@ interface as pods do over their network, so that what works here works there. Re
 10·i ports above --listen, and its administration port is one above that. That port serves a
 page that shows replicas, callees, rotations and take-overs live.
 
--f names files or folders with WampRealm and WampProcedure documents, as kubectl apply takes
-them; they are watched. Without -f there is one realm, realm1, open to everyone.`,
+-f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl
+apply takes them; they are watched. Without -f there is one realm, realm1, open to everyone.`,
 		Example: "  wamp-router dev\n  wamp-router dev --replicas 1 -f config/samples",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {

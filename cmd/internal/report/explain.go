@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -14,8 +15,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/merged"
 )
 
-// Explanation walks from the WampCluster to the callees of one WampProcedure.
+// Explanation walks from the WampCluster to the callees of one WampProcedure or WampService.
 type Explanation struct {
+	// Kind is empty for a WampProcedure.
+	Kind      string `json:"kind,omitempty"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	Realm     string `json:"realm"`
@@ -40,17 +43,26 @@ func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error
 		Namespace: p.Namespace, Name: p.Name, Realm: p.Spec.Realm, URI: p.Spec.URI,
 		Ready: isReady(p.Status.Conditions, p.Generation),
 	}
+	if e.declared(p, c, missing) {
+		e.callees(p, c)
+	}
+	return e
+}
+
+// declared adds the steps from the cluster to the routers, and reports whether the cluster could be read.
+func (e *Explanation) declared(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error) bool {
 	if missing != nil {
 		e.add("the WampCluster exists", "no", missing.Error()+".")
-		return e
+		return false
 	}
 	e.condition("WampCluster "+c.Object.Namespace+"/"+c.Object.Name+" is Ready", c.Object.Status.Conditions, v1alpha1.ConditionReady, c.Object.Generation)
 	e.realm(p, c)
 	e.condition("the declaration is accepted", p.Status.Conditions, v1alpha1.ConditionAccepted, p.Generation)
 	e.served(p, c)
-	e.callees(p, c)
-	return e
+	return true
 }
+
+func (e *Explanation) kind() string { return cmp.Or(e.Kind, v1alpha1.KindWampProcedure) }
 
 func (e *Explanation) add(what, holds, says string) {
 	e.Steps = append(e.Steps, Step{What: what, Holds: holds, Says: says})
@@ -78,8 +90,8 @@ func (e *Explanation) realm(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 		}
 	}
 	if found == nil {
-		says := fmt.Sprintf("No WampRealm of WampCluster %s/%s has spec.realm %q: create one, or delete the WampProcedure and recreate it with another spec.realm.",
-			c.Object.Namespace, c.Object.Name, p.Spec.Realm)
+		says := fmt.Sprintf("No WampRealm of WampCluster %s/%s has spec.realm %q: create one, or delete the %s and recreate it with another spec.realm.",
+			c.Object.Namespace, c.Object.Name, p.Spec.Realm, e.kind())
 		if c.Partial != "" {
 			says += " (" + c.Partial + ".)"
 		}
@@ -163,7 +175,7 @@ func (e *Explanation) Write(w io.Writer) error {
 	if !e.Ready {
 		state = "is not Ready"
 	}
-	fmt.Fprintf(w, "WampProcedure %s/%s %s: %s in realm %s\n\n", e.Namespace, e.Name, state, clean(e.URI), clean(e.Realm))
+	fmt.Fprintf(w, "%s %s/%s %s: %s in realm %s\n\n", e.kind(), e.Namespace, e.Name, state, clean(e.URI), clean(e.Realm))
 	for _, s := range e.Steps {
 		mark := map[string]string{"yes": "  yes  ", "no": "  NO   ", "unknown": "  ?    "}[s.Holds]
 		fmt.Fprintln(w, mark+s.What)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -51,6 +52,8 @@ type Procedure struct {
 	Hosts []Host `json:"hosts,omitempty"`
 	// Declared is the WampProcedure, as namespace/name.
 	Declared string `json:"declared,omitempty"`
+	// Service is the name of the WampService that the procedure belongs to. Declared is then that service.
+	Service string `json:"service,omitempty"`
 	// Notes are what has to be said of it.
 	Notes []string `json:"notes,omitempty"`
 }
@@ -96,6 +99,7 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 }
 
 // declarations returns the WampProcedure that counts for each key: the one that was accepted, else the oldest.
+// For the procedures of a WampService, see serviceDeclarations.
 func declarations(c *routers.Cluster) map[merged.ProcedureKey]*v1alpha1.WampProcedure {
 	out := map[merged.ProcedureKey]*v1alpha1.WampProcedure{}
 	for i := range c.Procedures {
@@ -105,6 +109,7 @@ func declarations(c *routers.Cluster) map[merged.ProcedureKey]*v1alpha1.WampProc
 			out[key] = p
 		}
 	}
+	maps.Copy(out, serviceDeclarations(c, out))
 	return out
 }
 
@@ -135,6 +140,7 @@ func newProcedure(key merged.ProcedureKey, live merged.Procedure, declared *v1al
 		return p
 	}
 	p.Declared = declared.Namespace + "/" + declared.Name
+	p.Service = declared.Status.Service
 	policy := declared.Spec.Invoke
 	if policy == "" {
 		policy = v1alpha1.InvokeSingle
@@ -193,9 +199,13 @@ func (f Filter) takes(p *Procedure) bool {
 func (p *Procedures) Write(w io.Writer) error {
 	var rows [][]string
 	for _, one := range p.Items {
+		declared := one.Declared
+		if one.Service != "" {
+			declared = "wampservice/" + one.Service
+		}
 		rows = append(rows, []string{
 			one.Realm, one.URI, string(one.Match), string(one.Policy), fmt.Sprint(one.Callees), one.Active, hosts(one.Hosts),
-			one.Declared, one.ActiveInstance, strings.Join(one.Notes, ", "),
+			declared, one.ActiveInstance, strings.Join(one.Notes, ", "),
 		})
 	}
 	head := []string{"REALM", "URI", "MATCH", "POLICY", "CALLEES", "ACTIVE", "ROUTERS", "DECLARED", "INSTANCE", "NOTE"}

@@ -28,9 +28,10 @@ type Cluster struct {
 	Problems map[string]*problems.List
 	// Silence is why no router could be asked at all; empty when they were.
 	Silence string
-	// Realms and Procedures refer to the cluster.
+	// Realms, Procedures and Services refer to the cluster.
 	Realms     []v1alpha1.WampRealm
 	Procedures []v1alpha1.WampProcedure
+	Services   []v1alpha1.WampService
 	// Partial says which of them may be missing; empty when none are.
 	Partial string
 	// Renewed is when an operator last renewed its Lease of the namespace, if that has run out: the statuses are as

@@ -21,25 +21,40 @@ const (
 )
 
 func switchoverCommand(t *tool, name string) *cobra.Command {
-	to, match, force, timeout := "", "", false, time.Duration(0)
+	var to, match, service string
+	var force bool
+	var timeout time.Duration
 	cmd := &cobra.Command{
-		Use:   "switchover PROCEDURE",
+		Use:   "switchover [PROCEDURE]",
 		Short: "Make a standby the active callee",
 		Long: `Makes a standby the active callee of a procedure with invoke first or last. The active callee
 finishes its calls while new ones wait, and stays as a standby. The other procedures that it is
 active for switch too, if the new callee has registered them.
 
+A WampService switches as a whole: name it with --service, or name one of its procedures.
+Ctrl-C cancels a switchover that still waits, and the active callee stays active.
+
 The role needs permission to call ` + switchoverURI + `.`,
 		Example: `  ` + name + ` switchover com.example.primary
   ` + name + ` switchover com.example.primary --to billing-1
+  ` + name + ` switchover --service billing
   ` + name + ` switchover com.example.primary --timeout 5s --force`,
-		Args:              cobra.ExactArgs(1),
+		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: t.completeProcedures,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := wamp.ParseMatch(match); err != nil {
 				return err
 			}
 			request, wait := client.Kwargs{"match": match, "force": force}, longestSwitchover
+			arguments := []any{request}
+			switch {
+			case len(args) == 1 && !cmd.Flags().Changed("service"):
+				arguments = []any{args[0], request}
+			case len(args) == 0 && service != "":
+				request["service"] = service
+			default:
+				return errors.New("name either a procedure or --service")
+			}
 			if to != "" {
 				request["to"] = to
 			} else if cmd.Flags().Changed("to") { // an unset shell variable must not choose some standby
@@ -60,8 +75,11 @@ The role needs permission to call ` + switchoverURI + `.`,
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait+30*time.Second)
 			defer cancel()
 			var result json.RawMessage
-			err = ask(ctx, c, &result, switchoverURI, args[0], request)
+			err = ask(ctx, c, &result, switchoverURI, arguments...)
 			switch {
+			case err != nil && cmd.Context().Err() != nil:
+				// The client has sent CANCEL, and the end of its session cancels the switchover too.
+				return errors.New("the switchover was canceled; the active callee stays active unless the change had already been made")
 			case hasURI(err, wamp.ErrNoSuchProcedure):
 				return fmt.Errorf("switchover needs wamp-router 0.3.0 or later: %w", err)
 			case err != nil:
@@ -74,9 +92,10 @@ The role needs permission to call ` + switchoverURI + `.`,
 	}
 	matchFlag(cmd, &match)
 	f := cmd.Flags()
+	f.StringVar(&service, "service", "", "NAME or NAMESPACE/NAME of a WampService, in place of a procedure")
 	f.StringVar(&to, "to", "", "instance, AUTHID@ADDRESS or session id of the standby; if unset, the next one")
-	f.DurationVar(&timeout, "timeout", 0, "how long the active callee may take to finish; if unset, failover.finishWithin of the WampProcedure")
-	f.BoolVar(&force, "force", false, "switch after the timeout even if calls are still running")
+	f.DurationVar(&timeout, "timeout", 0, "how long the active callee may take to finish; if unset, failover.finishWithin of the declaration")
+	f.BoolVar(&force, "force", false, "switch after the timeout even if calls are still running, and to a standby that lacks procedures")
 	return cmd
 }
 

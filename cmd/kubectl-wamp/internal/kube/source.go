@@ -13,6 +13,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -145,18 +146,22 @@ func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
 	})
 }
 
-// Attach reads the realms and procedures that refer to the cluster: from every namespace, or from its own when that is all that
+// Attach reads the realms, procedures and services that refer to the cluster: from every namespace, or from its own when that is all that
 // this user may list.
 func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 	var realms v1alpha1.WampRealmList
 	var procedures v1alpha1.WampProcedureList
-	for _, list := range []client.ObjectList{&realms, &procedures} {
+	var services v1alpha1.WampServiceList
+	for _, list := range []client.ObjectList{&realms, &procedures, &services} {
 		err := s.Client.List(ctx, list)
 		if apierrors.IsForbidden(err) {
-			if from := c.Object.Spec.AllowedNamespaces.From; from != "" && from != v1alpha1.NamespacesFromSame {
+			if from := c.Object.Spec.AllowedNamespaces.From; list != &services && from != "" && from != v1alpha1.NamespacesFromSame {
 				c.Partial = fmt.Sprintf("WampRealms and WampProcedures of other namespaces than %s may be missing: listing them is forbidden", c.Object.Namespace)
 			}
 			err = s.Client.List(ctx, list, client.InNamespace(c.Object.Namespace))
+		}
+		if list == &services && (meta.IsNoMatchError(err) || apierrors.IsForbidden(err)) {
+			continue // the installation or the user's role is of an earlier release
 		}
 		if err != nil {
 			return err
@@ -173,6 +178,9 @@ func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 			c.Procedures = append(c.Procedures, p)
 		}
 	}
+	c.Services = slices.DeleteFunc(services.Items, func(service v1alpha1.WampService) bool {
+		return service.Spec.ClusterRef.Key(service.Namespace) != name
+	})
 	return nil
 }
 

@@ -1,0 +1,42 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+)
+
+// NewServiceExplanation is NewExplanation for a WampService.
+func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, missing error) *Explanation {
+	conditions := service.Status.Conditions
+	e := &Explanation{
+		Kind:      v1alpha1.KindWampService,
+		Namespace: service.Namespace,
+		Name:      service.Name,
+		Realm:     service.Spec.Realm,
+		Ready:     isReady(conditions, service.Generation),
+	}
+	var uris []string
+	for _, entry := range service.Spec.Procedures {
+		uris = append(uris, entry.URI)
+	}
+	e.URI = some(uris, 3)
+	// These steps read only the realm and the conditions.
+	declaration := &v1alpha1.WampProcedure{
+		ObjectMeta: service.ObjectMeta,
+		Spec:       v1alpha1.WampProcedureSpec{Realm: service.Spec.Realm},
+		Status:     v1alpha1.WampProcedureStatus{Conditions: conditions},
+	}
+	if !e.declared(declaration, c, missing) {
+		return e
+	}
+	e.condition("its procedures have a callee", conditions, v1alpha1.ConditionAvailable, service.Generation)
+	if last := &e.Steps[len(e.Steps)-1]; last.Holds == "yes" {
+		status := &service.Status
+		last.Says = fmt.Sprintf("%s, %s, %s, active: %s.",
+			plural(int(status.Procedures), "procedure"), plural(int(status.Instances), "instance"), service.Spec.Invoke, status.ActiveInstance)
+		e.condition("it has its standbys", conditions, v1alpha1.ConditionRedundant, service.Generation)
+	}
+	return e
+}

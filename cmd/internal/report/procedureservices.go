@@ -1,0 +1,57 @@
+package report
+
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+)
+
+// serviceDeclarations returns a WampProcedure in place of the accepted WampService for each of its procedures that is
+// registered, declared or named exactly. It has the settings of the procedure and the conditions of the service, and
+// its Status.Service is the name of the service.
+func serviceDeclarations(c *routers.Cluster, declared map[merged.ProcedureKey]*v1alpha1.WampProcedure) map[merged.ProcedureKey]*v1alpha1.WampProcedure {
+	var served []*v1alpha1.WampService
+	keys := map[merged.ProcedureKey]bool{}
+	for i := range c.Services {
+		if !meta.IsStatusConditionTrue(c.Services[i].Status.Conditions, v1alpha1.ConditionAccepted) {
+			continue
+		}
+		service := c.Services[i].DeepCopy()
+		service.Default()
+		served = append(served, service)
+		for _, entry := range service.Spec.Procedures {
+			if entry.Match == v1alpha1.MatchExact {
+				keys[merged.ProcedureKey{Realm: service.Spec.Realm, URI: entry.URI, Match: entry.Match}] = true
+			}
+		}
+	}
+	if len(served) == 0 {
+		return nil
+	}
+	for key := range c.Registered() {
+		keys[key] = true
+	}
+	var refinements []*v1alpha1.WampProcedure
+	for key, procedure := range declared {
+		keys[key] = true
+		if accepted(procedure) {
+			refinements = append(refinements, procedure)
+		}
+	}
+	index := services.NewIndex(served, refinements, c.Object.Spec.PartitionPolicy)
+	out := map[merged.ProcedureKey]*v1alpha1.WampProcedure{}
+	for key := range keys {
+		service, spec := index.Lookup(key.Realm, key.Match, key.URI)
+		if service != nil {
+			out[key] = &v1alpha1.WampProcedure{
+				ObjectMeta: service.ObjectMeta,
+				Spec:       spec,
+				Status:     v1alpha1.WampProcedureStatus{Service: service.Name, Conditions: service.Status.Conditions},
+			}
+		}
+	}
+	return out
+}

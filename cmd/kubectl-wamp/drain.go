@@ -1,0 +1,184 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/instances"
+)
+
+func drainCommand(p *plugin) *cobra.Command {
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "drain NAME INSTANCE",
+		Short: "Stop new calls to an instance of a WampService or WampProcedure",
+		Long: `Adds an entry with percent 0 at the beginning of spec.traffic. The instance finishes its calls
+and gets no new ones, also after it reconnects. An active instance hands over to a standby.
+
+NAME is the name of a WampService or WampProcedure. INSTANCE is the name of an instance, or a
+pattern in which * matches any text. A tool that applies the manifest may undo the change.`,
+		Example: `  kubectl wamp drain billing billing-7d9f8-x2k4q
+  kubectl wamp drain wampprocedure/resize 'resize-canary-*'`,
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: p.completeProcedures,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
+				return drain(d, args[1], force)
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "drain even if no callee matches, or none would be left")
+	return cmd
+}
+
+func undrainCommand(p *plugin) *cobra.Command {
+	return &cobra.Command{
+		Use:               "undrain NAME INSTANCE",
+		Short:             "Let a drained instance get calls again",
+		Long:              `Removes the entry with percent 0 that kubectl wamp drain has added to spec.traffic.`,
+		Example:           `  kubectl wamp undrain billing billing-7d9f8-x2k4q`,
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: p.completeProcedures,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
+				return undrain(d, args[1])
+			})
+		},
+	}
+}
+
+// trafficEdit returns the new spec.traffic of a declaration, and the line to print when it is stored.
+type trafficEdit func(declaration) (v1alpha1.Traffic, string, error)
+
+// editTraffic changes spec.traffic. It begins again if the object changes meanwhile, so no other edit is lost.
+func (p *plugin) editTraffic(cmd *cobra.Command, name string, edit trafficEdit) error {
+	s, err := p.connect(p)
+	if err != nil {
+		return err
+	}
+	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		return s.editTraffic(cmd.Context(), cmd.OutOrStdout(), name, edit)
+	})
+}
+
+func (s *session) editTraffic(ctx context.Context, out io.Writer, name string, edit trafficEdit) error {
+	found, err := s.declarations(ctx, name)
+	if err != nil {
+		return err
+	}
+	if len(found) > 1 {
+		return fmt.Errorf("a WampService and a WampProcedure are named %[1]s: write wampservice/%[1]s or wampprocedure/%[1]s", name)
+	}
+	d := found[0]
+	if d.procedure != nil && d.procedure.Status.Service != "" {
+		return fmt.Errorf("%s belongs to a WampService, which has the traffic of all its procedures: use wampservice/%s", d, d.procedure.Status.Service)
+	}
+	traffic, line, err := edit(d)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(traffic, d.traffic()) {
+		err = s.writeTraffic(ctx, d, traffic)
+		if err != nil {
+			return err
+		}
+	}
+	_, err = fmt.Fprintln(out, line)
+	return err
+}
+
+func (s *session) writeTraffic(ctx context.Context, d declaration, traffic v1alpha1.Traffic) error {
+	if len(traffic) == 0 {
+		traffic = nil // null removes the field
+	}
+	patch, err := json.Marshal(map[string]any{
+		"metadata": map[string]any{"resourceVersion": d.object().GetResourceVersion()},
+		"spec":     map[string]any{"traffic": traffic},
+	})
+	if err != nil {
+		return err
+	}
+	// A CRD of an earlier release would drop the field without an error.
+	return s.Client.Patch(ctx, d.object(), client.RawPatch(types.MergePatchType, patch), client.FieldValidation("Strict"))
+}
+
+func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string, error) {
+	if pattern == "" {
+		return nil, "", errors.New("INSTANCE is empty")
+	}
+	entry := v1alpha1.TrafficShare{Instances: pattern}
+	// The entry goes first, where it applies whatever else matches. A share for the same pattern stays behind it, and
+	// applies again after undrain.
+	traffic := append(v1alpha1.Traffic{entry}, without(d.traffic(), entry)...)
+
+	callees, complete := d.callees()
+	matches := func(c v1alpha1.CalleeStatus) bool { return instances.Match(pattern, c.Instance, c.AuthID) }
+	remains := func(c v1alpha1.CalleeStatus) bool {
+		return !c.Unreachable && drainingEntry(traffic, c.Instance, c.AuthID) == ""
+	}
+	switch {
+	case force || !complete:
+	case !slices.ContainsFunc(callees, matches):
+		return nil, "", fmt.Errorf("no callee of %s has an instance name that matches %q: check its status, or use --force to drain it in advance", d, pattern)
+	case !slices.ContainsFunc(callees, remains):
+		return nil, "", fmt.Errorf("no callee of %s would be left to answer calls: start another one, or use --force", d)
+	}
+	return traffic, fmt.Sprintf("%s: drained %s. It gets no new calls as soon as the condition Programmed is True.", d, pattern), nil
+}
+
+func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {
+	traffic := without(d.traffic(), v1alpha1.TrafficShare{Instances: pattern})
+	other := drainingEntry(traffic, pattern, "")
+	switch {
+	case other != "" && len(traffic) == len(d.traffic()):
+		return nil, "", fmt.Errorf("%s drains %s with the entry %q: undrain that pattern", d, pattern, other)
+	case other != "":
+		return traffic, fmt.Sprintf("%s: removed the entry for %s, but the entry %q still drains it.", d, pattern, other), nil
+	case len(traffic) == len(d.traffic()):
+		return traffic, fmt.Sprintf("%s: %s is not drained.", d, pattern), nil
+	}
+	return traffic, fmt.Sprintf("%s: undrained %s.", d, pattern), nil
+}
+
+// drainingEntry returns the pattern of the entry that applies to an instance if its percent is 0, or "".
+func drainingEntry(traffic v1alpha1.Traffic, instance, authID string) string {
+	at := slices.IndexFunc(traffic, func(share v1alpha1.TrafficShare) bool { return instances.Match(share.Instances, instance, authID) })
+	if at < 0 || traffic[at].Percent != 0 {
+		return ""
+	}
+	return traffic[at].Instances
+}
+
+func without(traffic v1alpha1.Traffic, entry v1alpha1.TrafficShare) v1alpha1.Traffic {
+	return slices.DeleteFunc(slices.Clone(traffic), func(share v1alpha1.TrafficShare) bool { return share == entry })
+}
+
+func (d declaration) traffic() v1alpha1.Traffic {
+	if d.service != nil {
+		return d.service.Spec.Traffic
+	}
+	return d.procedure.Spec.Traffic.Shares()
+}
+
+// callees returns the callees that the status lists, and reports whether these are all.
+func (d declaration) callees() ([]v1alpha1.CalleeStatus, bool) {
+	if d.procedure != nil {
+		status := &d.procedure.Status
+		return status.CalleeList, int(status.Callees) == len(status.CalleeList)
+	}
+	var callees []v1alpha1.CalleeStatus
+	for i := range d.service.Status.InstanceList {
+		callees = append(callees, d.service.Status.InstanceList[i].CalleeStatus)
+	}
+	return callees, int(d.service.Status.Instances) == len(callees)
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// exampleService is a pool with a canary that contains com.example.add.
+func exampleService(name string) *v1alpha1.WampService {
+	service := &v1alpha1.WampService{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: v1alpha1.WampServiceSpec{
+		ClusterRef: v1alpha1.ClusterReference{Name: "demo"},
+		Realm:      "realm1",
+		Invoke:     v1alpha1.InvokeRoundRobin,
+		Procedures: []v1alpha1.ServiceProcedure{{URI: "com.example.a", Match: v1alpha1.MatchPrefix}, {URI: "com.example.refund"}},
+		Traffic:    v1alpha1.Traffic{{Instances: "canary-*", Percent: 5}},
+	}}
+	service.Default()
+	service.Status.Instances = 2
+	service.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionTrue},
+		{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Message: "No instance has registered com.example.refund."},
+	}
+	for _, instance := range []string{"stable-0", "canary-0"} {
+		service.Status.InstanceList = append(service.Status.InstanceList, v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: instance}})
+	}
+	return service
+}
+
+func TestDrainAndUndrain(t *testing.T) {
+	service := exampleService("billing")
+	p := kubernetes(t, interceptor.Funcs{}, service, exampleService("subtract"))
+	s, _ := p.connect(p)
+	canary := service.Spec.Traffic[0]
+	drained := v1alpha1.Traffic{{Instances: "canary-*"}, canary}
+	for _, step := range []struct {
+		line, says string
+		fails      bool
+		traffic    v1alpha1.Traffic
+	}{
+		{"drain billing stabel-0", "no callee of WampService shop/billing has an instance name", true, v1alpha1.Traffic{canary}},
+		{"drain billing canary-*", "drained canary-*", false, drained},
+		{"drain wampservice/billing canary-*", "drained canary-*", false, drained},
+		{"drain billing stable-0", "would be left", true, drained},
+		{"undrain billing canary-0", `with the entry "canary-*"`, true, drained},
+		{"drain billing stable-0 --force", "drained stable-0", false, append(v1alpha1.Traffic{{Instances: "stable-0"}}, drained...)},
+		{"undrain billing stable-0", "undrained stable-0", false, drained},
+		{"undrain billing canary-*", "undrained canary-*", false, v1alpha1.Traffic{canary}},
+		{"undrain billing canary-*", "is not drained", false, v1alpha1.Traffic{canary}},
+		{"drain subtract x", "write wampservice/subtract or wampprocedure/subtract", true, v1alpha1.Traffic{canary}},
+		{"drain wampprocedure/subtract x --force", "WampProcedure shop/subtract: drained x", false, v1alpha1.Traffic{canary}},
+		{"undrain wampprocedure/subtract x", "undrained x", false, v1alpha1.Traffic{canary}},
+		{"drain nothing x", "not found", true, v1alpha1.Traffic{canary}},
+	} {
+		out, err := run(p, strings.Fields(step.line)...)
+		if err != nil {
+			out = err.Error()
+		}
+		if (err != nil) != step.fails || !strings.Contains(out, step.says) {
+			t.Errorf("%s: %q (error: %v), want %q", step.line, out, err != nil, step.says)
+		}
+		var stored v1alpha1.WampService
+		if err := s.Client.Get(t.Context(), client.ObjectKeyFromObject(service), &stored); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(stored.Spec.Traffic, step.traffic) {
+			t.Fatalf("%s: traffic is %v, want %v", step.line, stored.Spec.Traffic, step.traffic)
+		}
+	}
+}
+
+func TestListsKnowServices(t *testing.T) {
+	p := kubernetes(t, interceptor.Funcs{}, exampleService("billing"))
+	for line, wanted := range map[string][]string{
+		"procedures demo": {"wampservice/billing", "com.example.refund"},
+		"explain billing": {"WampService shop/billing is not Ready", "No instance has registered com.example.refund."},
+	} {
+		out, err := run(p, strings.Fields(line)...)
+		if err != nil || strings.Contains(out, "not declared") {
+			t.Errorf("%s: %v\n%s", line, err, out)
+		}
+		for _, want := range wanted {
+			if !strings.Contains(out, want) {
+				t.Errorf("%s does not say %q:\n%s", line, want, out)
+			}
+		}
+	}
+}

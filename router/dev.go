@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -34,8 +36,10 @@ type DevConfig struct {
 	// Documents are files and folders to serve and watch. Without any, the realm "realm1" is open
 	// to everyone.
 	Documents []string
-	Version   string
-	Limits    transport.Config
+	// OpenRealms applies [AddOpenRealms] to the documents.
+	OpenRealms bool
+	Version    string
+	Limits     transport.Config
 	// HandshakeTimeout is how long a client may take to send HELLO. Default 10 s.
 	HandshakeTimeout time.Duration
 	// Configure may change the configuration of replica i before it starts.
@@ -54,6 +58,10 @@ type Dev struct {
 	Routers []*Router
 	page    *ui.Server
 	source  *devSource
+	// restarts has a channel for each router, which Run reads. It does not change after StartDev.
+	restarts map[string]chan restart
+	// started is closed when StartDev has filled restarts.
+	started chan struct{}
 }
 
 // StartDev starts a development cluster. Each administration port serves a page that shows it. Ready waits until the replicas have joined each other.
@@ -75,7 +83,8 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 	}
 	loopback := loopbackLike(host)
 	source := &devSource{replicas: cfg.Replicas, client: http.Client{Transport: &http.Transport{}}}
-	d := &Dev{page: ui.New(source), source: source}
+	d := &Dev{page: ui.New(source), source: source, restarts: map[string]chan restart{}, started: make(chan struct{})}
+	defer close(d.started)
 	var join []string
 	for i := range cfg.Replicas {
 		name := fmt.Sprintf("dev-%d", i)
@@ -96,14 +105,16 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 		r, err := Start(Config{
 			Configuration: c, Documents: docs, Version: cfg.Version, Limits: cfg.Limits, HandshakeTimeout: cfg.HandshakeTimeout, Pprof: cfg.Pprof, PromptRefusals: cfg.PromptRefusals,
 			AuthenticatorWait: cfg.AuthenticatorWait, Development: true,
-			Page:   d.page,
-			Logger: cfg.Logger.With("replica", name),
+			Page:       d.handler(),
+			openRealms: cfg.OpenRealms,
+			Logger:     cfg.Logger.With("replica", name),
 		})
 		if err != nil {
 			d.Close()
 			return nil, fmt.Errorf("replica %s: %w", name, err)
 		}
 		d.Routers = append(d.Routers, r)
+		d.restarts[r.replica()] = make(chan restart, 1)
 		source.add(r)
 		join = append([]string{}, append(join, r.GossipAddress())...)
 	}
@@ -162,13 +173,14 @@ func (d *Dev) Ready(ctx context.Context) error {
 }
 
 // Run serves until ctx ends, and then drains all replicas at the same time; or until one fails.
+// Meanwhile POST /restart/NAME on any administration port restarts one router, and replaces it in Routers.
 func (d *Dev) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan error, len(d.Routers))
-	for _, r := range d.Routers {
+	for i := range d.Routers {
 		go func() {
-			err := r.Run(ctx)
+			err := d.runRouter(ctx, i)
 			cancel()
 			ended <- err
 		}()
@@ -187,4 +199,31 @@ func (d *Dev) Close() {
 	for _, r := range d.Routers {
 		r.Close()
 	}
+}
+
+// AddOpenRealms adds, to documents without any WampRealm, a realm that is open to everyone for each realm that
+// their procedures and services name.
+func AddOpenRealms(docs *config.Documents) error {
+	if len(docs.Realms) > 0 {
+		return nil
+	}
+	template, err := config.ParseDocuments("dev.yaml", openRealm)
+	if err != nil {
+		return err
+	}
+	named := map[string]v1alpha1.ClusterReference{}
+	for _, p := range docs.Procedures {
+		named[p.Spec.Realm] = p.Spec.ClusterRef
+	}
+	for _, s := range docs.Services {
+		named[s.Spec.Realm] = s.Spec.ClusterRef
+	}
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		realm := template.Realms[0].DeepCopy()
+		realm.Name = name
+		realm.Spec.Realm = name
+		realm.Spec.ClusterRef = named[name]
+		docs.Realms = append(docs.Realms, realm)
+	}
+	return nil
 }

@@ -23,6 +23,25 @@ func (s *devSource) add(r *Router) {
 	s.routers = append(s.routers, r)
 }
 
+func (s *devSource) replace(i int, r *Router) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.routers[i] = r
+}
+
+// gossipAddresses returns those of all routers but one.
+func (s *devSource) gossipAddresses(except *Router) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var addresses []string
+	for _, r := range s.routers {
+		if r != except {
+			addresses = append(addresses, r.GossipAddress())
+		}
+	}
+	return addresses
+}
+
 // Look implements ui.Source.
 func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()

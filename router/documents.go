@@ -14,6 +14,9 @@ import (
 // apply serves new documents. When they are invalid, the previous ones stay in use, and the state
 // has the error.
 func (r *Router) apply(docs *config.Documents, err error) {
+	if err == nil && r.cfg.openRealms {
+		err = AddOpenRealms(docs)
+	}
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	r.applyNow(docs, err)

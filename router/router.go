@@ -70,6 +70,9 @@ type Config struct {
 	Fabric fabric.Network
 
 	Logger *slog.Logger
+
+	// openRealms is DevConfig.OpenRealms.
+	openRealms bool
 }
 
 // authenticatorWait is how long a client waits for an authenticator that is not registered.

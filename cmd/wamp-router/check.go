@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -15,18 +16,23 @@ import (
 func checkCommand() *cobra.Command {
 	var documents []string
 	var file string
+	var strict bool
 	cmd := &cobra.Command{
-		Use:   "check [-f FILE ...] [--config FILE]",
+		Use:   "check [-f FILE ...] [--config FILE] [--strict]",
 		Short: "Check documents or a configuration and report problems with file and line",
 		Long: `Check documents or a configuration and report problems with file and line. With --config it also
 opens what the configuration names: certificates, keys, the token, the folder of the Unix socket
-and the documents, so run it where the router will run.`,
+and the documents, so run it where the router will run.
+
+Warnings name what is valid but leaves a resource not Ready, or is probably a mistake. With
+--strict they make the check fail.`,
 		Example: "  wamp-router check -f config/samples\n  wamp-router check --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" && len(documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
+			var warnings []string
 			if file != "" {
 				cfg, err := config.LoadRouter(file)
 				if err != nil {
@@ -37,7 +43,7 @@ and the documents, so run it where the router will run.`,
 				}
 				peers := config.PeersFile(file)
 				if _, err := config.LoadPeers(peers, func(field string) {
-					fmt.Fprintf(cmd.OutOrStdout(), "warning: %s: %s is not known and has no effect\n", peers, field)
+					warnings = append(warnings, fmt.Sprintf("%s: %s is not known and has no effect", peers, field))
 				}); err != nil {
 					return err
 				}
@@ -47,28 +53,21 @@ and the documents, so run it where the router will run.`,
 			if err != nil {
 				return err
 			}
-			for _, realm := range docs.Realms {
-				for _, problem := range auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems() {
-					fmt.Fprintln(cmd.OutOrStdout(), problem)
-				}
-			}
-			for _, problem := range outgoing.Compile(docs).Problems {
-				fmt.Fprintln(cmd.OutOrStdout(), "warning:", problem)
-			}
-			warn(cmd.OutOrStdout(), docs)
+			warnings = append(warnings, warningsOf(docs)...)
+			warn(cmd.OutOrStdout(), warnings)
 			for _, realm := range docs.Realms {
 				for _, narrowed := range realm.NarrowedPermissions() {
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
-			}
-			for _, unknown := range docs.Unknown {
-				fmt.Fprintln(cmd.OutOrStdout(), "warning:", unknown)
 			}
 			for _, ignored := range docs.Ignored {
 				fmt.Fprintln(cmd.OutOrStdout(), ignored)
 			}
 			if docs.Refused > 0 {
 				return fmt.Errorf("%s to another namespace would be refused", count(docs.Refused, "reference"))
+			}
+			if strict && len(warnings) > 0 {
+				return fmt.Errorf("%s, and --strict allows none", count(len(warnings), "warning"))
 			}
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
@@ -83,15 +82,26 @@ and the documents, so run it where the router will run.`,
 	}
 	cmd.Flags().StringSliceVarP(&documents, "filename", "f", nil, "file or folder of documents; may be repeated")
 	cmd.Flags().StringVarP(&file, "config", "c", "", "RouterConfiguration; the documents that it names are checked too")
+	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
 	return cmd
 }
 
-// warn returns what in documents is valid and hardly meant.
-func warn(out io.Writer, docs *config.Documents) {
-	if len(docs.Realms) == 0 {
-		fmt.Fprintln(out, "warning: there is no WampRealm among the documents: nobody can join")
+// warningsOf returns what in documents is valid, but leaves a resource not Ready or is probably a mistake.
+func warningsOf(docs *config.Documents) []string {
+	var warnings []string
+	for _, realm := range docs.Realms {
+		for _, problem := range auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems() {
+			warnings = append(warnings, problem.String())
+		}
 	}
-	for _, warning := range docs.Warnings() {
+	if len(docs.Realms) == 0 {
+		warnings = append(warnings, "there is no WampRealm among the documents: nobody can join")
+	}
+	return slices.Concat(warnings, outgoing.Compile(docs).Problems, docs.Warnings(), docs.Unknown)
+}
+
+func warn(out io.Writer, warnings []string) {
+	for _, warning := range warnings {
 		fmt.Fprintln(out, "warning:", warning)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"strings"
 	"testing"
 )
@@ -34,6 +35,42 @@ spec:
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, &out)
+		}
+	}
+}
+
+const deployed = realm + `  principals: [{authid: web, role: guest, ticket: {secretRef: {name: tickets, key: web}}}]
+---
+{apiVersion: v1, kind: Secret, metadata: {name: tickets}, stringData: {web: a-ticket}}
+---
+{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: wamp, namespace: shop}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: pay}
+spec: {clusterRef: {name: wamp}, realm: realm1, uri: com.example.pay, invoke: first}
+`
+
+func TestCheckWarnsOfWhatIsNotReady(t *testing.T) {
+	if err := run(t.Context(), io.Discard, "check", "--strict", "-f", file(t, "good.yaml", deployed)); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ right, wrong, want string }{
+		{"{name: wamp}, realm", "{name: wmap}, realm", "there is no WampCluster wmap"},
+		{"{name: pay}", "{name: pay, namespace: other}", "is in the namespace shop, not in other"},
+		{"pay}\nspec: {clusterRef: {", "pay, namespace: other}\nspec: {clusterRef: {namespace: shop, ", "does not allow the namespace other"},
+		{"invoke: first", "invoke: first, failover: {exclusive: true}", "set partitionPolicy: Majority"},
+		{"realm: realm1, uri", "realm: relam1, uri", "has the realm relam1"},
+		{"key: web", "key: wbe", "wbe"},
+	} {
+		path := file(t, "bad.yaml", strings.Replace(deployed, c.right, c.wrong, 1))
+		var out strings.Builder
+		err := run(t.Context(), &out, "check", "-f", path)
+		if err != nil || !strings.HasPrefix(out.String(), "warning: ") || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: %v\n%s", c.wrong, err, &out)
+		}
+		if run(t.Context(), io.Discard, "check", "--strict", "-f", path) == nil {
+			t.Errorf("%s: --strict passes", c.wrong)
 		}
 	}
 }

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -27,8 +30,15 @@ interface as pods do over their network, so that what works here works there. Re
 10·i ports above --listen, and its administration port is one above that. That port serves a
 page that shows replicas, callees, rotations and take-overs live.
 
--f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl
-apply takes them; they are watched. Without -f there is one realm, realm1, open to everyone.`,
+-f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl apply
+takes them; they are watched. Without -f there is one realm, realm1, open to everyone. If the files
+have no WampRealm, the realms that they name are open to everyone.
+
+A POST request to an administration port stops one router and starts it again 10 s later:
+
+  curl -X POST http://127.0.0.1:8081/restart/dev-0
+
+?down=1m sets the pause, and ?drain=true stops the router as a rolling update does.`,
 		Example: "  wamp-router dev\n  wamp-router dev --replicas 1 -f config/samples",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -50,6 +60,12 @@ apply takes them; they are watched. Without -f there is one realm, realm1, open 
 
 func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 	began := time.Now()
+	docs, err := config.LoadDocuments(cfg.Documents)
+	if err != nil {
+		return err
+	}
+	// Only at the start: a WampRealm that is removed later must not leave its realm open.
+	cfg.OpenRealms = len(cfg.Documents) > 0 && len(docs.Realms) == 0
 	d, err := router.StartDev(cfg)
 	if err != nil {
 		return err
@@ -85,7 +101,7 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 		}
 		fmt.Fprintf(out, "Serving %s from %s; edit and save, and it is served anew.\n", realms, strings.Join(cfg.Documents, ", "))
 		if docs, err := config.LoadDocuments(cfg.Documents); err == nil {
-			warn(out, docs)
+			describeDocuments(out, docs, cfg.OpenRealms)
 		}
 	}
 	fmt.Fprintf(out, `
@@ -95,8 +111,38 @@ from any replica: all replicas are one dealer. Watch it in a browser:
 
   http://%s/
 
+Stop one router for 10 s:
+
+  curl -X POST http://%s/restart/dev-0
+
 Ctrl-C stops.
-`, "ws://"+first.Address()+"/ws", "ws://"+last.Address()+"/ws", first.AdminAddress())
+`, "ws://"+first.Address()+"/ws", "ws://"+last.Address()+"/ws", first.AdminAddress(), first.AdminAddress())
+}
+
+// describeDocuments prints the warnings about documents, and which of their settings have no effect here.
+func describeDocuments(out io.Writer, docs *config.Documents, openRealms bool) {
+	if openRealms && router.AddOpenRealms(docs) == nil && len(docs.Realms) > 0 {
+		fmt.Fprintln(out, "note: there is no WampRealm among the documents, so everyone may join and do everything")
+	}
+	warn(out, warningsOf(docs))
+	if ignored := ignoredSettings(docs.Cluster); len(ignored) > 0 {
+		fmt.Fprintf(out, "note: dev ignores these settings of WampCluster %s: %s\n", docs.Cluster.Name, strings.Join(ignored, ", "))
+	}
+}
+
+// ignoredSettings returns the fields of a WampCluster that are set and that only the operator reads.
+func ignoredSettings(cluster *v1alpha1.WampCluster) []string {
+	if cluster == nil {
+		return nil
+	}
+	var ignored []string
+	for field, value := range reflect.ValueOf(cluster.Spec).Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if !value.IsZero() && !slices.Contains([]string{"replicas", "partitionPolicy", "egress"}, name) {
+			ignored = append(ignored, "spec."+name)
+		}
+	}
+	return ignored
 }
 
 func count(n int, of string) string {

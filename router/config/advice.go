@@ -36,6 +36,7 @@ func (d *Documents) addAdvice(from declared) {
 			say(field, "the uri %q matches '*' alone, not any text: write %s", uri, instead)
 		}
 	}
+	d.adviseOnCluster(from.object, say)
 	switch o := from.object.(type) {
 	case *v1alpha1.WampProcedure:
 		pattern("spec.uri", string(o.Spec.Match), o.Spec.URI)

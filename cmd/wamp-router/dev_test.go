@@ -1,0 +1,83 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var oneShot = http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
+// background runs a command until the test ends, and returns its output.
+func background(t *testing.T, args ...string) *lines {
+	ctx, cancel := context.WithCancel(context.Background())
+	out := &lines{}
+	ended := make(chan error, 1)
+	go func() { ended <- run(ctx, out, args...) }()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return out
+}
+
+// stateOf returns the state of a router, or the zero value if the router does not answer.
+func stateOf(t *testing.T, admin, token string) v1alpha1.RouterReplicaState {
+	request, err := http.NewRequest(http.MethodGet, "http://"+admin+"/v1/state", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("Authorization", "Bearer "+token)
+	state := v1alpha1.RouterState{Router: &v1alpha1.RouterReplicaState{}}
+	response, err := oneShot.Do(request)
+	if err == nil {
+		defer response.Body.Close()
+		_ = json.NewDecoder(response.Body).Decode(&state) // a router that stops may cut it off
+	}
+	return *state.Router
+}
+
+func TestDevServesOneProcedureAndRestartsARouter(t *testing.T) {
+	path := file(t, "greet.yaml", `apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: greet}
+spec: {clusterRef: {name: example}, realm: shop, uri: com.example.greet, invoke: first}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: example}
+spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
+`)
+	out := background(t, "dev", "--listen", "127.0.0.1:0", "--replicas", "2", "-f", path)
+	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	if text := out.String(); !strings.Contains(text, "WampCluster example: spec.listener, spec.limits\n") || strings.Contains(text, "warning") {
+		t.Errorf("dev printed\n%s", text)
+	}
+	first := regexp.MustCompile(`dev-0 +(\S+) +\S+ +http://(\S+)`).FindStringSubmatch(out.String())
+	before := stateOf(t, first[2], "").Member
+	response, err := oneShot.Post("http://"+first[2]+"/restart/dev-0?down=10ms", "", nil)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatal(response, err)
+	}
+	response.Body.Close()
+	eventually(t, "a new process that has joined", func() bool {
+		state := stateOf(t, first[2], "")
+		return state.Ready && state.Member != before && len(state.Members) == 2
+	})
+	c, err := client.Dial(t.Context(), client.Config{Addresses: []string{first[1]}, Realm: "shop"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.Register(t.Context(), "com.example.greet", func(context.Context, *client.Invocation) (any, error) { return nil, nil }); err == nil {
+		t.Error("the declared policy does not apply")
+	}
+}

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// adviseOnCluster reports, through say, what in an object would leave it not Ready in the WampCluster of the
+// documents. A router serves the object all the same.
+func (d *Documents) adviseOnCluster(object any, say func(field, format string, args ...any)) {
+	var ref v1alpha1.ClusterReference
+	var namespace string
+	exclusive := false
+	switch o := object.(type) {
+	case *v1alpha1.WampRealm:
+		ref = o.Spec.ClusterRef
+		namespace = o.Namespace
+	case *v1alpha1.WampProcedure:
+		ref = o.Spec.ClusterRef
+		namespace = o.Namespace
+		exclusive = o.Spec.Failover != nil && o.Spec.Failover.Exclusive
+	case *v1alpha1.WampService:
+		ref = o.Spec.ClusterRef
+		namespace = o.Namespace
+		exclusive = o.Spec.Exclusive(d.PartitionPolicy())
+	default:
+		return
+	}
+	cluster := d.Cluster
+	if cluster == nil {
+		if len(d.Realms) > 0 && ref.Name != d.Realms[0].Spec.ClusterRef.Name {
+			first := d.Realms[0]
+			say("spec.clusterRef", "%s is not %s, the WampCluster of WampRealm %s", ref.Name, first.Spec.ClusterRef.Name, first.Name)
+		}
+		return
+	}
+	// A manifest without a namespace can be applied to any.
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	from := cluster.Spec.AllowedNamespaces.From
+	switch key := ref.Key(namespace); {
+	case key.Name != cluster.Name:
+		say("spec.clusterRef", "there is no WampCluster %s among the documents; did you mean %s?", key.Name, cluster.Name)
+	case differ(key.Namespace, cluster.Namespace):
+		say("spec.clusterRef", "the WampCluster %s is in the namespace %s, not in %s: set clusterRef.namespace", cluster.Name, cluster.Namespace, key.Namespace)
+	case differ(namespace, cluster.Namespace) && (from == "" || from == v1alpha1.NamespacesFromSame):
+		say("metadata.namespace", "the WampCluster %s does not allow the namespace %s: set its spec.allowedNamespaces", cluster.Name, namespace)
+	}
+	if exclusive && d.PartitionPolicy() != v1alpha1.PartitionMajority {
+		say("spec.failover.exclusive", "exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster %s", cluster.Name)
+	}
+}

@@ -1,0 +1,98 @@
+package router
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/hostguard"
+)
+
+// restart is a request to stop a router of a development cluster and to start it again.
+type restart struct {
+	// down is how long the router stays stopped.
+	down time.Duration
+	// drain stops the router as a rolling update does. Otherwise it stops at once.
+	drain bool
+}
+
+// handler returns what the administration ports serve beside their own paths.
+func (d *Dev) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", d.page)
+	mux.Handle("POST /restart/{router}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(d.requestRestart)))
+	return mux
+}
+
+func (d *Dev) requestRestart(w http.ResponseWriter, r *http.Request) {
+	if !hostguard.Allowed(r.Host) {
+		http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
+		return
+	}
+	<-d.started
+	name := r.PathValue("router")
+	requests := d.restarts[name]
+	if requests == nil {
+		http.Error(w, fmt.Sprintf("there is no router %q: write dev-0 to dev-%d", name, len(d.restarts)-1), http.StatusNotFound)
+		return
+	}
+	down, err := time.ParseDuration(cmp.Or(r.URL.Query().Get("down"), "10s"))
+	if err != nil || down < 0 {
+		http.Error(w, "down: write a duration, such as 30s", http.StatusBadRequest)
+		return
+	}
+	select {
+	case requests <- restart{down: down, drain: r.URL.Query().Get("drain") == "true"}:
+		fmt.Fprintf(w, "%s stops, and starts again after %v\n", name, down)
+	default:
+		http.Error(w, "a restart of "+name+" is pending", http.StatusConflict)
+	}
+}
+
+// runRouter runs router i until ctx ends or the router fails, and restarts it on request.
+func (d *Dev) runRouter(ctx context.Context, i int) error {
+	for {
+		r := d.Routers[i]
+		running, stop := context.WithCancel(ctx)
+		ended := make(chan error, 1)
+		go func() { ended <- r.Run(running) }()
+		var request restart
+		select {
+		case err := <-ended:
+			stop()
+			return err
+		case request = <-d.restarts[r.replica()]:
+		}
+		if !request.drain {
+			r.Close()
+		}
+		stop()
+		<-ended // the error of a port that was closed is expected
+		r.log.Warn("router stopped on request", "down", request.down)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(request.down):
+		}
+		next, err := Start(d.configAfter(r))
+		if err != nil {
+			return fmt.Errorf("restarting %s: %w", r.replica(), err)
+		}
+		d.Routers[i] = next
+		d.source.replace(i, next)
+		next.log.Warn("router started again")
+	}
+}
+
+// configAfter returns the configuration of a router that takes the name and the ports of a stopped one.
+func (d *Dev) configAfter(stopped *Router) Config {
+	cfg := stopped.cfg
+	cfg.Configuration = stopped.cfg.Configuration.DeepCopy()
+	cfg.Configuration.Listen = stopped.Address()
+	cfg.Configuration.Admin.Listen = stopped.AdminAddress()
+	cfg.Configuration.Cluster.Gossip = stopped.GossipAddress()
+	cfg.Configuration.Cluster.Join = d.source.gossipAddresses(stopped)
+	return cfg
+}

@@ -77,6 +77,11 @@ spec:
   principals:
   - {authid: alice, role: all, ticket: {secretRef: {name: alice, key: password}}, wampcra: {secretRef: {name: alice, key: password}}}
 ---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing}
+spec: {clusterRef: {name: dev}, realm: realm1, procedures: [{uri: com.billing., match: prefix}]}
+---
 apiVersion: v1
 kind: Secret
 metadata: {name: alice}

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// A service switches by its name, and an interrupted command leaves the active instance in place.
+func TestSwitchoverOfAService(t *testing.T) {
+	address := start(t)
+	t.Setenv("WAMP_ADDRESS", address)
+	running := make(chan struct{})
+	finish := make(chan struct{})
+	for _, name := range []string{"one", "two"} {
+		callee, err := client.Dial(t.Context(), client.Config{Addresses: []string{address}, Realm: "realm1", Instance: name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer callee.Close()
+		for uri, handler := range map[string]func(){
+			"com.billing.who": func() {},
+			"com.billing.slow": func() {
+				close(running)
+				<-finish
+			},
+		} {
+			_, err := callee.Register(t.Context(), uri, func(context.Context, *client.Invocation) (any, error) {
+				handler()
+				return name, nil
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	defer close(finish)
+	for _, line := range []string{"switchover", "switchover com.billing.who --service billing", "switchover --service="} {
+		if code, _, stderr := execute(t, "", strings.Fields(line)...); code != 2 || !strings.Contains(stderr, "either a procedure or --service") {
+			t.Errorf("%s: got %d, %q", line, code, stderr)
+		}
+	}
+	if code, out, stderr := execute(t, "", "switchover", "--service", "billing"); code != 0 || !strings.HasPrefix(out, "switched from one to two") {
+		t.Fatalf("got %d, %s%s", code, out, stderr)
+	}
+	expect(t, "two\n", "", "call", "com.billing.who")
+
+	connect(t, address).Go(t.Context(), func(*client.Result, error) {}, "com.billing.slow")
+	<-running
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var stderr output
+	root := command()
+	root.SetArgs([]string{"switchover", "--service", "billing", "--timeout", "5m"})
+	root.SetOut(io.Discard)
+	root.SetErr(&stderr)
+	ended := make(chan error, 1)
+	go func() { ended <- root.ExecuteContext(ctx) }()
+	// Calls wait once the switchover has begun, so one of these times out.
+	for code := 0; code == 0; {
+		code, _, _ = execute(t, "", "call", "com.billing.who", "--timeout", "300ms")
+	}
+	interrupt()
+	if err := <-ended; err == nil || !strings.Contains(stderr.String(), "the switchover was canceled") {
+		t.Errorf("got %v, %q", err, stderr.String())
+	}
+	expect(t, "two\n", "", "call", "com.billing.who")
+}

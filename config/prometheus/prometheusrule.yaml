@@ -124,6 +124,15 @@ spec:
         summary: The realms and procedures of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} take {{ $value }} of 16 ConfigMaps.
         description: Beyond 16, no further change is published to the routers.
         runbook: Move some of the WampRealms, with their WampProcedures, to another WampCluster, or declare patterns (match prefix) instead of single procedures.
+    - alert: WampActiveCalleeFlaps
+      expr: max by (namespace, wamp_cluster, kind, declaration) (wamp_operator_recent_takeovers) >= 4
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The active callee of {{ $labels.kind }} {{ $labels.declaration }} in {{ $labels.namespace }}/{{ $labels.wamp_cluster }} keeps changing.
+        description: It has left or been lost at least four times in 15 minutes. Each time, open calls fail or are repeated.
+        runbook: The events ActiveCalleeChanged of the object have each cause. For CalleeLeft, look for restarts of the pods. For Unreachable, check the network, and that no handler blocks for longer than failover.unresponsiveAfter.
     - alert: WampRouterDown
       expr: up{wamp_cluster!=""} == 0
       for: 3m
@@ -221,8 +230,14 @@ spec:
         summary: More than 1% of the calls in {{ $labels.namespace }}/{{ $labels.wamp_cluster }} time out.
         description: Their callees take longer than the timeout of the call or of its WampProcedure.
         runbook: wamp_router_calls_timed_out_total by realm shows where. Check the callees, the calls that queue for them (wamp_router_calls_queued), and the timeout of the WampProcedure.
+    # The routers judge procedures and services (wamp_router_problem), so these alerts agree with the page and with
+    # status. The expressions in parentheses are for routers before 0.4.0, which lack that metric.
     - alert: WampProcedureHasNoCallee
-      expr: sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total{outcome=~"no_callee|unavailable"}[5m])) > 0
+      expr: |-
+        max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsUnserved"})
+        or (
+          sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total{outcome=~"no_callee|unavailable"}[5m])) > 0
+        ) unless on (namespace, wamp_cluster) wamp_router_problems
       for: 5m
       labels:
         severity: warning
@@ -232,9 +247,12 @@ spec:
         runbook: kubectl wamp callees lists the callees. Start them, or add some. With hold in the WampProcedure, calls wait for a callee that restarts.
     - alert: WampProcedureFails
       expr: |-
-        sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total{outcome=~"error|timeout|lost"}[10m]))
-          > 0.05 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[10m]))
-        and sum by (namespace, wamp_cluster, realm, procedure, match) (increase(wamp_router_procedure_calls_total{outcome=~"error|timeout|lost"}[10m])) > 10
+        max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsFail"})
+        or (
+          sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total{outcome=~"error|timeout|lost"}[10m]))
+            > 0.05 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[10m]))
+          and sum by (namespace, wamp_cluster, realm, procedure, match) (increase(wamp_router_procedure_calls_total{outcome=~"error|timeout|lost"}[10m])) > 10
+        ) unless on (namespace, wamp_cluster) wamp_router_problems
       for: 10m
       labels:
         severity: warning
@@ -244,9 +262,12 @@ spec:
         runbook: wamp_router_procedure_calls_total by outcome shows how they fail. The logs of the callees have the errors. If errors are normal answers of this procedure, raise the threshold.
     - alert: WampProcedureSlow
       expr: |-
-        sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_late_total[10m]))
-          > 0.01 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[10m]))
-        and sum by (namespace, wamp_cluster, realm, procedure, match) (increase(wamp_router_procedure_calls_late_total[10m])) > 5
+        max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsSlow"})
+        or (
+          sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_late_total[10m]))
+            > 0.01 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[10m]))
+          and sum by (namespace, wamp_cluster, realm, procedure, match) (increase(wamp_router_procedure_calls_late_total[10m])) > 5
+        ) unless on (namespace, wamp_cluster) wamp_router_problems
       for: 10m
       labels:
         severity: warning
@@ -254,6 +275,24 @@ spec:
         summary: The 99th percentile of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is above its latencyTarget.
         description: For 10 minutes more than 1% of the calls have taken longer than the latencyTarget of the WampProcedure.
         runbook: kubectl wamp top with the URI of the procedure shows whether one callee is slow. If calls wait for callees (wamp_router_procedure_call_wait_seconds), add some.
+    - alert: WampProcedureNotServed
+      expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"NoCallee|NoUsableCallee|ProceduresMissing"})
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served ({{ $labels.reason }}).
+        description: No callee is registered, all callees are unreachable, ejected or drained, or the active instance of a service lacks procedures.
+        runbook: kubectl wamp status and kubectl wamp callees show the details. For callees that are scaled to zero on purpose, set hold, and standbys to 0.
+    - alert: WampProcedureAtRisk
+      expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"StandbyMissing|CalleesFailing|PolicyDiffers|GuaranteeLimited"})
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served as declared ({{ $labels.reason }}).
+        description: Calls are answered, but standbys are missing, callees are unreachable or ejected, they registered with another policy, or a guarantee of a service does not hold.
+        runbook: kubectl wamp status and kubectl wamp callees show the details. If one callee is enough, set standbys to 0.
     - alert: WampWebhookDropsEvents
       expr: sum by (namespace, wamp_cluster, realm, webhook, outcome) (increase(wamp_router_webhook_events_total{outcome=~"rejected|expired|overflow"}[10m])) > 0
       for: 1m

@@ -146,7 +146,6 @@ func TestServiceStatus(t *testing.T) {
 	w.Eventually(changes).Should(ConsistOf("The active callee changed from billing-a to billing-b (Unreachable)."))
 	w.Eventually(w.shown("demo")).Should(And(
 		HaveKeyWithValue("wamp_operator_services True", 1.0),
-		HaveKeyWithValue("wamp_operator_standby_missing WampService", 1.0),
 		HaveKeyWithValue("wamp_operator_recent_takeovers WampService", 1.0),
 	))
 

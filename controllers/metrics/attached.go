@@ -7,13 +7,10 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/procedure"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
@@ -24,24 +21,19 @@ const (
 	takeoverWindow = 15 * time.Minute
 )
 
-var (
-	standbyMissingDesc = desc("standby_missing",
-		"WampServices and WampProcedures that have a callee and fewer standbys than spec.standbys; always 1. At most 50 for each WampCluster.",
-		"kind", "declaration")
-	takeoversDesc = desc("recent_takeovers",
-		"Unplanned losses of the active callee of a WampService or WampProcedure in the last 15 minutes, up to 8; absent without one. At most 50 for each WampCluster.",
-		"kind", "declaration")
-)
+var takeoversDesc = desc("recent_takeovers",
+	"Losses of the active callee of a WampService or WampProcedure in the last 15 minutes, up to 8; absent without one. At most 50 for each WampCluster.",
+	"kind", "declaration")
 
 // attachedObjects is a summary of the realms, procedures and services of all clusters.
 type attachedObjects struct {
 	realms, procedures, services tally
-	standbyMissing, takeovers    named
+	takeovers                    named
 }
 
 // readAttached reads all realms, procedures and services from the cache, without copying them.
 func (c *Collector) readAttached(ctx context.Context) attachedObjects {
-	all := attachedObjects{realms: tally{}, procedures: tally{}, services: tally{}, standbyMissing: named{}, takeovers: named{}}
+	all := attachedObjects{realms: tally{}, procedures: tally{}, services: tally{}, takeovers: named{}}
 	since := time.Now().Add(-takeoverWindow)
 
 	var realms v1alpha1.WampRealmList
@@ -61,7 +53,6 @@ func (c *Collector) readAttached(ctx context.Context) attachedObjects {
 			continue // the series of its service cover the procedure
 		}
 		key := snapshot.ProcedureObjectKey(client.ObjectKeyFromObject(p))
-		all.standbyMissing.add(cluster, key, standbyMissing(p.Status.Conditions))
 		if changedSince(p.Status.LastActiveChange, since) {
 			live, _ := c.Watcher.Procedure(cluster, snapshot.ProcedureKeyOf(p))
 			all.takeovers.add(cluster, key, takeovers(live.ActiveChanges, since))
@@ -74,22 +65,12 @@ func (c *Collector) readAttached(ctx context.Context) attachedObjects {
 		cluster := service.Spec.ClusterRef.Key(service.Namespace)
 		all.services.count(cluster, service.Generation, service.Status.Conditions)
 		key := snapshot.ServiceKey(client.ObjectKeyFromObject(service))
-		all.standbyMissing.add(cluster, key, standbyMissing(service.Status.Conditions))
 		if changedSince(service.Status.LastActiveChange, since) {
 			live, _ := c.Watcher.Service(cluster, service.ID())
 			all.takeovers.add(cluster, key, takeovers(live.ActiveChanges, since))
 		}
 	}
 	return all
-}
-
-// standbyMissing returns 1 if the condition Redundant says that a standby is missing, else 0.
-func standbyMissing(conditions []metav1.Condition) int {
-	redundant := meta.FindStatusCondition(conditions, v1alpha1.ConditionRedundant)
-	if redundant != nil && redundant.Reason == procedure.ReasonStandbyMissing {
-		return 1
-	}
-	return 0
 }
 
 func changedSince(last *v1alpha1.ActiveChange, since time.Time) bool {

@@ -81,7 +81,7 @@ var (
 func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		elsewhereDesc, routersDesc, conditionDesc, streamsDesc, realmsDesc, proceduresDesc, servicesDesc,
-		bytesDesc, partsDesc, publishDesc, leftOutDesc, standbyMissingDesc, takeoversDesc,
+		bytesDesc, partsDesc, publishDesc, leftOutDesc, takeoversDesc,
 	} {
 		out <- d
 	}
@@ -147,7 +147,6 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, attached at
 		s.gauge(proceduresDesc, float64(attached.procedures[name][ready]), string(ready))
 		s.gauge(servicesDesc, float64(attached.services[name][ready]), string(ready))
 	}
-	attached.standbyMissing.emit(s, standbyMissingDesc, name)
 	attached.takeovers.emit(s, takeoversDesc, name)
 	if size, known := c.snapshots().Size(name); known {
 		s.gauge(bytesDesc, float64(size.Bytes))

@@ -34,7 +34,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			t.Errorf("%s is of no cluster", d)
 		}
 	}
-	if count != 16 {
+	if count != 15 {
 		t.Errorf("%d metrics are described", count)
 	}
 }

@@ -26,6 +26,7 @@ const good = `load 1m
   wamp_operator_cluster_routers{namespace="apps", wamp_cluster="demo", state="wanted"} 3x60
   wamp_operator_cluster_routers{namespace="apps", wamp_cluster="demo", state="ready"} 3x60
   wamp_operator_cluster_routers{namespace="apps", wamp_cluster="demo", state="programmed"} 3x60
+  wamp_operator_recent_takeovers{namespace="apps", wamp_cluster="demo", kind="WampService", declaration="apps/billing"} 2x60
   wamp_operator_snapshot_parts{namespace="apps", wamp_cluster="demo"} 1x60
   up{namespace="apps", wamp_cluster="demo", pod="demo-0"} 1x60
   up{namespace="apps", wamp_cluster="demo", pod="demo-1"} 1x60
@@ -105,6 +106,7 @@ var faults = map[string]string{
 	"WampRoutersUnheard":           `wamp_operator_router_streams{` + where + `, state="broken"} 1x60`,
 	"WampRoutersServeOldDocuments": `wamp_operator_cluster_routers{` + where + `, state="ready"} 3x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="programmed"} 2x60`,
 	"WampSnapshotNearLimit":        `wamp_operator_snapshot_parts{` + where + `} 14x60`,
+	"WampActiveCalleeFlaps":        `wamp_operator_recent_takeovers{` + where + `, kind="WampService", declaration="apps/billing"} 4x60`,
 	"WampRouterDown":               `up{` + where + `, pod="demo-0"} 0x60`,
 	"WampRouterNotReady":           `wamp_router_ready{` + where + `, pod="demo-0"} 0x60` + "\n  " + `wamp_router_ready{` + where + `, pod="demo-1"} 1x60`,
 	"WampClusterSplit": `wamp_router_ready{` + where + `, pod="demo-0"} 1x60` + "\n  " + `wamp_router_ready{` + where + `, pod="demo-1"} 1x60` + "\n  " +

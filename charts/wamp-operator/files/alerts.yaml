@@ -121,6 +121,15 @@ groups:
       summary: The realms and procedures of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} take {{ $value }} of 16 ConfigMaps.
       description: Beyond 16, no further change is published to the routers.
       runbook: Move some of the WampRealms, with their WampProcedures, to another WampCluster, or declare patterns (match prefix) instead of single procedures.
+  - alert: WampActiveCalleeFlaps
+    expr: max by (namespace, wamp_cluster, kind, declaration) (wamp_operator_recent_takeovers) >= 4
+    for: 1m
+    labels:
+      severity: warning
+    annotations:
+      summary: The active callee of {{ $labels.kind }} {{ $labels.declaration }} in {{ $labels.namespace }}/{{ $labels.wamp_cluster }} keeps changing.
+      description: It has left or been lost at least four times in 15 minutes. Each time, open calls fail or are repeated.
+      runbook: The events ActiveCalleeChanged of the object have each cause. For CalleeLeft, look for restarts of the pods. For Unreachable, check the network, and that no handler blocks for longer than failover.unresponsiveAfter.
   - alert: WampRouterDown
     expr: up{wamp_cluster!=""} == 0
     for: 3m

@@ -44,7 +44,7 @@ deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind,
 E2E_RUN ?=
 
 .PHONY: e2e
-e2e: kube-tool $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Break, change, upgrade and uninstall on a real Kubernetes of two nodes, and print the figures
+e2e: kube-tool python-client $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Break, change, upgrade and uninstall on a real Kubernetes of two nodes, and print the figures
 	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
 	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 40m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
 

@@ -68,4 +68,4 @@ func (d *Demo) Farewell() {
 // RemoveCommands remove all that the demonstration installs in a cluster that somebody else runs.
 const RemoveCommands = "  helm -n " + OperatorNamespace + " uninstall " + Release + `
   kubectl delete namespace ` + Namespace + " " + OperatorNamespace + `
-  kubectl delete crd wampclusters.wamp-operator.io wamprealms.wamp-operator.io wampprocedures.wamp-operator.io`
+  kubectl delete crd wampclusters.wamp-operator.io wamprealms.wamp-operator.io wampprocedures.wamp-operator.io wampservices.wamp-operator.io`

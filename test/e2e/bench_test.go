@@ -20,6 +20,8 @@ type bench struct {
 	figures map[string]float64
 	beyond  []string // what was beyond its budget
 	tokens  tokenSteps
+	// examplesApplied is set while the WampCluster of exampleSite exists.
+	examplesApplied bool
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.

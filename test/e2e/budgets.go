@@ -11,7 +11,7 @@ import (
 // all of them.
 type Budget struct {
 	Name string
-	// Unit of the figure and of Bound: s, calls, pods.
+	// Unit of the figure and of Bound: s, calls, pods, changes.
 	Unit string
 	// Bound is the most that the figure may be.
 	Bound float64
@@ -45,6 +45,14 @@ const (
 	powerTakeover       = "power"
 	powerFailed         = "power-failed"
 	powerReplaced       = "power-replaced"
+	serviceAnswer       = "service-node"
+	serviceFailed       = "service-node-failed"
+	serviceEndpoints    = "service-node-endpoints"
+	serviceStatus       = "service-node-status"
+	releaseFailed       = "release-failed"
+	releaseChanges      = "release-changes"
+	restoreTime         = "restore"
+	restoreRevocation   = "restore-revocation"
 	operatorTakeover    = "operator-down"
 	operatorStatus      = "operator-status"
 	apiTakeover         = "api-down"
@@ -94,6 +102,14 @@ var Budgets = []Budget{
 	{powerTakeover, "s", 2, "all processes of a node are killed and its network is cut, until the standby of a callee there answers at the routers of the other node"},
 	{powerFailed, "calls", 12, "calls that failed then, of 400 a second between clients of the other routers, 12 at a time: those whose turn was dealt on the node"},
 	{powerReplaced, "s", 60, "... the node is declared out of service, until three routers are ready and agree, without it"},
+	{serviceAnswer, "s", 5, "a node dies with two of three routers, the sessions of both callees and the leading operator: the longest time without an answer for a caller of the examples, through the Service"},
+	{serviceFailed, "calls", 0, "calls of these callers that failed"},
+	{serviceEndpoints, "s", 4, "... until the routers of that node are out of the Service"},
+	{serviceStatus, "s", 30, "... until the status of the WampCluster names the node"},
+	{releaseFailed, "calls", 0, "calls of the examples that failed during a release of the callees that never registers, and one that takes 15 s to start"},
+	{releaseChanges, "changes", 1, "changes of the active instance meanwhile"},
+	{restoreTime, "s", 60, "a namespace is restored without owner references, until the WampCluster is Ready"},
+	{restoreRevocation, "s", 10, "... anonymous access is revoked, until its sessions have ended"},
 	{operatorTakeover, "s", 1, "the operator and a router are killed at once, until the standby answers"},
 	{operatorStatus, "s", 30, "... until the status of the WampCluster and of the WampProcedure is right again"},
 	{apiTakeover, "s", 1, "the API server is down and a router is killed, until the standby answers"},
@@ -111,7 +127,7 @@ var Budgets = []Budget{
 	{policyTime, "s", 5, "`invoke` is changed with enforcement Override, until calls at every router follow it; the longest"},
 	{procedureTime, "s", 5, "a deleted WampProcedure is created again, until it is Ready with the callees that stayed"},
 	{procedureFailed, "calls", 0, "calls that failed while it was deleted and created again"},
-	{upgradeRestarts, "pods", 0, "routers that were restarted by `helm upgrade` from the previous version, with the router image pinned"},
+	{upgradeRestarts, "pods", 0, "routers that were restarted by `helm upgrade` from the previous version with the router image pinned, by `helm rollback`, and by the same upgrade again"},
 	{upgradeFailed, "calls", 0, "calls that failed meanwhile"},
 	{mixedFailed, "calls", 0, "calls that failed while the routers of the previous version were replaced by those of this one"},
 	{uninstallTime, "s", 30, "the last WampCluster is deleted, until nothing of it is left"},

@@ -11,11 +11,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
+// operatorPod returns the name of the leading operator's pod.
 func (s *site) operatorPod(t *testing.T, ctx context.Context) string {
 	t.Helper()
-	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator", "-o", "name")
-	must(t, err)
-	return strings.TrimPrefix(strings.Fields(out)[0], "pod/")
+	return s.operatorsReady(t, ctx)[0].Name
 }
 
 // operatorPID returns the id that the operator's process has on this machine.

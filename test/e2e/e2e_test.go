@@ -47,6 +47,7 @@ func TestOneDealer(t *testing.T) {
 	})
 	demonstrated(t, b)
 	broken(t, b)
+	withExamples(t, b)
 	b.step(t, "Starts with cached DNS", func(t *testing.T, ctx context.Context) { founding(t, ctx, b) })
 	b.local(t, "Starts without DNS", func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, b) })
 	b.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, b.Demo) })
@@ -105,13 +106,25 @@ func broken(t *testing.T, b *bench) {
 	}
 }
 
+// withExamples are the steps in which the shipped examples connect through the Service.
+func withExamples(t *testing.T, b *bench) {
+	b.local(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, b.exampleSite(t, ctx)) })
+	b.local(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
+		nodeDiesBehindService(t, ctx, b.exampleSite(t, ctx))
+		// The WampCluster of the demonstration may have had routers on that node.
+		b.main().whole(t, ctx, 3, time.Minute)
+		b.main().calleesBack(t, ctx)
+	})
+	b.local(t, "Restore from a backup", func(t *testing.T, ctx context.Context) { restore(t, ctx, b.exampleSite(t, ctx)) })
+}
+
 // setUp boots, installs and starts what everything else uses.
 func setUp(t *testing.T, ctx context.Context, b *bench) {
 	must(t, b.Prepare(ctx))
 	if b.Cluster.Local() { // what a run that failed has left
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
-		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-founding", "--ignore-not-found", "--timeout=90s")
+		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", "wamp-founding", "--ignore-not-found", "--timeout=90s")
 		must(t, err)
 	}
 	begin := time.Now()

@@ -9,7 +9,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/test/app"
-	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
 // further is the node that is lost and drained. The first one has the way to this machine, and the pod
@@ -51,7 +50,7 @@ func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here 
 // nodeLost cuts the network of a node: whoever is there falls silent at the same moment, without a reset.
 func nodeLost(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A node is lost")
-	s.operators(t, ctx, 2) // one may be on that node
+	s.leaderOn(t, ctx, further)
 	there, here := s.spread(t, ctx, 1)
 	const procedure = "com.example.elsewhere"
 	s.standby(t, ctx, procedure, there[0], here[0])
@@ -92,7 +91,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 	})
 	s.took(t, nodeWhole, time.Since(begin))
 	s.whole(t, ctx, 3, time.Minute)
-	s.operators(t, ctx, 1)
+	s.operatorsReady(t, ctx)
 	s.calleesBack(t, ctx)
 }
 
@@ -120,16 +119,6 @@ func (s *site) missed(t *testing.T, ctx context.Context) {
 		}
 		return false, "no condition Ready"
 	})
-}
-
-// operators has this many operators run.
-func (s *site) operators(t *testing.T, ctx context.Context, n int) {
-	t.Helper()
-	deployment := "deployment/" + demo.Release
-	_, err := s.Cluster.Kubectl(ctx, "scale", "-n", demo.OperatorNamespace, deployment, fmt.Sprintf("--replicas=%d", n))
-	must(t, err)
-	_, err = s.Cluster.Kubectl(ctx, "rollout", "status", "-n", demo.OperatorNamespace, deployment, "--timeout=60s")
-	must(t, err)
 }
 
 // drainNode drains a node with routers on it while calls go on.

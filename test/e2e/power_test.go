@@ -16,7 +16,7 @@ const outOfService = "node.kubernetes.io/out-of-service"
 // router is replaced on the other node, and then the node boots again.
 func nodeKilled(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A node loses its power, under load")
-	s.operators(t, ctx, 2)
+	s.leaderOn(t, ctx, first)
 	there, here := s.spread(t, ctx, 1)
 	const procedure = "com.example.powerless"
 	s.standby(t, ctx, procedure, there[0], here[0])
@@ -74,7 +74,7 @@ func nodeKilled(t *testing.T, ctx context.Context, s *site) {
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "node/"+further)
 	node("taint", "node", further, outOfService+"-")
 	tainted = false
-	s.operators(t, ctx, 1)
+	s.operatorsReady(t, ctx)
 	s.whole(t, ctx, 3, time.Minute)
 	if n := restarted(before, s.lives(t, ctx)); n != 0 {
 		t.Errorf("%v routers were restarted when the node was back", n)

@@ -97,13 +97,13 @@ func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	_, err = d.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, demo.OperatorNamespace, "--timeout=90s")
 	must(t, err)
 	if !d.Cluster.Local() {
-		others, err := d.Cluster.Kubectl(ctx, "get", "wampclusters,wamprealms,wampprocedures", "--all-namespaces", "-o", "name")
+		others, err := d.Cluster.Kubectl(ctx, "get", "wamp", "--all-namespaces", "-o", "name")
 		must(t, err)
 		if others != "" {
 			t.Fatalf("refusing to delete the definitions: others have created these objects during the test:\n%s", others)
 		}
 	}
-	_, err = d.Cluster.Kubectl(ctx, "delete", "--timeout=30s", "crd", "wampclusters.wamp-operator.io", "wamprealms.wamp-operator.io", "wampprocedures.wamp-operator.io")
+	_, err = d.Cluster.Kubectl(ctx, "delete", "--timeout=30s", "-k", "config/crd")
 	must(t, err)
 	left, err := d.Cluster.Kubectl(ctx, "get", "clusterroles,clusterrolebindings,customresourcedefinitions", "-o", "name")
 	must(t, err)

@@ -46,10 +46,20 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	before := s.lives(t, ctx)
 	b.Good("three routers of the previous version are one dealer")
 
-	b.Step("helm upgrade with the router image pinned, under load")
+	b.Step("helm upgrade with the router image pinned, rollback and upgrade again, under load")
 	calls := s.traffic(t, ctx, nil)
-	s.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
-	s.operatorIs(t, ctx, chartImage(t, b, "wamp-operator"))
+	upgradeOperator := func() {
+		s.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
+		s.operatorIs(t, ctx, chartImage(t, b, "wamp-operator"))
+		s.operatorsReady(t, ctx)
+	}
+	upgradeOperator()
+	s.kubectl(t, ctx, "get", "wampservices") // the previous chart has no such CRD
+	s.Command("helm rollback " + demo.Release)
+	_, err = b.Cluster.Helm(ctx, "rollback", demo.Release, "-n", demo.OperatorNamespace, "--wait", "--timeout=90s")
+	must(t, err)
+	s.operatorIs(t, ctx, operator.Ref)
+	upgradeOperator()
 	s.eventually(t, ctx, 90*time.Second, "three routers that the new operator takes as up to date", func() (bool, string) {
 		n := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", "jsonpath={.status.updatedReplicas}")
 		if n != "3" {
@@ -97,11 +107,11 @@ func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...s
 // operatorIs waits until the operator that is ready has an image, and none with another is left.
 func (s *site) operatorIs(t *testing.T, ctx context.Context, image string) {
 	t.Helper()
-	s.eventually(t, ctx, time.Minute, "one operator, with the image "+image, func() (bool, string) {
+	s.eventually(t, ctx, time.Minute, "only operators with the image "+image, func() (bool, string) {
 		seen, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator",
 			"-o", `jsonpath={range .items[*]}{.spec.containers[0].image} {end}`)
 		must(t, err)
-		return strings.TrimSpace(seen) == image, seen
+		return slices.Equal(slices.Compact(strings.Fields(seen)), []string{image}), seen
 	})
 }
 

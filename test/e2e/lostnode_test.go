@@ -1,0 +1,119 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// maxAttempts bounds how often a client is started until the Service leads it to a certain node.
+const maxAttempts = 25
+
+// nodeDiesBehindService takes the power from a node that has everything that makes it hard: two of three routers, the
+// sessions of the active callee and of its standby, those of a caller in each language, and the leading operator. All
+// clients are the shipped examples, and know only the address of the Service.
+func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
+	s.Step("A node dies with two routers, both callees' sessions and the leading operator")
+	doomed, _ := s.spread(t, ctx, 2)
+	s.leaderOn(t, ctx, further)
+	s.endpoints(t, ctx, 3)
+	for i, instance := range []string{"active", "standby"} {
+		s.startServiceAt(t, ctx, instance, i+1, doomed)
+	}
+	var callers []*exampleProgram
+	for _, language := range exampleLanguages {
+		callers = append(callers, s.startCallersUntilAt(t, ctx, language, doomed)...)
+	}
+	before := s.lives(t, ctx)
+
+	started := false
+	startNode := func() {
+		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "start-node", further)
+		must(t, err)
+		started = true
+	}
+	t.Cleanup(func() {
+		if !started {
+			startNode()
+		}
+	})
+	s.Command("go run ./hack/kube kill-node " + further)
+	died := time.Now()
+	_, err := s.Cluster.Kube(ctx, "kill-node", further)
+	must(t, err)
+	dead := time.Now()
+	s.endpoints(t, ctx, 1)
+	s.took(t, serviceEndpoints, time.Since(died))
+	s.answered(t, ctx, dead.Add(time.Second), callers...) // an answer that was under way does not count
+	s.eventually(t, ctx, time.Minute, "a status that names the node", func() (bool, string) {
+		var cluster v1alpha1.WampCluster
+		s.get(t, ctx, "wampcluster/"+s.cluster, &cluster)
+		ready := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha1.ConditionReady)
+		return ready.Reason == "RouterLost" && strings.Contains(ready.Message, "on node "+further), ready.Reason + ": " + ready.Message
+	})
+	s.took(t, serviceStatus, time.Since(died))
+	var longest time.Duration
+	for _, caller := range callers {
+		silence := caller.longestSilence(died)
+		s.Say("%s: no answer for %s", caller.name, silence.Round(time.Millisecond))
+		longest = max(longest, silence)
+	}
+	s.took(t, serviceAnswer, longest)
+	s.figure(t, serviceFailed, failedCalls(t, died, callers))
+
+	s.Command("go run ./hack/kube start-node " + further)
+	startNode()
+	s.whole(t, ctx, 3, 2*time.Minute)
+	s.endpoints(t, ctx, 3)
+	if n := restarted(before, s.lives(t, ctx), doomed...); n != 0 {
+		t.Errorf("%v routers of the other node were restarted", n)
+	}
+	s.operatorsReady(t, ctx)
+}
+
+// endpoints waits until the client Service has n ready endpoints.
+func (s *site) endpoints(t *testing.T, ctx context.Context, n int) {
+	t.Helper()
+	s.eventually(t, ctx, time.Minute, fmt.Sprintf("%d routers in the Service", n), func() (bool, string) {
+		ready := s.kubectl(t, ctx, "get", "endpointslices", "-l", "kubernetes.io/service-name="+s.cluster,
+			"-o", "jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}")
+		return len(strings.Fields(ready)) == n, ready
+	})
+}
+
+// startServiceAt starts the Go example's service as the nth callee, again and again until the Service has led it to
+// one of the routers.
+func (s *site) startServiceAt(t *testing.T, ctx context.Context, instance string, nth int, routers []string) {
+	t.Helper()
+	for range maxAttempts {
+		service := s.startExample(t, ctx, "go", "service", instance)
+		if slices.Contains(routers, s.exampleCallees(t, ctx, nth)[nth-1].Replica) {
+			return
+		}
+		service.stop()
+		s.exampleCallees(t, ctx, nth-1)
+	}
+	t.Fatalf("the Service never led %s to one of %v", instance, routers)
+}
+
+// startCallersUntilAt starts callers until the Service has led one to one of the routers, and returns all of them.
+func (s *site) startCallersUntilAt(t *testing.T, ctx context.Context, language string, routers []string) []*exampleProgram {
+	t.Helper()
+	var callers []*exampleProgram
+	before := s.sessions(t, ctx, routers...)
+	for i := range maxAttempts {
+		callers = append(callers, s.startCaller(t, ctx, language, fmt.Sprintf("%s-caller-%d", language, i)))
+		if s.sessions(t, ctx, routers...) > before {
+			return callers
+		}
+	}
+	t.Fatalf("the Service never led a caller in %s to one of %v", language, routers)
+	return nil
+}

@@ -1,0 +1,67 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/test/demo"
+)
+
+// operatorLease is the Lease whose holder is the pod of the leading operator.
+const operatorLease = "wamp-operator.wamp-operator.io"
+
+func (s *site) operatorPods(t *testing.T, ctx context.Context) []corev1.Pod {
+	t.Helper()
+	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "wamp-operator.io/operator=true", "-o", "json")
+	must(t, err)
+	var list corev1.PodList
+	must(t, json.Unmarshal([]byte(out), &list))
+	return list.Items
+}
+
+// operatorsReady waits until the chart's two operators are ready and one of them leads. It returns the leader first.
+func (s *site) operatorsReady(t *testing.T, ctx context.Context) []corev1.Pod {
+	t.Helper()
+	var pods []corev1.Pod
+	s.eventually(t, ctx, 90*time.Second, "two ready operators, one of which leads", func() (bool, string) {
+		leader, err := s.Cluster.Kubectl(ctx, "get", "lease", "-n", demo.OperatorNamespace, operatorLease, "-o", "jsonpath={.spec.holderIdentity}")
+		if err != nil {
+			return false, err.Error()
+		}
+		pods = slices.DeleteFunc(s.operatorPods(t, ctx), func(p corev1.Pod) bool { return !ready(&p) })
+		if len(pods) == 2 && pods[1].Name == leader {
+			slices.Reverse(pods)
+		}
+		return len(pods) == 2 && pods[0].Name == leader, fmt.Sprintf("%d are ready, and %q leads", len(pods), leader)
+	})
+	return pods
+}
+
+// leaderOn moves operators until the leader is on a node, and the other operator is not.
+func (s *site) leaderOn(t *testing.T, ctx context.Context, node string) {
+	t.Helper()
+	kubectl := func(args ...string) {
+		t.Helper()
+		_, err := s.Cluster.Kubectl(ctx, args...)
+		must(t, err)
+	}
+	for {
+		pods := s.operatorsReady(t, ctx)
+		leader, standby := pods[0], pods[1]
+		if leader.Spec.NodeName == node && standby.Spec.NodeName != node {
+			return
+		}
+		// The spread of the chart puts the replacement on the node without an operator.
+		replaced := leader
+		if leader.Spec.NodeName == standby.Spec.NodeName {
+			replaced = standby
+		}
+		kubectl("delete", "pod", "-n", demo.OperatorNamespace, replaced.Name, "--timeout=60s")
+	}
+}

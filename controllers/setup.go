@@ -227,7 +227,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
 		}},
 		{"lost routers", func() error {
-			// A probe waits for up to a second, and one node can have routers of many WampClusters.
+			// A probe waits for silent routers, and one node can have routers of many WampClusters.
 			return (&lostrouters.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Namespaces: namespaces, Routers: options.Routers}).
 				SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))
 		}},

@@ -2,8 +2,10 @@ package lostrouters
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -70,17 +72,21 @@ func takeOut(ctx context.Context, c client.Client, p plan) error {
 	if err != nil {
 		return fmt.Errorf("annotating pod %s: %w", witness.Name, err)
 	}
-	for _, pod := range p.lost {
-		err := setReady(ctx, c, pod, corev1.PodCondition{
-			Status:  corev1.ConditionFalse,
-			Reason:  markReason,
-			Message: "Neither wamp-operator nor the other routers can reach this router.",
+	// The pods are marked concurrently: the EndpointSlice controller waits for a second if a pod changes just after it
+	// has written the slice for another one.
+	errs := make([]error, len(p.lost))
+	var marks sync.WaitGroup
+	for i, pod := range p.lost {
+		marks.Go(func() {
+			errs[i] = setReady(ctx, c, pod, corev1.PodCondition{
+				Status:  corev1.ConditionFalse,
+				Reason:  markReason,
+				Message: "Neither wamp-operator nor the other routers can reach this router.",
+			})
 		})
-		if err != nil {
-			return err
-		}
 	}
-	return nil
+	marks.Wait()
+	return errors.Join(errs...)
 }
 
 // putBack puts a marked pod back into the Service.

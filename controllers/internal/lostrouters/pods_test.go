@@ -3,6 +3,7 @@ package lostrouters
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -29,12 +30,15 @@ func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 			}
 			run := func(c client.Client, p plan) {
 				if err := takeOut(t.Context(), c, p); err != nil && !apierrors.IsConflict(err) {
-					t.Fatal(err)
+					t.Error(err)
 				}
 			}
 			initial := read()
 			writes := 0
+			var mu sync.Mutex
 			beforeWrite := func() {
+				mu.Lock()
+				defer mu.Unlock()
 				if writes == secondRunsBeforeWrite {
 					view := initial
 					if !staleView {

@@ -20,7 +20,7 @@ import (
 )
 
 // probeTimeout is how long a router has to answer. By then the other routers have missed it for 0.8 s as well.
-const probeTimeout = 500 * time.Millisecond
+const probeTimeout = 300 * time.Millisecond
 
 // answer is the result of probing one router.
 type answer struct {

@@ -58,6 +58,9 @@ func TestOCI(t *testing.T) {
 		t.Fatalf("index %+v", index)
 	}
 	for _, d := range index.Manifests {
+		if d.ArtifactType != "" {
+			t.Errorf("the entry for %s has an artifactType, with which older versions of skopeo cannot copy it", d.Platform.Architecture)
+		}
 		var manifest v1.Manifest
 		decode(t, blob(d), &manifest)
 		var config v1.ConfigFile

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 func proceduresCommand(p *plugin) *cobra.Command {
@@ -46,26 +46,18 @@ func proceduresCommand(p *plugin) *cobra.Command {
 }
 
 func calleesCommand(p *plugin) *cobra.Command {
-	var realm, pattern string
+	var realm string
+	var pattern inspect.Pattern
 	cmd := &cobra.Command{
 		Use:   "callees CLUSTER URI",
 		Short: "List the callees of a procedure and show which of them receive calls",
-		Long: `Lists the callees of a procedure in the order in which the routers use them.
-
-  AUTHID      the authid of the callee
-  REGISTERED  the approximate time since the registration
-  CALLS       active (receives all calls), standby (takes over), next (receives the next
-              call of the rotation), in turn, any (random), ejected, unreachable (its host is
-              silent), or away (its place is kept while it reconnects)
-  INSTANCE    the instance of the callee, else its address
-
-The realm and the kind of match can be omitted if only one procedure matches.`,
+		Long:  inspect.CalleesHelp,
 		Example: `  kubectl wamp callees demo com.example.add
   kubectl wamp callees demo com.example. --realm realm1 --pattern prefix`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: p.completeURIs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			match, err := matchOf(pattern)
+			match, err := pattern.Match()
 			if err != nil {
 				return err
 			}
@@ -82,13 +74,11 @@ The realm and the kind of match can be omitted if only one procedure matches.`,
 				return err
 			}
 			defer readers.Close()
-			details := readers.Callees(cmd.Context(), c, key)
-			return p.print(cmd.OutOrStdout(), report.NewCallees(c, key, details, p.now()))
+			return p.print(cmd.OutOrStdout(), inspect.Callees(cmd.Context(), c, readers, key, p.now()))
 		},
 	}
 	p.realmFlag(cmd, &realm, "realm of the procedure")
-	cmd.Flags().StringVar(&pattern, "pattern", "", "how the URI is matched: exact, prefix or wildcard")
-	verbs.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
+	pattern.Flag(cmd)
 	p.outputFlag(cmd)
 	return cmd
 }

@@ -8,18 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// topWindow is the time that rates and durations are about, once the command has run for that long.
-const topWindow = 30 * time.Second
-
 func topCommand(p *plugin) *cobra.Command {
-	var realm, pattern string
+	var realm string
+	var pattern inspect.Pattern
 	every, looks := time.Duration(0), 0
 	cmd := &cobra.Command{
 		Use:   "top CLUSTER [URI]",
@@ -41,7 +38,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			if every < 100*time.Millisecond {
 				return fmt.Errorf("--every %v: write a duration of at least 100ms", every)
 			}
-			match, err := matchOf(pattern)
+			match, err := pattern.Match()
 			if err != nil {
 				return err
 			}
@@ -65,7 +62,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				return err
 			}
 			defer figures.Close()
-			var samples []*report.TopSample
+			var window report.TopWindow
 			tick := time.NewTicker(every)
 			defer tick.Stop()
 			for seen := 0; ; seen++ {
@@ -82,12 +79,12 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 					}
 					return errors.New("no router is running")
 				}
-				for len(samples) > 1 && now.At.Sub(samples[1].At) >= topWindow {
-					samples = samples[1:]
-				}
-				if seen > 0 {
+				top := window.Add(now, of)
+				if top != nil {
 					clearScreen(cmd.OutOrStdout())
-					top := report.NewTop(samples[0], now, of)
+					if of != nil {
+						top.NameInstances(figures.Readers().Callees(cmd.Context(), c, *of))
+					}
 					if of == nil && realm != "" {
 						top.Only(realm)
 					}
@@ -95,7 +92,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 						return err
 					}
 				}
-				if samples = append(samples, now); looks > 0 && seen >= looks {
+				if looks > 0 && seen >= looks {
 					return nil
 				}
 				select {
@@ -107,20 +104,11 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 		},
 	}
 	p.realmFlag(cmd, &realm, "show only this realm")
-	cmd.Flags().StringVar(&pattern, "pattern", "", "how the URI is matched: exact, prefix or wildcard")
-	verbs.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
+	pattern.Flag(cmd)
 	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "how often to look")
 	cmd.Flags().IntVar(&looks, "count", 0, "end after so many looks")
 	p.outputFlag(cmd)
 	return cmd
-}
-
-func matchOf(pattern string) (v1alpha1.MatchPolicy, error) {
-	switch match := v1alpha1.MatchPolicy(pattern); match {
-	case "", v1alpha1.MatchExact, v1alpha1.MatchPrefix, v1alpha1.MatchWildcard:
-		return match, nil
-	}
-	return "", fmt.Errorf("--pattern %q: write exact, prefix or wildcard", pattern)
 }
 
 // clearScreen empties the screen of a terminal. Other output is continued.

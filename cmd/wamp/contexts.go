@@ -144,6 +144,12 @@ you may read.`,
 			if at.SecretFile, err = secretFile(cmd, name, p.flagged, before, at); err != nil {
 				return err
 			}
+			if at.AdminTokenFile != "" {
+				at.AdminTokenFile, err = filepath.Abs(at.AdminTokenFile)
+				if err != nil {
+					return err
+				}
+			}
 			if _, err := at.Login(p.ask(cmd, at.AuthID)); err != nil {
 				return err
 			}

@@ -25,6 +25,9 @@ func (p *chooser) flags(root *cobra.Command) {
 		panic(err) // the flag has just been added
 	}
 	p.flagged.Flags(root)
+	f := root.PersistentFlags()
+	f.StringSliceVar(&p.flagged.Admin, "admin", nil, "administration addresses of the routers, for status, callees, calls, top and ui; if unset, those of wamp-router dev")
+	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
 // chosen returns the place to connect to. Flags come first, then the environment unless --context
@@ -41,7 +44,10 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 	out := p.flagged
 	if !cmd.Flags().Changed("context") {
 		addresses := strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " "))
-		out = out.Over(place.Place{Addresses: addresses, Realm: os.Getenv("WAMP_REALM")})
+		out = out.Over(place.Place{
+			Addresses: addresses, Realm: os.Getenv("WAMP_REALM"),
+			Admin: strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADMIN"), ",", " ")), AdminTokenFile: os.Getenv("WAMP_ADMIN_TOKEN_FILE"),
+		})
 	}
 	if name != "" {
 		below, ok := saved.Contexts[name]

@@ -26,6 +26,8 @@ By default it connects to ws://localhost:8080/ws and joins realm1 anonymously. W
 WAMP_REALM change that, and "wamp context set" saves an address and a log-in under a name.
 WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
 
+status, callees, calls and ui read the administration ports of wamp-router: see --admin.
+
 Exit codes: 1 a callee or the router answered with an error, 2 invalid command or another error,
 3 the router is unreachable or refuses the client, 4 timeout.`,
 		Example: `  wamp register com.example.add -- jq '.args | add'
@@ -38,7 +40,8 @@ Exit codes: 1 a callee or the router answered with an error, 2 invalid command o
 	root.SetVersionTemplate("{{.Version}}\n")
 	p := &chooser{}
 	p.flags(root)
-	verbs.Add(root, "wamp", p.connect)
+	verbs.Add(root, "wamp", p.connect, p.watchCalls)
+	root.AddCommand(statusCommand(p), calleesCommand(p), uiCommand(p))
 	root.AddCommand(contextCommand(p), &cobra.Command{
 		Use: "version", Short: "Print the version of this program", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -38,6 +38,9 @@ type Place struct {
 	CertFile      string   `yaml:"certFile,omitempty" json:"certFile,omitempty"`
 	KeyFile       string   `yaml:"keyFile,omitempty" json:"keyFile,omitempty"`
 	Serialization string   `yaml:"serialization,omitempty" json:"serialization,omitempty"`
+	// Admin are the administration addresses of the routers, and AdminTokenFile has their token.
+	Admin          []string `yaml:"admin,omitempty" json:"admin,omitempty"`
+	AdminTokenFile string   `yaml:"adminTokenFile,omitempty" json:"adminTokenFile,omitempty"`
 }
 
 // Methods are the ways to log in.
@@ -71,10 +74,13 @@ func (p Place) Over(below Place) Place {
 	if len(p.Addresses) == 0 {
 		p.Addresses = below.Addresses
 	}
+	if len(p.Admin) == 0 {
+		p.Admin = below.Admin
+	}
 	for _, field := range []struct{ own, below *string }{
 		{&p.Realm, &below.Realm}, {&p.Method, &below.Method}, {&p.AuthID, &below.AuthID}, {&p.SecretFile, &below.SecretFile},
 		{&p.CAFile, &below.CAFile}, {&p.ServerName, &below.ServerName}, {&p.CertFile, &below.CertFile}, {&p.KeyFile, &below.KeyFile},
-		{&p.Serialization, &below.Serialization},
+		{&p.Serialization, &below.Serialization}, {&p.AdminTokenFile, &below.AdminTokenFile},
 	} {
 		if *field.own == "" {
 			*field.own = *field.below
@@ -201,4 +207,13 @@ func (p *Place) Secret(ask func() (string, error)) (string, error) {
 		return readSecret(p.SecretFile)
 	}
 	return ask()
+}
+
+// AdminToken returns the token of the administration ports, or "" if no file is named.
+func (p *Place) AdminToken() (string, error) {
+	if p.AdminTokenFile == "" {
+		return "", nil
+	}
+	token, err := readSecret(p.AdminTokenFile)
+	return strings.TrimSpace(token), err
 }

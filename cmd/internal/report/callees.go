@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 // Callees is the list of one procedure.
@@ -22,6 +23,8 @@ type Callees struct {
 	Registration uint64                    `json:"registration,omitempty"`
 	// Declared is the WampProcedure, as namespace/name.
 	Declared string `json:"declared,omitempty"`
+	// Service is the name of the WampService that the procedure belongs to. Declared is then that service.
+	Service string `json:"service,omitempty"`
 	// Term is that of the active callee of a procedure with failover.
 	Term uint64 `json:"term,omitempty"`
 	// Dealer is the replica that deals the turns of a rotation; empty when there is none, or it was not
@@ -78,6 +81,9 @@ func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (
 		if len(alike) > 0 {
 			return key, fmt.Errorf("%s; similar procedures: %s", text, some(alike, 5))
 		}
+		if c.Standalone() {
+			return key, fmt.Errorf("%s: list the procedures with wamp procedures", text)
+		}
 		return key, fmt.Errorf("%s: list the procedures with kubectl wamp procedures %s", text, c.Object.Name)
 	}
 	return key, fmt.Errorf("%s matches several procedures: choose one with %s", uri, strings.Join(fit, "; or "))
@@ -92,8 +98,16 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 		Term: live.Term, Items: []Callee{}, now: now,
 	}
 	for _, note := range p.Notes {
-		if declared != nil && note != p.ejections() {
+		if declared != nil && note != p.ejections() && !c.Standalone() {
 			out.Notes = append(out.Notes, fmt.Sprintf("Note: %s. See kubectl wamp explain %s -n %s.", note, declared.Name, declared.Namespace))
+		}
+	}
+	out.Service = p.Service
+	for _, problem := range problems.Merge(c.Problems).Problems {
+		ofProcedure := problem.Realm == key.Realm && problem.URI == key.URI && problem.Match == key.Match
+		ofService := !problem.IsProcedure() && p.Service != "" && problem.Service == p.Declared
+		if ofProcedure || ofService {
+			out.Notes = append(out.Notes, "Problem: "+problem.Summary+". "+problem.Text)
 		}
 	}
 	sessions := map[uint64]v1alpha1.RouterSessionState{}
@@ -128,6 +142,8 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 		switch {
 		case callee.Away:
 			item.Calls = "away"
+		case callee.Drained && (active == nil || active.Stamp != callee.Stamp):
+			item.Calls = "drained"
 		case callee.Unreachable:
 			item.Calls = "unreachable"
 		case callee.EjectedUntil != 0:
@@ -177,7 +193,7 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 // nextTurn is the place of the first callee with a larger stamp than the last turn's, else the first. Ejected
 // callees have no turn.
 func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
-	takes := func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable }
+	takes := func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable && !c.Drained }
 	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && takes(c) })
 	if at < 0 {
 		at = slices.IndexFunc(callees, takes)
@@ -188,7 +204,9 @@ func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
 // Write prints them for people.
 func (c *Callees) Write(w io.Writer) error {
 	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", clean(c.URI), c.Match, clean(c.Realm), c.Policy, plural(len(c.Items), "callee"))
-	if c.Declared != "" {
+	if c.Service != "" {
+		fmt.Fprintf(w, ", declared by WampService %s", c.Declared)
+	} else if c.Declared != "" {
 		fmt.Fprintf(w, ", declared by WampProcedure %s", c.Declared)
 	} else {
 		fmt.Fprint(w, ", not declared")

@@ -139,7 +139,7 @@ func newProcedure(key merged.ProcedureKey, live merged.Procedure, declared *v1al
 		p.Notes = append(p.Notes, "not declared")
 		return p
 	}
-	p.Declared = declared.Namespace + "/" + declared.Name
+	p.Declared = strings.TrimPrefix(declared.Namespace+"/"+declared.Name, "/")
 	p.Service = declared.Status.Service
 	policy := declared.Spec.Invoke
 	if policy == "" {

@@ -2,7 +2,9 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +23,8 @@ type Router struct {
 	Pod   string `json:"pod"`
 	Node  string `json:"node,omitempty"`
 	Image string `json:"image,omitempty"`
+	// Address is the administration address of a router that was found without Kubernetes. Pod is then its name.
+	Address string `json:"address,omitempty"`
 	// State is ready, not ready, draining, minority, or why the pod does not run.
 	State    string `json:"state"`
 	Restarts int32  `json:"restarts"`
@@ -30,7 +34,7 @@ type Router struct {
 	Version       string   `json:"version,omitempty"`
 	Sessions      int      `json:"sessions"`
 	Registrations int      `json:"registrations"`
-	Snapshot      string   `json:"snapshot,omitempty"` // served, older or refused
+	Snapshot      string   `json:"snapshot,omitempty"` // served, older or refused; without Kubernetes its hash, or refused
 	Members       []string `json:"members,omitempty"`
 	// Links are the replicas that it can send calls to; nil when its version does not tell.
 	Links    []string `json:"links,omitempty"`
@@ -45,6 +49,10 @@ func newRouters(c *routers.Cluster) []Router {
 	for i := range c.Pods {
 		out = append(out, newRouter(c, &c.Pods[i]))
 	}
+	for _, name := range slices.SortedFunc(maps.Keys(c.Addresses), routers.CompareNames) {
+		r := Router{Pod: name, Address: c.Addresses[name], State: "out of reach", Trouble: c.Trouble[name]}
+		out = append(out, withState(c, r))
+	}
 	return out
 }
 
@@ -58,7 +66,12 @@ func newRouter(c *routers.Cluster, pod *corev1.Pod) Router {
 	for _, status := range pod.Status.ContainerStatuses {
 		r.Restarts += status.RestartCount
 	}
-	line := c.States[pod.Name]
+	return withState(c, r)
+}
+
+// withState returns r with what the router has reported.
+func withState(c *routers.Cluster, r Router) Router {
+	line := c.States[r.Pod]
 	if line == nil {
 		return r
 	}
@@ -75,12 +88,14 @@ func newRouter(c *routers.Cluster, pod *corev1.Pod) Router {
 	switch {
 	case self.Documents.Error != "":
 		r.Snapshot = "refused"
+	case c.Standalone():
+		r.Snapshot = short(self.Documents.Hash)
 	case self.Documents.Hash == c.Object.Status.SnapshotHash:
 		r.Snapshot = "served"
 	default:
 		r.Snapshot = "older"
 	}
-	if links := c.Links[pod.Name]; links != nil {
+	if links := c.Links[r.Pod]; links != nil {
 		r.links = true
 		for _, l := range links.Links {
 			if l.Up {
@@ -140,6 +155,9 @@ func (r *Router) row(replicas int) []string {
 		image = name + "@" + digest[:12]
 	}
 	row := []string{r.Pod, r.Node, image, r.State}
+	if r.Address != "" {
+		row = []string{r.Pod, r.Address, r.Version, r.State}
+	}
 	if !r.Heard {
 		return append(row, "?", "?", "?", "?", "?", "?")
 	}

@@ -3,7 +3,9 @@ package report
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,13 +36,16 @@ type Status struct {
 	Lists      string `json:"lists"`
 	Realms     Count  `json:"realms"`
 	Procedures Count  `json:"procedures"`
+	// Services are the declared WampServices.
+	Services []Service `json:"services,omitempty"`
 	// Registered is how many procedures have callees, and Undeclared how many of these no WampProcedure
 	// declares.
 	Registered int `json:"registered"`
 	Undeclared int `json:"undeclared"`
 
-	message string
-	now     time.Time
+	standalone bool
+	message    string
+	now        time.Time
 }
 
 // Count counts objects.
@@ -77,13 +82,11 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	reported := problems.Merge(c.Problems)
 	s.Problems = reported.Problems
 	s.MoreProblems = reported.Omitted
-	for i := range c.Realms {
-		r := &c.Realms[i]
-		s.Realms.add(r.Namespace+"/"+r.Name, r.Status.Conditions, r.Generation)
-	}
-	for i := range c.Procedures {
-		p := &c.Procedures[i]
-		s.Procedures.add(p.Namespace+"/"+p.Name, p.Status.Conditions, p.Generation)
+	s.Services = newServices(c)
+	if c.Standalone() {
+		s.judgeStandalone(c)
+	} else {
+		s.countReady(c)
 	}
 	var ejected, unreachable []string
 	for _, p := range NewProcedures(c, Filter{}).Items {
@@ -102,13 +105,51 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		}
 	}
 	if len(unreachable) > 0 {
-		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See kubectl wamp callees.", some(unreachable, 4)))
+		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See %s callees.", some(unreachable, 4), program(c)))
 	}
 	if len(ejected) > 0 {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+
-			"See kubectl wamp callees.", some(ejected, 4)))
+			"See %s callees.", some(ejected, 4), program(c)))
 	}
 	return s
+}
+
+func (s *Status) countReady(c *routers.Cluster) {
+	for i := range c.Realms {
+		r := &c.Realms[i]
+		s.Realms.add(r.Namespace+"/"+r.Name, r.Status.Conditions, r.Generation)
+	}
+	for i := range c.Procedures {
+		p := &c.Procedures[i]
+		s.Procedures.add(p.Namespace+"/"+p.Name, p.Status.Conditions, p.Generation)
+	}
+}
+
+// judgeStandalone does for routers without Kubernetes what the operator's conditions do for a WampCluster.
+func (s *Status) judgeStandalone(c *routers.Cluster) {
+	s.standalone = true
+	s.Realms.Total = len(c.Realms)
+	s.Procedures.Total = len(c.Procedures)
+	ready := 0
+	hashes := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(c.States)) {
+		router := c.States[name].Router
+		hashes[router.Documents.Hash] = true
+		if router.Ready && len(router.Members) == int(s.Replicas) {
+			ready++
+		}
+		if router.Waiting != "" {
+			s.Findings = append(s.Findings, name+" has not joined the others: "+router.Waiting)
+		}
+	}
+	if len(hashes) > 1 {
+		s.Findings = append(s.Findings, "The routers serve different documents: copy the same files to all of them.")
+	}
+	if unlisted := int(s.Replicas) - len(c.Addresses); unlisted > 0 {
+		s.Findings = append(s.Findings, fmt.Sprintf("--admin lacks %s of this cluster, whose calls and problems are not shown.", plural(unlisted, "router")))
+	}
+	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && c.Agree()
+	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))
 }
 
 // outdated returns what makes the conditions, or the state of the routers, unknown.
@@ -175,6 +216,9 @@ func (s *Status) Write(w io.Writer) error {
 		state = "not Ready"
 	}
 	head := fmt.Sprintf("WampCluster %s/%s is %s", s.Namespace, s.Name, state)
+	if s.standalone {
+		head = strings.TrimSpace("Cluster "+clean(s.Name)) + " is " + state
+	}
 	if s.OperatorSeen != nil {
 		head = fmt.Sprintf("WampCluster %s/%s was %s %s ago", s.Namespace, s.Name, state, ago(s.now, *s.OperatorSeen))
 	}
@@ -201,7 +245,7 @@ func (s *Status) Write(w io.Writer) error {
 		return err
 	}
 	s.writeCounts(w)
-	return nil
+	return writeServices(w, s.Services)
 }
 
 // shownProblems is how many problems fit on the screen beside the routers.
@@ -235,6 +279,9 @@ func (s *Status) writeRouters(w io.Writer) error {
 		}
 	}
 	head := []string{"ROUTER", "NODE", "IMAGE", "STATE", "SESSIONS", "REGISTRATIONS", "SNAPSHOT", "SEES", "LINKS", "LISTS"}
+	if s.standalone {
+		head = []string{"ROUTER", "ADDRESS", "VERSION", "STATE", "SESSIONS", "REGISTRATIONS", "DOCUMENTS", "SEES", "LINKS", "LISTS"}
+	}
 	if err := table(w, head, rows); err != nil {
 		return err
 	}
@@ -260,6 +307,8 @@ func (s *Status) writeCounts(w io.Writer) {
 		switch n := len(one.count.NotReady); {
 		case one.count.Total == 0:
 			text = "none declared."
+		case s.standalone:
+			text = fmt.Sprintf("%d declared.", one.count.Total)
 		case n > 0:
 			text = fmt.Sprintf("%d declared, %d not Ready: %s.", one.count.Total, n, some(one.count.NotReady, 4))
 		}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
 // width is where sentences are broken.
@@ -78,4 +79,12 @@ func some(names []string, most int) string {
 		return strings.Join(names, ", ")
 	}
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
+
+// program is the command that the reader has used.
+func program(c *routers.Cluster) string {
+	if c.Standalone() {
+		return "wamp"
+	}
+	return "kubectl wamp"
 }

@@ -43,6 +43,8 @@ type TopCallee struct {
 	Router  string `json:"router"`
 	Session uint64 `json:"session"`
 	AuthID  string `json:"authid,omitempty"`
+	// Instance is the name of the callee, if it has one.
+	Instance string `json:"instance,omitempty"`
 	// Address is that of the callee, as the router sees it: the IP address of a pod, if no proxy is between.
 	Address  string `json:"address,omitempty"`
 	TopCalls `json:",inline"`
@@ -67,6 +69,24 @@ type TopSample struct {
 	At      time.Time
 	Figures map[string]*v1alpha1.RouterFigures
 	Trouble map[string]string
+}
+
+// topWindow is the time that rates and durations are about, once a command has run for that long.
+const topWindow = 30 * time.Second
+
+// TopWindow keeps the samples of the last topWindow. The zero value is empty.
+type TopWindow struct{ samples []*TopSample }
+
+// Add adds a sample, and returns the calls since the oldest one. It returns nil for the first sample.
+func (w *TopWindow) Add(now *TopSample, of *merged.ProcedureKey) *Top {
+	for len(w.samples) > 1 && now.At.Sub(w.samples[1].At) >= topWindow {
+		w.samples = w.samples[1:]
+	}
+	w.samples = append(w.samples, now)
+	if len(w.samples) == 1 {
+		return nil
+	}
+	return NewTop(w.samples[0], now, of)
 }
 
 // slowFactor is how many times as long as the others a callee takes that is called slow.
@@ -153,6 +173,19 @@ func (c *TopCalls) finish() {
 	}
 }
 
+// NameInstances fills in the instances of the callees from the routers' details of the procedure.
+func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
+	instances := map[uint64]string{}
+	for _, answer := range details {
+		for _, callee := range answer.Callees {
+			instances[callee.Session] = callee.Instance
+		}
+	}
+	for i := range t.Callees {
+		t.Callees[i].Instance = instances[t.Callees[i].Session]
+	}
+}
+
 // Only keeps the procedures of a realm.
 func (t *Top) Only(realm string) {
 	t.Procedures = slices.DeleteFunc(t.Procedures, func(p TopProcedure) bool { return p.Realm != realm })
@@ -207,10 +240,10 @@ func (t *Top) Write(w io.Writer) error {
 	if t.named {
 		rows = nil
 		for _, c := range t.Callees {
-			rows = append(rows, append(append([]string{c.Router, fmt.Sprint(c.Session), c.AuthID, c.Address}, c.cells()...), c.Note))
+			rows = append(rows, append(append([]string{c.Router, fmt.Sprint(c.Session), c.AuthID, c.Address}, c.cells()...), c.Instance, c.Note))
 		}
 		fmt.Fprintln(w)
-		if err := table(w, append(append([]string{"ROUTER", "SESSION", "AUTHID", "ADDRESS"}, columns...), "NOTE"), rows); err != nil {
+		if err := table(w, append(append([]string{"ROUTER", "SESSION", "AUTHID", "ADDRESS"}, columns...), "INSTANCE", "NOTE"), rows); err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,9 @@ import (
 // Cluster is a WampCluster as it was seen once.
 type Cluster struct {
 	Object v1alpha1.WampCluster
+	// Addresses is set for routers that were found without Kubernetes, and has the administration address of each,
+	// by its name. There are no pods and no conditions then, and the objects are those that the routers serve.
+	Addresses map[string]string
 	// Pods are its router pods, by name.
 	Pods []corev1.Pod
 	// States are what routers said, by the names of their pods, Links with whom they are linked (those
@@ -38,6 +41,9 @@ type Cluster struct {
 	// old. Zero when an operator works there, or it is not known.
 	Renewed time.Time
 }
+
+// Standalone reports whether the routers were found without Kubernetes.
+func (c *Cluster) Standalone() bool { return c.Addresses != nil }
 
 // Replicas returns how many routers there should be.
 func (c *Cluster) Replicas() int32 { return ptr.Deref(c.Object.Spec.Replicas, 3) }

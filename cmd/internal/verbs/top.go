@@ -3,6 +3,7 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -29,12 +30,28 @@ type topic struct {
 	before uint64
 }
 
+// WatchCalls begins to count the calls of a realm for top; with a URI, those of that procedure and its callees. It
+// returns nil if the program does not know where to read them.
+type WatchCalls func(cmd *cobra.Command, uri string) (CallWatch, error)
+
+// CallWatch counts calls.
+type CallWatch interface {
+	// Next returns the recent calls. They can also be printed as JSON.
+	Next(ctx context.Context) Table
+	Close()
+}
+
+// Table is a part of the screen of top.
+type Table interface{ Write(w io.Writer) error }
+
 // view is one look at a realm.
 type view struct {
 	Sessions   int         `json:"sessions"`
 	Answer     float64     `json:"answerms"`
 	Procedures []procedure `json:"procedures"`
 	Topics     []topic     `json:"topics"`
+	// Calls is nil without administration addresses.
+	Calls Table `json:"calls,omitempty"`
 	// Blind is the reason for which no events are shown; empty when they are.
 	Blind string `json:"note,omitempty"`
 }
@@ -48,16 +65,30 @@ type watch struct {
 func topCommand(t *tool, name string) *cobra.Command {
 	every, looks := time.Duration(0), 0
 	cmd := &cobra.Command{
-		Use:   "top",
+		Use:   "top [PROCEDURE]",
 		Short: "Watch a realm: its sessions, the busiest topics, procedures and their callees",
 		Long: `Shows the number of sessions, the router's response time, the busiest topics and the procedures with
-the fewest callees. It subscribes to all topics, so every event of the realm is sent to this machine.`,
+the fewest callees. It subscribes to all topics, so every event of the realm is sent to this machine.
+
+With --admin it also shows the calls of the declared procedures in the last 30 seconds. With a
+procedure it shows only the calls of that procedure and of each of its callees, the slowest first,
+and does not join the realm.`,
 		Example: `  ` + name + ` top
   ` + name + ` top --count 1 -o json`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if every <= 0 {
 				return fmt.Errorf("--every %v: write a duration above 0", every)
+			}
+			calls, err := t.watchCalls(cmd, strings.Join(args, ""))
+			if err != nil {
+				return err
+			}
+			if calls != nil {
+				defer calls.Close()
+			}
+			if len(args) > 0 {
+				return t.refresh(cmd, every, looks, func() (Table, error) { return calls.Next(cmd.Context()), nil })
 			}
 			c, err := t.lasting(cmd)
 			if err != nil {
@@ -66,38 +97,65 @@ the fewest callees. It subscribes to all topics, so every event of the realm is 
 			defer c.Close()
 			w := watch{topics: map[string]*topic{}}
 			blind := w.begin(cmd.Context(), c, t.timeout)
-			tick := time.NewTicker(every)
-			defer tick.Stop()
-			for seen := 0; looks == 0 || seen < looks; seen++ {
-				select {
-				case <-cmd.Context().Done():
-					return nil
-				case <-tick.C:
-				}
+			return t.refresh(cmd, every, looks, func() (Table, error) {
 				v, err := t.look(cmd, c)
-				if cmd.Context().Err() != nil {
-					return nil
-				}
 				if err != nil {
-					return err
+					return nil, err
 				}
-				v.Topics, v.Blind = w.rates(every), blind
-				if t.output == "json" {
-					err = printJSON(cmd.OutOrStdout(), v)
-				} else {
-					err = v.print(cmd.OutOrStdout())
+				v.Topics = w.rates(every)
+				v.Blind = blind
+				if calls != nil {
+					v.Calls = calls.Next(cmd.Context())
 				}
-				if err != nil {
-					return err
-				}
-			}
-			return nil
+				return v, nil
+			})
 		},
 	}
 	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "refresh interval")
 	cmd.Flags().IntVar(&looks, "count", 0, "exit after this many refreshes")
 	t.timeoutFlag(cmd)
 	return cmd
+}
+
+func (t *tool) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
+	switch {
+	case t.calls != nil:
+		return t.calls(cmd, uri)
+	case uri != "":
+		return nil, errors.New("this program cannot show the calls of a procedure")
+	}
+	return nil, nil
+}
+
+// refresh prints what look returns at an interval, so many times or, with 0, until the command is interrupted.
+func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look func() (Table, error)) error {
+	out := cmd.OutOrStdout()
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	for seen := 0; times == 0 || seen < times; seen++ {
+		select {
+		case <-cmd.Context().Done():
+			return nil
+		case <-tick.C:
+		}
+		screen, err := look()
+		switch {
+		case cmd.Context().Err() != nil:
+			return nil
+		case err != nil:
+		case t.output == "json":
+			err = printJSON(out, screen)
+		default:
+			if printable.IsTerminal(out) {
+				fmt.Fprint(out, clear)
+			}
+			err = screen.Write(out)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // begin subscribes to all topics. It returns why that is not possible.
@@ -163,10 +221,8 @@ func (t *tool) look(cmd *cobra.Command, c *client.Client) (*view, error) {
 // clear moves to the beginning of an empty screen.
 const clear = "\x1b[H\x1b[2J"
 
-func (v *view) print(w io.Writer) error {
-	if printable.IsTerminal(w) {
-		fmt.Fprint(w, clear)
-	}
+// Write implements Table.
+func (v *view) Write(w io.Writer) error {
 	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", plural(v.Sessions, "session"), plural(len(v.Procedures), "procedure"), millis(v.Answer))
 	rows := [][]string{}
 	for _, t := range v.Topics[:min(screen, len(v.Topics))] {
@@ -189,5 +245,8 @@ func (v *view) print(w io.Writer) error {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
 	fmt.Fprintln(w)
+	if v.Calls != nil {
+		return v.Calls.Write(w)
+	}
 	return nil
 }

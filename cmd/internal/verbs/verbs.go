@@ -24,6 +24,7 @@ type Connect func(cmd *cobra.Command, change func(*client.Config)) (*client.Clie
 // tool is what all commands share.
 type tool struct {
 	connect  Connect
+	calls    WatchCalls // may be nil
 	output   string
 	timeout  time.Duration
 	instance string
@@ -31,8 +32,8 @@ type tool struct {
 }
 
 // Add adds the commands to root. name is how people call that.
-func Add(root *cobra.Command, name string, connect Connect) {
-	t := &tool{connect: connect}
+func Add(root *cobra.Command, name string, connect Connect, calls WatchCalls) {
+	t := &tool{connect: connect, calls: calls}
 	for _, cmd := range t.commands(name) {
 		root.AddCommand(cmd)
 	}

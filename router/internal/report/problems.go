@@ -96,6 +96,15 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []problems.Problem {
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, problems.OfProcedure(&p.Spec, &state)...)
 	}
+	keys := make([]admin.ServiceKey, len(docs.Services))
+	for i, service := range docs.Services {
+		keys[i] = admin.ServiceKey{Realm: service.Spec.Realm, ID: service.ID()}
+	}
+	if len(keys) > 0 {
+		for i, state := range f.reporter.Services(keys) {
+			found = append(found, problems.OfService(docs.Services[i], &state)...)
+		}
+	}
 	return found
 }
 

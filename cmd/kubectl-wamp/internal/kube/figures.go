@@ -55,5 +55,8 @@ func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[stri
 	return answers, trouble, nil
 }
 
+// Readers returns the readers of the last Read.
+func (f *Figures) Readers() routers.Readers { return f.readers }
+
 // Close ends the connections.
 func (f *Figures) Close() { f.readers.Close() }

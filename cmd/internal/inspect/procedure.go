@@ -1,0 +1,53 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+)
+
+// CalleesHelp describes the command callees.
+const CalleesHelp = `Lists the callees of a procedure in the order in which the routers use them, and the problems
+of the procedure.
+
+  AUTHID      the authid of the callee
+  REGISTERED  the approximate time since the registration
+  CALLS       active (receives all calls), standby (takes over), next (receives the next
+              call of the rotation), in turn, any (random), drained, ejected, unreachable
+              (its host is silent), or away (its place is kept while it reconnects)
+  INSTANCE    the instance of the callee, else its address
+
+With traffic, a second table has the calls, errors and latency of each entry since it was declared.
+
+The realm and the kind of match can be omitted if only one procedure matches.`
+
+// Pattern is the kind of match that --pattern chooses.
+type Pattern string
+
+// Flag adds --pattern to cmd.
+func (p *Pattern) Flag(cmd *cobra.Command) {
+	cmd.Flags().StringVar((*string)(p), "pattern", "", "how the URI is matched: exact, prefix or wildcard")
+	verbs.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
+}
+
+// Match returns the chosen match, which is empty if any will do.
+func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
+	switch match := v1alpha1.MatchPolicy(*p); match {
+	case "", v1alpha1.MatchExact, v1alpha1.MatchPrefix, v1alpha1.MatchWildcard:
+		return match, nil
+	}
+	return "", fmt.Errorf("--pattern %q: write exact, prefix or wildcard", string(*p))
+}
+
+// Callees asks the routers about one procedure.
+func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *report.Callees {
+	return report.NewCallees(c, key, readers.Callees(ctx, c, key), now)
+}

@@ -1,0 +1,74 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+)
+
+// Service is a WampService as the routers have it.
+type Service struct {
+	// Service is the WampService.ID.
+	Service    string                    `json:"service"`
+	Realm      string                    `json:"realm"`
+	Policy     v1alpha1.InvocationPolicy `json:"policy"`
+	Procedures int                       `json:"procedures"`
+	Instances  int                       `json:"instances"`
+	// Active is the name of the active instance; empty if there is none, or the policy shares the calls.
+	Active string              `json:"active,omitempty"`
+	Term   uint64              `json:"term,omitempty"`
+	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
+}
+
+// newServices lists the declared services, with the state that the first ready router reports.
+func newServices(c *routers.Cluster) []Service {
+	live := map[string]v1alpha1.RouterServiceState{}
+	for _, name := range slices.Sorted(maps.Keys(c.States)) {
+		if !c.States[name].Router.Ready {
+			continue
+		}
+		for _, state := range c.States[name].Services {
+			if _, known := live[state.Service]; !known {
+				live[state.Service] = state
+			}
+		}
+	}
+	var out []Service
+	for i := range c.Services {
+		declared := &c.Services[i]
+		state := live[declared.ID()]
+		service := Service{
+			Service: declared.ID(), Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke,
+			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
+		}
+		for _, instance := range state.Instances {
+			if state.Active != 0 && instance.Stamp == state.Active {
+				service.Active = instance.Name()
+			}
+		}
+		out = append(out, service)
+	}
+	slices.SortFunc(out, func(a, b Service) int { return cmp.Compare(a.Service, b.Service) })
+	return out
+}
+
+func writeServices(w io.Writer, services []Service) error {
+	if len(services) == 0 {
+		return nil
+	}
+	var rows [][]string
+	for _, s := range services {
+		term := ""
+		if s.Term != 0 {
+			term = fmt.Sprint(s.Term)
+		}
+		rows = append(rows, []string{s.Service, s.Realm, string(s.Policy), fmt.Sprint(s.Procedures), fmt.Sprint(s.Instances), s.Active, term, string(s.Lease)})
+	}
+	fmt.Fprintln(w)
+	return table(w, []string{"SERVICE", "REALM", "POLICY", "PROCEDURES", "INSTANCES", "ACTIVE", "TERM", "LEASE"}, rows)
+}

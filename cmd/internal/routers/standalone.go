@@ -1,0 +1,126 @@
+package routers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+)
+
+// Standalone are routers that are known by their administration addresses. It is safe for concurrent use.
+type Standalone struct {
+	byAddress Readers
+
+	mu sync.Mutex
+	// names has the name that each address last answered with, so that a router keeps it while it is down.
+	names map[string]string
+}
+
+// NewStandalone returns the routers at these addresses, each HOST:PORT or an HTTP URL. Close it.
+func NewStandalone(addresses []string, token string) (*Standalone, error) {
+	s := &Standalone{byAddress: Readers{}, names: map[string]string{}}
+	for _, address := range addresses {
+		base := strings.TrimSuffix(address, "/")
+		if !strings.Contains(base, "://") {
+			base = "http://" + base
+		}
+		parsed, err := url.Parse(base)
+		if err != nil || parsed.Host == "" || parsed.Scheme != "http" && parsed.Scheme != "https" {
+			return nil, fmt.Errorf("%q is not the address of an administration port: write HOST:PORT, such as router-0:9090", address)
+		}
+		s.byAddress[address] = NewReader(Port{
+			URL: base, Token: token,
+			Rejected: "the router requires the token of its admin.tokenFile: pass it with --admin-token-file",
+		})
+	}
+	return s, nil
+}
+
+// Close ends the connections.
+func (s *Standalone) Close() { s.byAddress.Close() }
+
+// Outline asks the routers for their names. It returns their readers, and a cluster with their addresses. A router
+// that has never answered is named by its address. The error is that no router answers.
+func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
+	states, trouble := ask(s.byAddress, func(r *Reader) (*v1alpha1.RouterState, error) {
+		state := &v1alpha1.RouterState{}
+		err := r.get(ctx, "/v1/state", url.Values{"procedures": {"none"}}, state)
+		if errors.Is(err, errUnknownPath) || err == nil && state.Router == nil {
+			err = errors.New("this is not the administration port of a router")
+		}
+		return state, err
+	})
+	addresses := slices.Sorted(maps.Keys(s.byAddress))
+	if len(states) == 0 {
+		return nil, nil, fmt.Errorf("no router responds; %s: %s", addresses[0], trouble[addresses[0]])
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := &Cluster{Addresses: map[string]string{}, Trouble: map[string]string{}}
+	readers := Readers{}
+	replicas := len(addresses)
+	for _, address := range addresses {
+		if state := states[address]; state != nil {
+			s.names[address] = state.Router.Replica
+			replicas = max(replicas, len(state.Router.Members))
+		}
+		name := s.names[address]
+		if name == "" {
+			name = address
+		} else if readers[name] != nil {
+			name += "@" + address
+		}
+		c.Addresses[name] = address
+		readers[name] = s.byAddress[address]
+		if why := trouble[address]; why != "" {
+			c.Trouble[name] = why
+		}
+	}
+	c.Object.Spec.Replicas = new(int32(replicas))
+	return c, readers, nil
+}
+
+// Look reads everything about the routers.
+func (s *Standalone) Look(ctx context.Context) (*Cluster, Readers, error) {
+	c, readers, err := s.Outline(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	readers.Look(ctx, c)
+	readers.heard(c).Attach(ctx, c)
+	return c, readers, nil
+}
+
+// Attach reads into c the realms, procedures and services of the first router that reports them.
+func (all Readers) Attach(ctx context.Context, c *Cluster) {
+	accepted := []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionTrue}}
+	for _, name := range slices.SortedFunc(maps.Keys(all), CompareNames) {
+		var served inspection.Declarations
+		if all[name].get(ctx, "/v1/declarations", nil, &served) != nil {
+			continue
+		}
+		c.Object.Name = served.Cluster
+		for _, realm := range served.Realms {
+			c.Realms = append(c.Realms, v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Realm: realm}})
+		}
+		c.Procedures = served.Procedures
+		for i := range c.Procedures {
+			c.Procedures[i].Status.Conditions = accepted
+		}
+		c.Services = served.Services
+		for i := range c.Services {
+			c.Services[i].Status.Conditions = accepted
+		}
+		return
+	}
+	c.Partial = "The declared procedures and services are not known: routers before 0.4.0 do not report them"
+}

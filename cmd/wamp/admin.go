@@ -1,0 +1,106 @@
+package main
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+)
+
+// devAdmin are the administration addresses of wamp-router dev.
+var devAdmin = []string{"127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"}
+
+// routers returns the routers that the flags, the environment or the context choose. Close them.
+func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
+	at, err := p.chosen(cmd)
+	if err != nil {
+		return nil, err
+	}
+	token, err := at.AdminToken()
+	if err != nil {
+		return nil, err
+	}
+	if len(at.Admin) == 0 {
+		at.Admin = devAdmin
+	}
+	return routers.NewStandalone(at.Admin, token)
+}
+
+// look reads the state of the routers. Close the readers.
+func (p *chooser) look(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
+	all, err := p.routers(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, readers, err := all.Look(cmd.Context())
+	if err != nil {
+		all.Close()
+		return nil, nil, &verbs.UnreachableError{Err: err}
+	}
+	return c, readers, nil
+}
+
+func statusCommand(p *chooser) *cobra.Command {
+	var output inspect.Output
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show the routers of a cluster, and what needs attention",
+		Long: `Shows the problems of the routers, procedures and services, a line for each router and for each
+service, and whether the callee lists of the routers are the same. It reads the administration ports.
+
+  REGISTRATIONS  registrations of callees that are connected to this router
+  DOCUMENTS      hash of the served documents, or refused
+  SEES           live routers known to this router, including itself
+  LINKS          other routers that it can send calls to
+  LISTS          hash of all callee lists; the same on all routers when nothing changes`,
+		Example: `  wamp status
+  wamp status --admin router-0:9090,router-1:9090,router-2:9090 --admin-token-file admin-token`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, readers, err := p.look(cmd)
+			if err != nil {
+				return err
+			}
+			defer readers.Close()
+			return output.Print(cmd.OutOrStdout(), report.NewStatus(c, time.Now()))
+		},
+	}
+	output.Flag(cmd)
+	return cmd
+}
+
+func calleesCommand(p *chooser) *cobra.Command {
+	var output inspect.Output
+	var pattern inspect.Pattern
+	cmd := &cobra.Command{
+		Use:               "callees PROCEDURE",
+		Short:             "List the callees of a procedure and show which of them receive calls",
+		Long:              inspect.CalleesHelp,
+		Example:           `  wamp callees com.example.add`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			match, err := pattern.Match()
+			if err != nil {
+				return err
+			}
+			c, readers, err := p.look(cmd)
+			if err != nil {
+				return err
+			}
+			defer readers.Close()
+			key, err := report.Choose(c, p.flagged.Realm, args[0], match)
+			if err != nil {
+				return err
+			}
+			return output.Print(cmd.OutOrStdout(), inspect.Callees(cmd.Context(), c, readers, key, time.Now()))
+		},
+	}
+	pattern.Flag(cmd)
+	output.Flag(cmd)
+	return cmd
+}

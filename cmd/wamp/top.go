@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+)
+
+// callWatch reads the figures of calls from the administration ports. It implements verbs.CallWatch.
+type callWatch struct {
+	routers.Readers
+	cluster *routers.Cluster
+	realm   string
+	of      *merged.ProcedureKey // nil for all procedures of the realm
+	window  report.TopWindow
+}
+
+// watchCalls implements verbs.WatchCalls.
+func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
+	at, err := p.chosen(cmd)
+	if err != nil || len(at.Admin) == 0 && uri == "" { // the router may be that of another project
+		return nil, err
+	}
+	c, readers, err := p.look(cmd)
+	if err != nil {
+		return nil, err
+	}
+	w := &callWatch{Readers: readers, cluster: c, realm: at.Realm}
+	if uri != "" {
+		key, err := report.Choose(c, p.flagged.Realm, uri, "")
+		if err == nil && !report.Declared(c, key) {
+			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)
+		}
+		if err != nil {
+			readers.Close()
+			return nil, err
+		}
+		w.of = &key
+	}
+	w.sample(cmd.Context())
+	return w, nil
+}
+
+func (w *callWatch) sample(ctx context.Context) *report.Top {
+	now := &report.TopSample{At: time.Now()}
+	now.Figures, now.Trouble = w.Figures(ctx, w.of)
+	return w.window.Add(now, w.of)
+}
+
+// Next implements verbs.CallWatch.
+func (w *callWatch) Next(ctx context.Context) verbs.Table {
+	top := w.sample(ctx)
+	if w.of == nil {
+		top.Only(w.realm)
+	} else {
+		top.NameInstances(w.Callees(ctx, w.cluster, *w.of))
+	}
+	return top
+}

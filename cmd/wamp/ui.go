@@ -1,0 +1,90 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/router/ui"
+)
+
+func uiCommand(p *chooser) *cobra.Command {
+	var page inspect.Page
+	cmd := &cobra.Command{
+		Use:   "ui",
+		Short: "Show a cluster of routers live in the browser",
+		Long: `Serves a page on this machine that shows the routers, the procedures with their callees, who gets
+the next call, and take-overs as they happen; and opens it in the browser.
+
+It reads the administration ports while the page is open. The address has a secret: whoever has it
+sees what you see. Ctrl-C ends it.`,
+		Example: `  wamp ui --admin router-0:9090,router-1:9090,router-2:9090 --admin-token-file admin-token`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, err := p.routers(cmd)
+			if err != nil {
+				return err
+			}
+			defer all.Close()
+			source := &pageSource{routers: all}
+			if _, err := source.Look(cmd.Context()); err != nil {
+				return &verbs.UnreachableError{Err: err}
+			}
+			return page.Serve(cmd, source)
+		},
+	}
+	page.Flags(cmd)
+	return cmd
+}
+
+// attachEvery is the interval at which the declarations are read, which may be many.
+const attachEvery = 10 * time.Second
+
+// pageSource is routers without Kubernetes as their page reads them. It implements ui.Source.
+type pageSource struct {
+	routers *routers.Standalone
+
+	mu       sync.Mutex
+	attached time.Time
+	served   ui.Cluster // the name and the declarations, as they were then
+}
+
+// Look implements ui.Source.
+func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, 4*time.Second) // a frozen router must not hold up the page
+	defer cancel()
+	c, readers, err := s.routers.Outline(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if time.Since(s.attached) >= attachEvery {
+		s.attach(context.WithoutCancel(ctx), c, readers)
+	}
+	out := s.served
+	out.Replicas = int(c.Replicas())
+	for name, address := range c.Addresses {
+		out.Routers = append(out.Routers, ui.Router{Name: name, ID: address, Place: address, Get: readers[name].Request}) //nolint:bodyclose // the page closes it
+	}
+	return &out, nil
+}
+
+func (s *pageSource) attach(ctx context.Context, c *routers.Cluster, readers routers.Readers) {
+	answering := routers.Readers{}
+	for name, reader := range readers {
+		if c.Trouble[name] == "" {
+			answering[name] = reader
+		}
+	}
+	answering.Attach(ctx, c)
+	s.attached = time.Now()
+	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: report.Declarations(c), Known: c.Partial == ""}
+}

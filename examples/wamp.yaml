@@ -1,6 +1,8 @@
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: example}
+spec:
+  partitionPolicy: Majority # one active instance also in a network split; run the routers on three nodes
 ---
 # Every client that reaches the routers can join. See docs/authentication.md before you expose them.
 apiVersion: wamp-operator.io/v1alpha1
@@ -14,20 +16,25 @@ spec:
   - name: guest
     permissions:
     - {uri: com.example., match: prefix, allow: [call, register, publish, subscribe]}
-    - {uri: wamp.registration.on_active, allow: [subscribe]}
-    - {uri: wamp.registration.get_active, allow: [call]}
+    - {uri: wamp.service.on_active, allow: [subscribe]}
+    - {uri: wamp.subscription.get_events, allow: [call]} # for the followers
+    # For the command wamp. In production, give these to administrators only.
+    - {uri: wamp., match: prefix, allow: [call, subscribe]}
     - {uri: wamp.registration.switchover, allow: [call]}
+  eventHistory:
+  - {uri: com.example.greeting, limit: 1000}
 ---
 apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
-metadata: {name: greet}
+kind: WampService
+metadata: {name: greeter}
 spec:
   clusterRef: {name: example}
   realm: realm1
-  uri: com.example.greet
-  invoke: first       # one callee is active, the others stand by
+  invoke: first           # one instance is active, the others stand by
   standbys: 1
-  hold: 5s            # calls wait up to this long while there is no callee
-  idempotent: true    # a call that is lost with its callee goes to the standby
+  timeout: 30s
+  procedures:
+  - {uri: com.example.greet, idempotent: true} # a call that is lost with its instance goes to the standby
   failover:
-    returnWithin: 5s  # the active callee keeps its place when its router is replaced
+    unresponsiveAfter: 5s # a frozen instance is replaced; longer than any handler blocks
+    leaseDuration: 2s     # after a crash, the standby waits until the lease has expired

@@ -17,3 +17,6 @@ spec:
         - uri: ""
           match: prefix
           allow: [call, register, publish, subscribe, disclose]
+  # So that subscribers can catch up after a reconnect, as the followers of examples/ do.
+  eventHistory:
+    - {uri: com.example.greeting, limit: 1000}

@@ -9,6 +9,8 @@ spec:
     metadata:
       labels: {app: greeter-service}
     spec:
+      readinessGates: # a release that never registers replaces no pod
+      - conditionType: wamp-operator.io/registered
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -22,11 +24,22 @@ spec:
         env:
         - {name: WAMP_ADDRESS, value: "ws://example:8080/ws"}
         - {name: INSTANCE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        resources:
+          requests: {cpu: 20m, memory: 96Mi}
+          limits: {memory: 256Mi}
         securityContext:
           runAsNonRoot: true
           allowPrivilegeEscalation: false
           capabilities: {drop: [ALL]}
           seccompProfile: {type: RuntimeDefault}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: greeter-service}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: greeter-service}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -46,6 +59,9 @@ spec:
         env:
         - {name: WAMP_ADDRESS, value: "ws://example:8080/ws"}
         - {name: INSTANCE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        resources:
+          requests: {cpu: 20m, memory: 96Mi}
+          limits: {memory: 256Mi}
         securityContext:
           runAsNonRoot: true
           allowPrivilegeEscalation: false
@@ -70,6 +86,9 @@ spec:
         env:
         - {name: WAMP_ADDRESS, value: "ws://example:8080/ws"}
         - {name: INSTANCE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        resources:
+          requests: {cpu: 20m, memory: 96Mi}
+          limits: {memory: 256Mi}
         securityContext:
           runAsNonRoot: true
           allowPrivilegeEscalation: false

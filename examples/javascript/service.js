@@ -1,20 +1,18 @@
 // Answers com.example.greet. Start it twice: the first is active, the second stands by.
 'use strict';
-const { aborted, instance, run, sleep } = require('./connection');
+const { instance, run, sleep } = require('./connection');
+const { whileActive } = require('./lease');
 
-const procedure = 'com.example.greet';
-let active;
-
-// Start and stop here whatever only the active instance does.
-function setActive(now) {
-  if (now === active) return;
-  active = now;
-  console.log(instance, now ? 'is active' : 'is standby');
+// Runs in the active instance alone. Pass the term to your database as a fencing token.
+async function backgroundJob({ term, finish }) {
+  console.log(instance, 'is active in term', term);
+  while (!finish.aborted) {
+    await sleep(100); // one step of the work
+  }
+  console.log(instance, 'is standby');
 }
 
-run(async (session, { done, lost }) => {
-  aborted(lost).then(() => setActive(false)); // a callee without a session is never active
-
+run(async (session, { lost }) => {
   let running = 0;
   async function greet([name]) {
     running++;
@@ -27,19 +25,11 @@ run(async (session, { done, lost }) => {
     }
   }
 
-  // Subscribe first and ask afterwards, so that no change is missed.
-  let notified = false;
-  await session.subscribe('wamp.registration.on_active', ([callee, , details]) => {
-    if (details.uri !== procedure) return;
-    notified = true;
-    setActive(callee === session.id);
-  });
-  const registration = await session.register(procedure, greet, { invoke: 'first' });
-  const current = await session.call('wamp.registration.get_active', [procedure]);
-  if (!notified) setActive(current.session === session.id);
+  const registration = await session.register('com.example.greet', greet, { invoke: 'first' });
+  console.log(instance, 'is standby');
+  await whileActive(session, lost, 'com.example.greet', backgroundJob); // until SIGTERM
 
-  await aborted(done);
-  if (lost.aborted) return;
+  if (!session.isOpen) return;
   await session.unregister(registration); // new calls go to the standby
   while (running) await sleep(50);
   await sleep(50); // Autobahn sends a result after its handler has returned

@@ -3,24 +3,24 @@ import asyncio
 
 from autobahn.wamp.types import RegisterOptions
 
-from connection import INSTANCE, log, run, stopping
-
-PROCEDURE = "com.example.greet"
-active = None
+from connection import INSTANCE, Session, log, run
+from lease import while_active
 
 
-def set_active(now):
-    """Start and stop here whatever only the active instance does."""
-    global active
-    if now != active:
-        active = now
-        log(INSTANCE, "is active" if now else "is standby")
+async def background_job(term: int, finish: asyncio.Event) -> None:
+    """Runs in the active instance alone. Pass the term to your database as a fencing token."""
+    log(INSTANCE, "is active in term", term)
+    try:
+        while not finish.is_set():
+            await asyncio.sleep(0.1)  # one step of the work
+    finally:
+        log(INSTANCE, "is standby")
 
 
-async def main(session):
+async def main(session: Session) -> None:
     running = 0
 
-    async def greet(name):
+    async def greet(name: str) -> str:
         nonlocal running
         running += 1
         try:
@@ -30,28 +30,14 @@ async def main(session):
         finally:
             running -= 1
 
-    def on_active(callee, registration_id, details):
-        nonlocal notified
-        if details["uri"] == PROCEDURE:
-            notified = True
-            set_active(callee == session.session_id)
+    registration = await session.register(greet, "com.example.greet", RegisterOptions(invoke="first"))
+    log(INSTANCE, "is standby")
+    await while_active(session, "com.example.greet", background_job)  # until SIGTERM
 
-    try:
-        # Subscribe first and ask afterwards, so that no change is missed.
-        notified = False
-        await session.subscribe(on_active, "wamp.registration.on_active")
-        registration = await session.register(greet, PROCEDURE, RegisterOptions(invoke="first"))
-        current = await session.call("wamp.registration.get_active", PROCEDURE)
-        if not notified:
-            set_active(current["session"] == session.session_id)
-
-        await stopping.wait()
-        await registration.unregister()  # new calls go to the standby
-        while running:
-            await asyncio.sleep(0.05)
-        await asyncio.sleep(0.05)  # Autobahn sends a result after its handler has returned
-    finally:
-        set_active(False)  # a callee without a session is never active
+    await registration.unregister()  # new calls go to the standby
+    while running:
+        await asyncio.sleep(0.05)
+    await asyncio.sleep(0.05)  # Autobahn sends a result after its handler has returned
 
 
 asyncio.run(run(main))

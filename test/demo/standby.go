@@ -16,6 +16,7 @@ import (
 const (
 	billingSample = "config/samples/failover"
 	charge        = "com.example.charge"
+	refund        = "com.example.refund"
 	chargeTime    = 300 * time.Millisecond
 )
 
@@ -24,7 +25,7 @@ const (
 func (d *Demo) Standbys(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, previewReady+giveUp)
 	defer cancel()
-	d.Step("A switchover, on three replicas in this process with " + billingSample)
+	d.Step("A switchover of a WampService, on three routers in this process with " + billingSample)
 	replicas, err := router.StartDev(router.DevConfig{
 		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{filepath.Join(d.Cluster.Repo, billingSample)},
 		Version: "demo", Logger: slog.New(slog.DiscardHandler),
@@ -45,8 +46,10 @@ func (d *Demo) Standbys(ctx context.Context) error {
 	}
 	first, second, caller := all[0], all[1], all[2]
 	for _, callee := range all[:2] {
-		if _, err := callee.Register(ctx, charge, callee.answer, client.Options{"invoke": "first"}); err != nil {
-			return err
+		for _, procedure := range []string{charge, refund} {
+			if _, err := callee.Register(ctx, procedure, callee.answer); err != nil {
+				return err
+			}
 		}
 	}
 	if err := d.switchover(ctx, caller, first, second); err != nil {
@@ -57,7 +60,7 @@ func (d *Demo) Standbys(ctx context.Context) error {
 	d.Say("%s sends nothing any more, as if it were frozen. Its connection stays open, and it gets a call.", second.name)
 	second.silent.Store(true)
 	began := time.Now()
-	if err := caller.expect(ctx, first); err != nil {
+	if err := caller.expect(ctx, charge, first); err != nil {
 		return err
 	}
 	d.Good("%s answered that call after %d ms (unresponsiveAfter: 2s, and %v of work)", first.name, time.Since(began).Milliseconds(), chargeTime)
@@ -68,7 +71,7 @@ func (d *Demo) Standbys(ctx context.Context) error {
 func (d *Demo) switchover(ctx context.Context, caller, from, to *instance) error {
 	d.Say("%s is active and works on a call that takes %v. %s is its standby.", from.name, chargeTime, to.name)
 	open := make(chan error, 1)
-	go func() { open <- caller.expect(ctx, from) }()
+	go func() { open <- caller.expect(ctx, charge, from) }()
 	select {
 	case <-from.called:
 	case <-ctx.Done():
@@ -83,10 +86,12 @@ func (d *Demo) switchover(ctx context.Context, caller, from, to *instance) error
 	if err := <-open; err != nil {
 		return err
 	}
-	if err := caller.expect(ctx, to); err != nil {
-		return err
+	for _, procedure := range []string{charge, refund} {
+		if err := caller.expect(ctx, procedure, to); err != nil {
+			return err
+		}
 	}
-	d.Good("%s finished its call and is the standby; %s was active after %d ms and answered the next", from.name, to.name, took.Milliseconds())
+	d.Good("%s finished its call and is the standby; %s was active after %d ms and answers both procedures", from.name, to.name, took.Milliseconds())
 	return nil
 }
 
@@ -123,10 +128,10 @@ func (i *instance) answer(context.Context, *client.Invocation) (any, error) {
 }
 
 // expect makes a call, and returns an error unless the callee answers it.
-func (i *instance) expect(ctx context.Context, callee *instance) error {
-	result, err := i.Call(ctx, charge)
+func (i *instance) expect(ctx context.Context, procedure string, callee *instance) error {
+	result, err := i.Call(ctx, procedure)
 	if err != nil {
-		return fmt.Errorf("calling %s: %w", charge, err)
+		return fmt.Errorf("calling %s: %w", procedure, err)
 	}
 	var name string
 	if err := result.Decode(&name); err != nil || name == callee.name {

@@ -3,6 +3,7 @@ package interop
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,8 +20,8 @@ func startExample(t *testing.T, command []string, env ...string) *exampleProcess
 	return startExampleProcess(t, command, append([]string{"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1"}, env...)...)
 }
 
-// startOneRouter starts wamp-router dev with one router, and returns its host and port.
-func startOneRouter(t *testing.T, flags ...string) string {
+// startDev starts wamp-router dev, by default with one router, and returns the host and port of the first.
+func startDev(t *testing.T, flags ...string) string {
 	t.Helper()
 	routers := startExampleProcess(t, append([]string{program, "dev", "--replicas", "1", "--listen", "127.0.0.1:0"}, flags...))
 	routers.prints("ws://")
@@ -34,7 +35,7 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			commands := exampleCommands(t, language)
-			router := startOneRouter(t)
+			router := startDev(t)
 			hanging := newLine(t, router)
 			hanging.dead.Store(true)
 			dying := newLine(t, router)
@@ -62,7 +63,7 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 	for _, language := range exampleLanguages {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			router := startOneRouter(t)
+			router := startDev(t)
 			slow := newLine(t, router)
 			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.url)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -116,5 +117,17 @@ func TestExamplesLogInOverTLS(t *testing.T) {
 			caller.stop()
 			service.stop()
 		})
+	}
+}
+
+// The script of docs/testing.md gives a command the addresses of the routers, and exits with its status.
+func TestScriptForCI(t *testing.T) {
+	t.Parallel()
+	script := exec.CommandContext(t.Context(), "../../examples/ci.sh", "../../examples/wamp.yaml",
+		"sh", "-c", `echo "$WAMP_ADDRESS"; "$0" call wamp.session.count && exit 7`, buildCommand(t))
+	script.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "WAMP_CONFIG="+filepath.Join(t.TempDir(), "none"))
+	out, _ := script.CombinedOutput()
+	if script.ProcessState.ExitCode() != 7 || strings.Count(string(out), "/ws,ws://") != 2 {
+		t.Errorf("%v:\n%s", script.ProcessState, out)
 	}
 }

@@ -96,6 +96,9 @@ func exampleCommands(t *testing.T, language string) map[string][]string {
 	}
 	commands := map[string][]string{}
 	for manifest := range strings.SplitSeq(string(manifests), "\n---\n") {
+		if !strings.Contains(manifest, "kind: Deployment") {
+			continue
+		}
 		var d appsv1.Deployment
 		if err := yaml.UnmarshalStrict([]byte(manifest), &d); err != nil {
 			t.Fatal(err)
@@ -109,7 +112,7 @@ func exampleCommands(t *testing.T, language string) map[string][]string {
 	return commands
 }
 
-// The examples do what examples/README.md says, with the routers of make dev and with wamp.yaml.
+// The examples do what examples/README.md says, with the routers of wamp.yaml.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for _, language := range []string{"python", "javascript", "go"} {
@@ -130,8 +133,8 @@ func runExample(t *testing.T, commands map[string][]string) {
 		return startExampleProcess(t, commands[name], "INSTANCE="+instance, "WAMP_ADDRESS="+url(replica), "WAMP_REALM=realm1",
 			"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1")
 	}
-	startRouters := func(flags ...string) *exampleProcess {
-		p := startExampleProcess(t, append([]string{program, "dev", "--listen", fmt.Sprint("127.0.0.1:", port)}, flags...))
+	startRouters := func() *exampleProcess {
+		p := startExampleProcess(t, []string{program, "dev", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", "../../examples/wamp.yaml"})
 		p.prints("ready after")
 		return p
 	}
@@ -176,14 +179,14 @@ func runExample(t *testing.T, commands map[string][]string) {
 	three := start("service", "three", 1)
 	three.prints("not connected")
 	one.stop() // while it is not connected
-	routers = startRouters("-f", "../../examples/wamp.yaml")
+	routers = startRouters()
 	three.prints("three is active")
 	caller.prints("Hello world, from three")
 	subscriber.prints("three greets world")
 
 	routers.stop()
 	three.prints("three is standby")
-	startRouters("-f", "../../examples/wamp.yaml")
+	startRouters()
 	three.prints("three is active")
 	four := start("service", "four", 0)
 	four.prints("four is standby")
@@ -192,7 +195,19 @@ func runExample(t *testing.T, commands map[string][]string) {
 	}
 	four.prints("four is active")
 	caller.prints("Hello world, from four")
-	for _, p := range []*exampleProcess{caller, subscriber, four} {
+
+	five := start("service", "five", 1)
+	five.prints("five is standby")
+	if err := four.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	five.prints("five is active")
+	answers("five")
+	if err := four.cmd.Process.Signal(syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	four.prints("four is standby")
+	for _, p := range []*exampleProcess{caller, subscriber, four, five} {
 		p.stop()
 	}
 }
@@ -208,7 +223,7 @@ func TestCalleeOfTheREADME(t *testing.T) {
 	if !strings.Contains(code, "ws://localhost:8080/ws") {
 		t.Fatalf("the README's callee does not connect to make dev:\n%s", code)
 	}
-	routers := startExampleProcess(t, []string{program, "dev", "--replicas", "1", "--listen", "127.0.0.1:0", "-f", "../../examples/wamp.yaml"})
+	routers := startExampleProcess(t, []string{program, "dev", "--listen", "127.0.0.1:0", "-f", "../../examples/wamp.yaml"})
 	routers.prints("ws://")
 	url := "ws://" + routers.prints(" ")
 	interpreter := exampleCommands(t, "python")["service"][0]

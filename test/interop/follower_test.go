@@ -63,3 +63,19 @@ func TestFollowerExamples(t *testing.T) {
 		}
 	}
 }
+
+// The followers need no manifest of their own.
+func TestFollowersWorkAsShipped(t *testing.T) {
+	t.Parallel()
+	interpreter, err := python()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, flags := range [][]string{nil, {"--replicas", "3", "-f", "../../examples/wamp.yaml"}} {
+		address := "WAMP_ADDRESS=ws://" + startDev(t, flags...) + "/ws"
+		startExample(t, []string{interpreter, "../../examples/python/service.py"}, address)
+		startExample(t, []string{interpreter, "../../examples/python/caller.py"}, address)
+		startExample(t, []string{interpreter, "../../examples/python/follower.py"}, address).prints("event world")
+		startExample(t, []string{"node", "../../examples/javascript/follower.js"}, address).prints("event world")
+	}
+}

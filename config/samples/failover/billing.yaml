@@ -32,16 +32,18 @@ spec:
       allow: [call]
 ---
 apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
+kind: WampService
 metadata:
-  name: charge
+  name: billing
 spec:
   clusterRef:
     name: demo
   realm: billing
-  uri: com.example.charge
   invoke: first
-  idempotent: true # the open calls of a silent callee go to the standby
+  procedures: # they have one active instance
+  - uri: com.example.charge
+    idempotent: true # the open calls of a silent callee go to the standby
+  - uri: com.example.refund
   failover:
     unresponsiveAfter: 2s # longer than any handler blocks its process
     maxAttempts: 2

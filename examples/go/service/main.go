@@ -27,28 +27,25 @@ func greeter(c *client.Client) client.Handler {
 	}
 }
 
+// backgroundJob runs in the active instance alone. Pass the term to your database as a fencing token.
+func backgroundJob(ctx context.Context, lease *client.Lease) {
+	fmt.Println(connection.Instance(), "is active in term", lease.Term)
+	for ctx.Err() == nil {
+		time.Sleep(100 * time.Millisecond) // one step of the work
+	}
+	fmt.Println(connection.Instance(), "is standby")
+}
+
 func run(ctx context.Context, c *client.Client) error {
 	registration, err := c.Register(ctx, "com.example.greet", greeter(c), client.Options{"invoke": "first"})
 	if err != nil {
 		return err
 	}
-	// Start and stop here whatever only the active instance does.
-	err = registration.OnActive(ctx, func(a client.Activation) {
-		if a.Active {
-			fmt.Println(connection.Instance(), "is active")
-		} else {
-			fmt.Println(connection.Instance(), "is standby")
-		}
-	})
-	if err != nil {
+	fmt.Println(connection.Instance(), "is standby")
+	if err := registration.WhileActive(ctx, backgroundJob); err != nil { // until SIGTERM
 		return err
 	}
 
-	select {
-	case <-registration.Done():
-		return registration.Err()
-	case <-ctx.Done():
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
 	defer cancel()
 	return c.Shutdown(ctx) // unregisters, and finishes the running calls

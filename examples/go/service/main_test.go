@@ -10,7 +10,7 @@ import (
 // connect returns a client of a router that runs in the test.
 func connect(t *testing.T) *client.Client {
 	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 1, Listen: "127.0.0.1:0", Documents: []string{"../../wamp.yaml"},
+		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{"../../wamp.yaml"},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package connection
 
 import (
 	"context"
+	"fmt"
 	"log"
 	"os"
 	"os/signal"
@@ -24,7 +25,7 @@ func Run(main func(context.Context, *client.Client) error) {
 	for ctx.Err() == nil {
 		c, err := client.Dial(ctx, cfg)
 		if err != nil {
-			cfg.OnError(err)
+			fmt.Println("not connected:", err)
 			time.Sleep(cfg.MaxBackoff)
 			continue
 		}

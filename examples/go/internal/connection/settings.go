@@ -27,7 +27,7 @@ func settings() (client.Config, error) {
 		Realm:      cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
 		Instance:   Instance(),
 		MaxBackoff: time.Second,
-		OnError:    func(err error) { fmt.Println("not connected:", err) },
+		OnError:    func(err error) { fmt.Println("retrying:", err) },
 	}
 	if file := os.Getenv("WAMP_TICKET_FILE"); file != "" {
 		cfg.Login = client.TicketFunc(os.Getenv("WAMP_AUTHID"), func() (string, error) {

@@ -1,0 +1,40 @@
+package docs
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The code of these pages is taken from programs that make interop, make test-ui and make guarantees run.
+func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
+	read := func(file string) string {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(content)
+	}
+	withoutIndentation := func(code string) string { return strings.Join(strings.Fields(code), " ") }
+	var sources strings.Builder
+	for _, pattern := range []string{"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go", "../test/chaos/ledger/*.py"} {
+		files, _ := filepath.Glob(pattern)
+		for _, file := range files {
+			sources.WriteString(withoutIndentation(read(file)))
+		}
+	}
+	block := regexp.MustCompile("(?s)```(?:python|js|go|sh)\n(.*?)```")
+	for _, page := range []string{"clients.md", "testing.md"} {
+		blocks := block.FindAllStringSubmatch(read(page), -1)
+		if len(blocks) == 0 {
+			t.Errorf("%s has no code", page)
+		}
+		for _, found := range blocks {
+			if !strings.Contains(sources.String(), withoutIndentation(found[1])) {
+				t.Errorf("%s has code that is in no example:\n%s", page, found[1])
+			}
+		}
+	}
+}

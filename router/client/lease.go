@@ -1,0 +1,188 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	takeLease    = "wamp.service.lease"
+	releaseLease = "wamp.service.release"
+	// leaseRetry is the pause after a request for a lease has failed.
+	leaseRetry = 200 * time.Millisecond
+	// releaseTimeout bounds the wait for a release. A lease that is not released expires.
+	releaseTimeout = 2 * time.Second
+)
+
+// Lease is the right of the active instance to do background work.
+type Lease struct {
+	// Term identifies the activation. With failover.exclusive it is a fencing token.
+	Term uint64
+
+	valid context.Context
+}
+
+// Context returns a context that ends only when the lease is lost. Use it for a step that should be
+// completed although the job has been asked to stop.
+func (l *Lease) Context() context.Context { return l.valid }
+
+// Term returns the term in which the router delivered the call, or 0 if the procedure has no failover.
+// With failover.exclusive it is a fencing token.
+func (i *Invocation) Term() uint64 {
+	term, _ := i.details.Uint("_term")
+	return term
+}
+
+// WhileActive runs job each time that this instance is the active one and holds the lease of its service.
+// The registration is any procedure of a WampService, or a WampProcedure with failover. Call WhileActive
+// once for a service, after all its procedures are registered.
+//
+// The job's context ends when the job has to return. For a planned change, and when ctx ends, the lease is
+// renewed until it has returned. When the lease is lost, [Lease.Context] ends too, and the job must return at once.
+// With failover.exclusive no other instance is active before then, unless this process is paused: so pass
+// [Lease.Term] to the database. A job that returns by itself is started again.
+//
+// WhileActive returns nil after ctx has ended and the lease is released; call [Client.Shutdown] afterwards.
+// If the registration ends first, it returns the registration's Err. It reports other errors to
+// Config.OnError, or else with log/slog, and goes on trying.
+func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Context, lease *Lease)) error {
+	reported := ""
+	for ctx.Err() == nil {
+		select {
+		case <-r.Done():
+			return r.Err()
+		default:
+		}
+		s, err := r.c.joined(ctx)
+		if errors.Is(err, ErrClosed) {
+			return err
+		}
+		if err == nil {
+			err = r.leaseOnce(ctx, s, job)
+		}
+		if err == nil {
+			reported = ""
+			continue
+		}
+		if refusal, ok := errors.AsType[*Error](err); ok && refusal.URI != wamp.ErrUnavailable && refusal.URI != reported {
+			reported = refusal.URI
+			r.reportLease(fmt.Errorf("no lease for %s: %w", r.uri, err))
+		}
+		pause(ctx, leaseRetry)
+	}
+	return nil
+}
+
+func (r *Registration) reportLease(err error) {
+	if r.c.cfg.OnError == nil {
+		slog.Warn("background job cannot run", "error", err)
+	}
+	r.c.report(err)
+}
+
+// grant is the result of wamp.service.lease.
+type grant struct {
+	Held, Release bool
+	Term          uint64
+	Duration      int64 // milliseconds
+
+	// until is when the job must stop: a tenth of the duration before the lease expires.
+	until time.Time
+}
+
+// leaseOnce asks for the lease, and if it is granted runs the job once and releases the lease.
+func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+	if err := r.ensure(s.ctx, s); err != nil { // not with ctx: a canceled REGISTER would be undone
+		return err
+	}
+	first, err := r.requestLease(ctx, s, true)
+	if first.Held && !first.Release && time.Now().Before(first.until) {
+		r.runJob(ctx, s, first, job)
+	}
+	if first.Held || ctx.Err() != nil { // a canceled request may have been granted
+		releasing, cancel := context.WithTimeout(s.ctx, releaseTimeout)
+		defer cancel()
+		_, _ = s.callMeta(releasing, releaseLease, r.uri, r.leaseArguments())
+	}
+	return err
+}
+
+// runJob renews the lease until the job has returned. No request is open afterwards, because one that is
+// answered after the release would take the lease again.
+func (r *Registration) runJob(ctx context.Context, s *session, first grant, job func(context.Context, *Lease)) {
+	valid, lose := context.WithCancel(context.WithoutCancel(ctx))
+	defer lose()
+	defer context.AfterFunc(s.ctx, lose)()
+	expiry := time.AfterFunc(time.Until(first.until), lose)
+	defer expiry.Stop()
+	wanted, stop := context.WithCancel(valid)
+	defer stop()
+	defer context.AfterFunc(ctx, stop)()
+
+	running, returned := context.WithCancel(context.Background())
+	go func() {
+		defer returned()
+		job(wanted, &Lease{Term: first.Term, valid: valid})
+	}()
+	for valid.Err() == nil {
+		next, err := r.requestLease(valid, s, wanted.Err() == nil)
+		refusal, refused := errors.AsType[*Error](err)
+		switch {
+		case refused && refusal.URI == wamp.ErrUnavailable: // the old deadline stays
+		case err != nil || !next.Held || next.Term != first.Term:
+			lose()
+		default:
+			expiry.Reset(time.Until(next.until))
+			if next.Release {
+				stop()
+			}
+		}
+		if err != nil || wanted.Err() != nil {
+			pause(running, leaseRetry)
+		}
+		if running.Err() != nil {
+			return
+		}
+	}
+	<-running.Done()
+}
+
+// requestLease takes or renews the lease. With wait, the router answers when something has changed, or after
+// a fifth of the lease's duration.
+func (r *Registration) requestLease(ctx context.Context, s *session, wait bool) (grant, error) {
+	arguments := r.leaseArguments()
+	arguments["wait"] = wait
+	sent := time.Now()
+	result, err := s.callMeta(ctx, takeLease, r.uri, arguments)
+	if err != nil {
+		return grant{}, err
+	}
+	var answer grant
+	if err := result.Decode(&answer); err != nil {
+		return grant{}, err
+	}
+	answer.until = sent.Add(time.Duration(answer.Duration) * time.Millisecond * 9 / 10)
+	return answer, nil
+}
+
+func (r *Registration) leaseArguments() Kwargs {
+	if match, ok := r.options["match"]; ok {
+		return Kwargs{"match": match}
+	}
+	return Kwargs{}
+}
+
+// callMeta calls a meta procedure about a registration, in this session alone.
+func (s *session) callMeta(ctx context.Context, procedure, uri string, kwargs Kwargs) (*Result, error) {
+	answer, err := s.ask(ctx, order{what: wamp.Call, uri: procedure}, &content{args: []any{uri}, kwargs: kwargs}, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.free()
+	return answer.result, nil
+}

@@ -1,0 +1,120 @@
+package client_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
+)
+
+const billingService = routertest.OpenRealm + `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {partitionPolicy: Majority}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  procedures: [{uri: com.billing., match: prefix}]
+`
+
+// jobEvent is the beginning or the end of a job.
+type jobEvent struct {
+	what string
+	term uint64
+}
+
+// startWorker runs a job that needs 7 s to finish, which is longer than one lease. The function that it
+// returns stops the worker.
+func startWorker(t *testing.T, c *routertest.Cluster, router int, name string, events chan<- jobEvent) func() {
+	cfg := virtual(c, router)
+	cfg.Instance = name
+	registration := register(t, dial(t, cfg), "com.billing.term", func(_ context.Context, call *client.Invocation) (any, error) {
+		return call.Term(), nil
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = registration.WhileActive(ctx, func(ctx context.Context, lease *client.Lease) {
+			events <- jobEvent{name + " begins", lease.Term}
+			<-ctx.Done()
+			select {
+			case <-time.After(7 * time.Second):
+				events <- jobEvent{name + " finishes", lease.Term}
+			case <-lease.Context().Done():
+				events <- jobEvent{name + " loses the lease", lease.Term}
+			}
+		})
+	}()
+	stop := func() {
+		cancel()
+		<-ended
+	}
+	t.Cleanup(stop)
+	return stop
+}
+
+func TestWhileActive(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan jobEvent, 16)
+		expect := func(what string) uint64 {
+			t.Helper()
+			event := receive(t, events)
+			if event.what != what {
+				t.Fatalf("%s, want: %s", event.what, what)
+			}
+			return event.term
+		}
+		stopOne := startWorker(t, c, 0, "one", events)
+		first := expect("one begins")
+		startWorker(t, c, 1, "two", events)
+		time.Sleep(30 * time.Second)
+
+		admin := dial(t, virtual(c, 2))
+		if _, err := admin.Call(t.Context(), "wamp.registration.switchover", "com.billing.term"); err != nil {
+			t.Fatal(err)
+		}
+		expect("one finishes")
+		second := expect("two begins")
+		result, err := admin.Call(t.Context(), "com.billing.term")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var delivered uint64
+		if err := result.Decode(&delivered); err != nil || delivered != second || second <= first {
+			t.Errorf("the terms are %d and %d, and that of a call is %d: %v", first, second, delivered, err)
+		}
+
+		c.PowerOff(1)
+		expect("two loses the lease")
+		expect("one begins")
+		stopOne()
+		expect("one finishes")
+	})
+}
+
+func TestWhileActiveReportsAMissingDeclaration(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		failures := make(chan error, 100)
+		cfg := virtual(c, 0)
+		cfg.OnError = func(err error) { failures <- err }
+		registration := register(t, dial(t, cfg), "com.example.echo", echo)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := registration.WhileActive(ctx, func(context.Context, *client.Lease) { t.Error("the job runs") }); err != nil {
+			t.Error(err)
+		}
+		if err := receive(t, failures); len(failures) > 0 || !strings.Contains(err.Error(), "no lease for com.example.echo") {
+			t.Errorf("%v, and %d more", err, len(failures))
+		}
+	})
+}

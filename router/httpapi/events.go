@@ -168,7 +168,6 @@ func (q *request) sendWaiting() bool {
 
 // write writes a part of a stream, without flushing it.
 func (q *request) write(text []byte) bool {
-	q.r.LimitAnswer(q.w)
 	return q.output.write(q.ctx, text)
 }
 

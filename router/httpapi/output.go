@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 const (
@@ -20,6 +22,7 @@ const (
 // output writes an answer. Other goroutines can watch and interrupt it.
 type output struct {
 	w http.ResponseWriter
+	r *transport.Request
 
 	mu    sync.Mutex
 	since time.Time // when the current write began; zero between writes
@@ -28,6 +31,7 @@ type output struct {
 // write writes text until ctx ends, and reports whether all was written.
 func (o *output) write(ctx context.Context, text []byte) bool {
 	for chunk := range slices.Chunk(text, writeChunk) {
+		o.r.ExtendAnswer(o.w, len(chunk))
 		if !o.watch(ctx, func() error { _, err := o.w.Write(chunk); return err }) {
 			return false
 		}

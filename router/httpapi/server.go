@@ -156,7 +156,7 @@ func (s *Server) Handler(path string) transport.RequestHandler {
 	verb, escaped, _ := strings.Cut(rest, "/")
 	uri, err := url.PathUnescape(escaped)
 	return func(w http.ResponseWriter, r *transport.Request) {
-		q := &request{server: s, realm: realm, w: w, r: r, uri: uri, operation: operations[verb], output: output{w: w}}
+		q := &request{server: s, realm: realm, w: w, r: r, uri: uri, operation: operations[verb], output: output{w: w, r: r}}
 		s.open.Add(1)
 		defer s.open.Add(-1)
 		if err != nil {

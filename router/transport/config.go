@@ -26,14 +26,15 @@ type Config struct {
 	// HandshakeTimeout is for TLS and the transport's handshake together, from the first
 	// byte to the last. Default 10 s.
 	HandshakeTimeout time.Duration
-	// WriteTimeout is how long a peer may read nothing (128 KiB, when that many bytes wait) before
-	// it is dropped. Default 10 s. It is checked at least once a second.
+	// WriteTimeout is how long a peer may read nothing before it is dropped. Its host or a proxy hides
+	// what it reads, so it also gets this time for each 80 KiB that these have accepted, up to 8 MiB.
+	// Default 10 s. It is checked at least once a second.
 	WriteTimeout time.Duration
 	// CloseTimeout is how long Close continues to write queued messages. Default 5 s.
 	CloseTimeout time.Duration
 	// KeepAlive is how long a peer may be silent before it is pinged, and the time between pings.
-	// After two pings without any byte in return it is dropped. Default 30 s; a negative value
-	// disables pings.
+	// After two pings without any byte in return it is dropped, unless they may still wait behind
+	// other output (see WriteTimeout). Default 30 s; a negative value disables pings.
 	KeepAlive time.Duration
 	// MaxConnections is how many connections a server accepts, including those in their handshake.
 	// A long-poll session counts as one, and so does each of its HTTP connections. Further

@@ -113,6 +113,8 @@ type conn struct {
 	via backlog.Via // of the goroutine that reads
 	out outbound
 
+	signs outputSigns // see progress.go
+
 	readLimit atomic.Pointer[sizeLimit] // of what is read; stored by the goroutine that reads
 	done      chan struct{}
 

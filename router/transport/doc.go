@@ -13,7 +13,7 @@
 // writer. The writer yields the processor once, and then writes all queued messages at once. Send never
 // blocks. Back-pressure is measured in bytes: above a soft limit [Conn.Full] is true, and the sender
 // stops reading its own source until [Conn.WaitRoom] returns. At a hard limit the connection is closed. A
-// peer that reads nothing for WriteTimeout is dropped.
+// peer that reads nothing for WriteTimeout is dropped; progress.go tells it from one that reads slowly.
 //
 // # Reading
 //

@@ -36,7 +36,7 @@ func (p *conn) writeSome(pieces []backlog.Piece) []backlog.Piece {
 	for i := range pieces {
 		b := pieces[i].Bytes()
 		n := p.sock.TryWrite(b)
-		p.stats.BytesOut.Add(uint64(n))
+		p.countWritten(n)
 		p.out.queued.Add(int64(-n))
 		if n < len(b) {
 			pieces[i].Written(n)

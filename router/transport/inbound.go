@@ -162,6 +162,7 @@ func (p *conn) readMessage() ([]byte, error) {
 			p.awaitRate()
 		case framePong:
 			p.heartbeat.noteControl(framePong, in.w > in.r)
+			p.notePong(payload)
 			p.awaitRate()
 		case frameClose:
 			return nil, parseClose(payload)

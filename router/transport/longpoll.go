@@ -219,7 +219,7 @@ func (s *Server) pollReceive(w http.ResponseWriter, r *http.Request, p *poll) {
 	_ = control.SetReadDeadline(time.Time{})
 	if err == nil {
 		err = p.receive(r.Context(), s.cfg.LongPoll.PollTimeout, func(b []byte) error {
-			_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout))
+			_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout + time.Duration(s.cfg.timeToRead(int64(len(b))))))
 			w.Header().Set("Content-Type", mimeTypes[p.conn.format])
 			w.Header().Set("Content-Length", strconv.Itoa(len(b)))
 			_, err := w.Write(b)

@@ -20,6 +20,9 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 	if foreign {
 		return p.sendForeign(via, m)
 	}
+	if m.Type == wamp.Invocation && !p.signs.invoked.Load() {
+		p.signs.invoked.Store(true)
+	}
 	if p.packing != nil {
 		return p.sendPacked(via, m, nil)
 	}

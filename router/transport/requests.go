@@ -21,6 +21,7 @@ type Request struct {
 	*http.Request
 	server *Server
 	from   *pendingConn
+	readBy int64 // see ExtendAnswer
 }
 
 func (s *Server) serveRequest(w http.ResponseWriter, r *http.Request, handle RequestHandler) {
@@ -72,6 +73,14 @@ func (r *Request) ReadBody(w http.ResponseWriter) (body []byte, release func(), 
 // LimitAnswer sets the time within which the client must read what is written next.
 func (r *Request) LimitAnswer(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(r.server.cfg.WriteTimeout))
+}
+
+// ExtendAnswer is LimitAnswer before a write of n bytes. It adds the time that a slow client needs for those and
+// for the earlier ones, which may still be in the buffers of the network.
+func (r *Request) ExtendAnswer(w http.ResponseWriter, n int) {
+	now := monotonic()
+	r.readBy = r.server.cfg.readDeadline(r.readBy, now, int64(n))
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Duration(r.readBy-now) + r.server.cfg.WriteTimeout))
 }
 
 // handshakeCheck is how often AwaitHandshakes looks.

@@ -107,7 +107,8 @@ func (w *watcher) each(f func(*conn)) {
 
 // check performs the periodic checks of one connection. It reports whether a ping is due.
 func (p *conn) check(now int64) bool {
-	if since := p.takeSince.Load(); since != 0 && now-since > int64(p.cfg.WriteTimeout) && p.failure.Load() == nil {
+	p.trackProgress(now)
+	if p.stalled(now) && p.failure.Load() == nil {
 		p.stats.Stalls.Add(1)
 		p.fail(ErrStalled)
 		return false
@@ -121,6 +122,9 @@ func (p *conn) check(now int64) bool {
 		return false
 	}
 	p.stopIdleWriter()
+	if p.markedPingDue(now) {
+		go p.sendMarkedPing() // the watcher must not wait for the connection's lock
+	}
 	// The silence of the peer only counts while this side reads: a reader that is blocked by
 	// back-pressure has not checked for data.
 	since := p.readSince.Load()
@@ -136,6 +140,8 @@ func (p *conn) check(now int64) bool {
 		if p.pinged.Add(1) > 2 {
 			p.checkHost()
 		}
+	case pings >= 2 && p.pingsMayBeUnread(now):
+		p.checkHost()
 	case pings >= 2:
 		p.stats.Silences.Add(1)
 		p.fail(ErrSilent)

@@ -125,7 +125,7 @@ func (p *conn) writeAll(b []byte) error {
 		p.takeSince.Store(p.watcher.now())
 		n, err := p.sock.Write(chunk)
 		p.takeSince.Store(0)
-		p.stats.BytesOut.Add(uint64(n))
+		p.countWritten(n)
 		queued := p.out.queued.Add(int64(-len(chunk)))
 		if err != nil {
 			return err

@@ -12,6 +12,8 @@ type TCPState struct {
 	Segments, Received uint32
 	// Progress changes when the peer acknowledges data, in order or selectively.
 	Progress uint32
+	// Acked counts the bytes that the peer has acknowledged in order.
+	Acked uint64
 	// Sent counts the segments with data that were sent, Retransmitted those that were sent again.
 	Sent, Retransmitted uint32
 	// Timeouts is the number of retransmission timeouts in a row.
@@ -20,12 +22,16 @@ type TCPState struct {
 	Probes uint8
 	// InFlight and Unsent report that data is not acknowledged, and not sent yet.
 	InFlight, Unsent bool
+	// UnsentBytes is how much data is not sent yet.
+	UnsentBytes uint32
 	// WindowOpen reports that the peer has room for data. It is always false before Linux 5.4.
 	WindowOpen bool
 	// RTO is the retransmission timeout without backoff: the round trip and at least 200 ms.
 	RTO time.Duration
 	// SinceAck is the age of the last acknowledgement.
 	SinceAck time.Duration
+	// SinceData is the time since data arrived, whether or not it has been read.
+	SinceData time.Duration
 }
 
 // control calls f with the descriptor of conn, if it has one and is open.

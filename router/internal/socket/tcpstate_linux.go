@@ -20,6 +20,7 @@ func tcpState(fd int) (TCPState, bool) {
 		Sent: i.Data_segs_out, Retransmitted: i.Total_retrans, Timeouts: i.Retransmits, Probes: i.Probes,
 		InFlight: i.Unacked > 0, Unsent: i.Notsent_bytes > 0, WindowOpen: i.Snd_wnd > 0,
 		RTO: rto, SinceAck: time.Duration(min(i.Last_ack_recv, i.Last_data_recv)) * time.Millisecond,
+		Acked: i.Bytes_acked, UnsentBytes: i.Notsent_bytes, SinceData: time.Duration(i.Last_data_recv) * time.Millisecond,
 	}, true
 }
 

@@ -200,7 +200,8 @@ func parseClose(b []byte) error {
 		return protocolError(CloseProtocolError, "a WebSocket close frame has the code %d", code)
 	}
 	if !utf8.Valid(b[2:]) {
-		return protocolError(CloseInvalidData, "the reason in a WebSocket close frame is not UTF-8")
+		// It is no ProtocolError, which the session would answer with ABORT although the peer has closed.
+		return &CloseError{Code: CloseInvalidData, Reason: "the reason in the close frame is not UTF-8"}
 	}
 	return &CloseError{Code: code, Reason: string(b[2:])}
 }

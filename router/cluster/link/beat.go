@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 )
 
 // kindBeat is the first byte of a heartbeat. Heartbeats are sent between the control messages.
@@ -13,6 +13,13 @@ const kindBeat byte = 0
 
 // beatSize is the size of the kind and two times.
 const beatSize = 1 + 8 + 8
+
+// A heartbeat of a replica that is short of CPU has one more byte, beatSlow. protocolSlowBeats is the first
+// version of the protocol that knows it.
+const (
+	beatSlow          byte = 1
+	protocolSlowBeats      = 6
+)
 
 var errBeat = errors.New("heartbeat has a wrong length or a time in the future")
 
@@ -24,21 +31,28 @@ type beat struct {
 	// echo is the value of sent in the latest heartbeat from the other side, or 0 if none has
 	// arrived.
 	echo uint64
+	// slow announces that the next heartbeats may be late, because the sender is short of CPU.
+	slow bool
 }
 
 // appendBeat encodes a heartbeat.
 func appendBeat(dst []byte, b beat) []byte {
 	dst = append(dst, kindBeat)
 	dst = binary.BigEndian.AppendUint64(dst, b.sent)
-	return binary.BigEndian.AppendUint64(dst, b.echo)
+	dst = binary.BigEndian.AppendUint64(dst, b.echo)
+	if b.slow {
+		dst = append(dst, beatSlow)
+	}
+	return dst
 }
 
 // parseBeat decodes what appendBeat has encoded.
 func parseBeat(b []byte) (beat, error) {
-	if len(b) != beatSize || b[0] != kindBeat {
+	slow := len(b) == beatSize+1 && b[beatSize] == beatSlow
+	if len(b) != beatSize && !slow || b[0] != kindBeat {
 		return beat{}, errBeat
 	}
-	return beat{binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:])}, nil
+	return beat{sent: binary.BigEndian.Uint64(b[1:]), echo: binary.BigEndian.Uint64(b[9:]), slow: slow}, nil
 }
 
 func isBeat(b []byte) bool { return len(b) > 0 && b[0] == kindBeat }
@@ -47,9 +61,12 @@ func isBeat(b []byte) bool { return len(b) > 0 && b[0] == kindBeat }
 func (l *Link) clock() uint64 { return uint64(max(1, time.Since(l.UpSince))) }
 
 // sendBeat sends a heartbeat, which confirms what has arrived from the other side.
-func (l *Link) sendBeat() error {
-	return l.control.append(nil, beatSize, func(dst []byte) ([]byte, error) {
-		return appendBeat(dst, beat{sent: l.clock(), echo: l.peerSent.Load()}), nil
+// It is written by this goroutine if possible, since another one may have to wait for a processor.
+func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
+	defer via.Flush()
+	l.control.urgent.Store(true)
+	return l.control.append(via, beatSize+1, func(dst []byte) ([]byte, error) {
+		return appendBeat(dst, beat{sent: l.clock(), echo: l.peerSent.Load(), slow: slow}), nil
 	})
 }
 
@@ -60,6 +77,7 @@ func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
 	if err != nil {
 		return err
 	}
+	l.peerSlow.Store(x.slow)
 	l.peerSent.Store(max(l.peerSent.Load(), x.sent))
 	switch {
 	case x.echo > l.clock():
@@ -69,44 +87,4 @@ func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
 		heardUp(l.UpSince.Add(time.Duration(x.echo)))
 	}
 	return nil
-}
-
-// monitor sends heartbeats. It closes the link if the other side is silent for too long, or if a
-// write does not end. If this replica itself was paused, starved of CPU or busy, it must not
-// mistake that for silence of the other side.
-func (l *Link) monitor(onSilence func(bool)) {
-	ticker := time.NewTicker(CheckInterval)
-	defer ticker.Stop()
-	silent, last := false, time.Now()
-	var control, calls stall
-	for i := 0; ; i++ {
-		select {
-		case <-l.Done:
-			return
-		case <-ticker.C:
-		}
-		now := time.Now()
-		if now.Sub(last) > 4*CheckInterval || l.handling.Load() {
-			l.noteReceived()
-		}
-		last = now
-		if i%int(HeartbeatInterval/CheckInterval) == 0 {
-			if err := l.sendBeat(); err != nil {
-				l.Close(err)
-				return
-			}
-		}
-		quiet := now.Sub(l.UpSince) - time.Duration(l.lastReceived.Load())
-		switch {
-		case control.exceeded(l.control, now), calls.exceeded(l.calls, now):
-			l.Close(errStreamStalled)
-			return
-		case quiet > member.BreakAfter:
-			l.Close(errSilence)
-			return
-		case (quiet > SilentAfter) != silent:
-			silent = !silent
-			onSilence(silent)
-		}
-	}
 }

@@ -38,6 +38,7 @@ type Link struct {
 	UpSince      time.Time
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
 	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
+	peerSlow     atomic.Bool   // beat.slow of that heartbeat
 	confirmed    uint64        // the latest heartbeat that the other side has confirmed
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
@@ -92,6 +93,8 @@ type Handler struct {
 	Silent func(bool)
 	// Confirmed is called when the other side has confirmed everything that was sent until this time.
 	Confirmed func(sent time.Time)
+	// Throttled reports whether a CPU limit holds this replica back. It may be nil, and must not block.
+	Throttled func() bool
 }
 
 // Close closes the link. Run returns the reason that is given first.
@@ -190,7 +193,17 @@ func (l *Link) Run(user Handler) error {
 			}
 		}
 	})
-	wg.Go(func() { l.monitor(user.Silent) })
+	// Silent may wait for a lock, and heartbeats must not.
+	silences := make(chan bool, 1)
+	wg.Go(func() {
+		for silent := range silences {
+			user.Silent(silent)
+		}
+	})
+	wg.Go(func() {
+		defer close(silences)
+		l.Close(l.monitor(user.Throttled, silences))
+	})
 	wg.Wait()
 	return l.reason
 }

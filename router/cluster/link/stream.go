@@ -45,6 +45,8 @@ type stream struct {
 	in   frameReader
 	// writes is incremented when a write begins and when it ends, so it is odd during a write.
 	writes atomic.Uint64
+	// urgent makes the writer begin without yielding the processor first.
+	urgent atomic.Bool
 
 	mu            sync.Mutex
 	buf           backlog.Buffer
@@ -148,7 +150,9 @@ func (s *stream) write() error {
 			s.writerIdle = true
 			s.mu.Unlock()
 			<-s.wake
-			runtime.Gosched() // other senders that are about to run can append first
+			if !s.urgent.Swap(false) {
+				runtime.Gosched() // other senders that are about to run can append first
+			}
 			s.mu.Lock()
 		}
 		if s.closed {
@@ -190,6 +194,23 @@ func (s *stream) flush(out []byte) error {
 		out = out[n:]
 	}
 	return nil
+}
+
+// tcpState returns the kernel's state of the connection. It reports false if there is none.
+func (s *stream) tcpState() (socket.TCPState, bool) {
+	s.mu.Lock()
+	conn := s.conn
+	s.mu.Unlock()
+	for {
+		switch c := conn.(type) {
+		case interface{ NetConn() net.Conn }: // TLS, twice on a relayed link
+			conn = c.NetConn()
+		case interface{ TCPState() socket.TCPState }: // a network in memory
+			return c.TCPState(), true
+		default:
+			return socket.ReadTCPState(conn)
+		}
+	}
 }
 
 func (s *stream) full() bool {

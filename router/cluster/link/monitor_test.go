@@ -1,0 +1,139 @@
+package link
+
+import (
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+)
+
+// kernelConn is a connection with a TCP state, on which nothing arrives any more after stop.
+type kernelConn struct {
+	deafConn
+	stopped time.Time
+	// acknowledges and receives are whether the other host still answers, and its data still reaches this one.
+	acknowledges, receives bool
+}
+
+func (c *kernelConn) TCPState() (state socket.TCPState) {
+	if !c.deaf.Load() {
+		return state
+	}
+	if !c.acknowledges {
+		state.SinceAck = time.Since(c.stopped)
+	}
+	if !c.receives {
+		state.SinceData = time.Since(c.stopped)
+	}
+	return state
+}
+
+// A replica that has announced a lack of CPU gets more time, but only while its host answers.
+func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
+	const never = time.Minute
+	for name, test := range map[string]struct {
+		protocol               int
+		throttled, relayed     bool
+		acknowledges, receives bool
+		patience               time.Duration
+	}{
+		"paused":                     {protocol: 6, acknowledges: true},
+		"throttled":                  {protocol: 6, throttled: true, acknowledges: true, patience: slowPatience},
+		"throttled, and host lost":   {protocol: 6, throttled: true},
+		"throttled, behind a relay":  {protocol: 6, throttled: true, acknowledges: true, relayed: true},
+		"throttled, older protocol":  {protocol: 5, throttled: true, acknowledges: true},
+		"this side's reader is late": {protocol: 5, acknowledges: true, receives: true, patience: never},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var deaf atomic.Bool
+				stop := time.Now().Add(time.Second + CheckInterval/2)
+				sender, observer := linkPair(func(c net.Conn) net.Conn {
+					return &kernelConn{deafConn{Conn: c, deaf: &deaf}, stop, test.acknowledges, test.receives}
+				})
+				sender.control.protocol = test.protocol
+				if test.relayed {
+					observer.RelayedBy = "c"
+				}
+				var silent atomic.Bool
+				sending := quiet(func(time.Time) {})
+				sending.Throttled = func() bool { return test.throttled }
+				observing := quiet(func(time.Time) {})
+				observing.Silent = silent.Store
+				var wg sync.WaitGroup
+				wg.Go(func() { _ = sender.Run(sending) })
+				wg.Go(func() { _ = observer.Run(observing) })
+				defer wg.Wait()
+				defer observer.Close(ErrClosed)
+
+				time.Sleep(time.Until(stop))
+				deaf.Store(true)
+				time.Sleep(test.patience + SilentAfter - HeartbeatInterval)
+				if silent.Load() || observer.isClosed() {
+					t.Fatal("the replica was given up early")
+				}
+				if test.patience == never {
+					return
+				}
+				time.Sleep(HeartbeatInterval + CheckInterval)
+				if !silent.Load() {
+					t.Error("the replica does not count as silent")
+				}
+				time.Sleep(member.BreakAfter - SilentAfter)
+				if !observer.isClosed() {
+					t.Error("the link is still open")
+				}
+			})
+		})
+	}
+}
+
+// Heartbeats continue while the report of a silence waits, as it does for the lock of a long control step.
+func TestHeartbeatsDoNotWaitForTheHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var deaf atomic.Bool
+		observer, blocked := linkPair(func(c net.Conn) net.Conn { return &deafConn{Conn: c, deaf: &deaf} })
+		var reported atomic.Bool
+		handler := quiet(func(time.Time) {})
+		handler.Silent = func(bool) {
+			reported.Store(true)
+			<-blocked.Done
+		}
+		var wg sync.WaitGroup
+		wg.Go(func() { _ = observer.Run(quiet(func(time.Time) {})) })
+		wg.Go(func() { _ = blocked.Run(handler) })
+		deaf.Store(true)
+		time.Sleep(SilentAfter + 2*CheckInterval)
+		deaf.Store(false)
+		time.Sleep(5 * time.Second)
+		if !reported.Load() || observer.isClosed() {
+			t.Errorf("silence reported: %v, link closed: %v", reported.Load(), observer.isClosed())
+		}
+		observer.Close(ErrClosed)
+		wg.Wait()
+	})
+}
+
+func TestOnePauseIsNoStarvation(t *testing.T) {
+	var s starvation
+	start := time.Now()
+	for _, step := range []struct {
+		at            time.Duration
+		late, starved bool
+	}{
+		{0, true, false},
+		{5 * time.Second, true, false},
+		{6 * time.Second, true, true},
+		{7 * time.Second, false, true},
+		{9 * time.Second, false, false},
+	} {
+		if got := s.observe(start.Add(step.at), step.late); got != step.starved {
+			t.Errorf("at %v: starved is %v", step.at, got)
+		}
+	}
+}

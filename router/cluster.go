@@ -3,18 +3,25 @@ package router
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/cpulimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 )
 
 // join starts the replica's part of the cluster.
 func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	c.AwaitDeclarations = true
+	if r.cfg.Fabric == (fabric.Sockets{}) { // tests in virtual time must not depend on the machine
+		r.cpu = cpulimit.NewMonitor(os.DirFS("/"))
+		c.Throttled = r.cpu.Throttled
+	}
 	if spec := r.cfg.Configuration.Cluster; spec != nil {
 		c.Cluster, c.Replica = spec.Name, spec.Replica
 		c.Network = &cluster.Network{Gossip: spec.Gossip, Links: spec.Links, Advertise: spec.Advertise, Join: spec.Join}

@@ -23,6 +23,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/cpulimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
@@ -87,6 +88,7 @@ type Router struct {
 	cfg     Config
 	log     *slog.Logger
 	node    *cluster.Node
+	cpu     *cpulimit.Monitor // nil in virtual time
 	clients transport.Server
 	http    *httpapi.Server
 	// certificate of the port for clients; nil without TLS.

@@ -34,6 +34,7 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 
 		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
 		Features:         []v1alpha1.RouterFeature{v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns},
+		CPUShortage:      r.cpu.Shortage(),
 	}
 }
 
@@ -121,7 +122,7 @@ func (r *Router) watchReadiness() {
 	look := time.NewTicker(readinessEvery)
 	defer look.Stop()
 	ready, minority := false, false
-	var waiting string
+	var waiting, shortage string
 	var lookup *v1alpha1.RouterLookupState
 	var told time.Time
 	var unknownKeys map[string]int64
@@ -141,6 +142,7 @@ func (r *Router) watchReadiness() {
 			r.log.Info("readiness changed", "ready", ready, "members", r.node.Members())
 			r.admin.Changed(admin.ProcedureKey{})
 		}
+		shortage = r.reportCPUShortage(shortage)
 		if now := r.node.Minority(); now != minority {
 			minority = now
 			r.admin.Changed(admin.ProcedureKey{})
@@ -151,6 +153,19 @@ func (r *Router) watchReadiness() {
 		case <-look.C:
 		}
 	}
+}
+
+// reportCPUShortage returns the current CPU shortage. If it differs from the one before, it is reported.
+func (r *Router) reportCPUShortage(before string) string {
+	shortage := r.cpu.Shortage()
+	if shortage == before {
+		return shortage
+	}
+	if shortage != "" {
+		r.log.Warn("CPU limit is too low: raise or remove it", "detail", shortage)
+	}
+	r.admin.Changed(admin.ProcedureKey{})
+	return shortage
 }
 
 const readinessEvery = 100 * time.Millisecond

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"context"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -110,6 +110,8 @@ type Client struct {
 	event   cluster.Event
 	details []byte
 	options []byte
+	// publisher is nil before the first publication.
+	publisher *fanout.Publisher
 
 	testaments    testaments
 	hasTestaments atomic.Bool // for other goroutines
@@ -167,17 +169,9 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	if err != nil {
 		return nil // other replicas only forward valid options
 	}
-	if slow := b.storeAndDeliver(e, &o, nil); slow != nil && !slow.throttle.Exhausted() {
-		return slow
+	if readers := b.storeAndDeliver(e, &o, nil); readers.slow != nil && !readers.slow.throttle.Exhausted() {
+		return readers
 	}
-	return nil
-}
-
-// WaitRoom implements cluster.Waiter for publishers on other replicas. Events that they have sent
-// in the meantime must be accepted too, so the wait may be longer than for publishers on this
-// replica.
-func (s *subscription) WaitRoom(ctx context.Context) error {
-	s.throttle.Wait(ctx, nil, s.client.session, remotePublisherWait)
 	return nil
 }
 

@@ -32,7 +32,8 @@ type delivery struct {
 	decision access.Decision
 
 	delivered uint64
-	slow      *subscription  // a subscriber that is slow to read the event, if any
+	work      int // deliveries to the topics so far, see manySubscribers
+	pace      pace
 	own       *cluster.Event // a copy, for subscriptions without SUBSCRIBED
 }
 
@@ -57,14 +58,14 @@ var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 // event.
 var largeDeliveries turns.Turns
 
-// deliver sends an event to every subscriber on this replica that may receive it, and returns one
-// that is slow to read it, if any. A subscriber does not get an event that its serialization cannot
+// deliver sends an event to every subscriber on this replica that may receive it, and returns how
+// they keep up. A subscriber does not get an event that its serialization cannot
 // encode or that exceeds its maximum message size.
-func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) (slow *subscription) {
+func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) pace {
 	var buf [8]*topic
 	topics := b.find(e.Topic, buf[:0])
 	if len(topics) == 0 {
-		return nil
+		return pace{}
 	}
 	defer largeDeliveries.Take(e.Payload.Size())()
 	d := deliveries.Get().(*delivery)
@@ -77,15 +78,17 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) (slow *su
 	if d.delivered > 0 {
 		b.counts.delivered.Add(d.delivered)
 	}
-	slow = d.slow
+	readers := d.pace
 	d.release()
-	return slow
+	return readers
 }
 
 // release returns the delivery to the pool, with its buffers only.
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
-	d.m, d.rules, d.delivered, d.slow, d.own = wamp.Message{}, nil, 0, nil, nil
+	d.m, d.rules, d.delivered, d.own = wamp.Message{}, nil, 0, nil
+	d.work = 0
+	d.pace = pace{}
 	for f := range d.encoded {
 		if s := &d.encoded[f]; s.tried {
 			*s = encodedEvent{frame: reuse(s.frame), buffer: reuse(s.buffer)}
@@ -111,7 +114,8 @@ func (d *delivery) to(t *topic) {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
 	}
 	subscribers := t.list()
-	if len(subscribers)*(1+d.event.Payload.Size()>>10) > manySubscribers {
+	d.work += len(subscribers) * (1 + d.event.Payload.Size()>>10)
+	if d.work > manySubscribers {
 		d.event.Via.BeforeLongWork()
 	}
 	for _, s := range subscribers {
@@ -168,8 +172,9 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 // checkRoom records whether the publisher has to wait for a subscriber.
 func (d *delivery) checkRoom(s *subscription) {
 	if s.client.session.Full() {
-		d.slow = s
+		d.pace.slow = s
 	} else {
+		d.pace.keptUp = true
 		s.throttle.Reset()
 	}
 }

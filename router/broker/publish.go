@@ -3,22 +3,13 @@ package broker
 import (
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
-)
-
-// subscriberWait is how long a publisher waits, once, for a subscriber that is slow to take its
-// events. One that stays slow is dropped by the limits of its connection.
-const (
-	// subscriberWait is how long a publisher waits, once, for a subscriber that is slow to read its
-	// events. One that stays slow is dropped by the limits of its connection.
-	subscriberWait      = 250 * time.Millisecond
-	remotePublisherWait = 3 * time.Second // for a publisher on another replica
 )
 
 // Publish handles PUBLISH.
@@ -39,7 +30,10 @@ func (c *Client) Publish(m *wamp.Message) {
 		}
 		return
 	}
-	c.event = cluster.Event{Via: s.Via(), Topic: m.URI, Publication: wamp.RandomID(), Payload: m.Payload}
+	if c.publisher == nil {
+		c.publisher = new(fanout.Publisher)
+	}
+	c.event = cluster.Event{Via: s.Via(), Publisher: c.publisher, Topic: m.URI, Publication: wamp.RandomID(), Payload: m.Payload}
 	c.describe(&c.event, &o, m.Dict)
 	o.from = c
 	except := c
@@ -50,8 +44,15 @@ func (c *Client) Publish(m *wamp.Message) {
 	if o.acknowledge {
 		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
-	if slow != nil {
-		slow.throttle.Wait(s.Context(), s.Via(), slow.client.session, subscriberWait)
+	if slow != nil && !slow.throttle.Exhausted() {
+		c.publisher.WaitForSlow(func() { slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait) })
+	}
+}
+
+// AwaitEvents waits until the next message of the session cannot overtake its events at another replica.
+func (c *Client) AwaitEvents() {
+	if c.publisher.HasQueued() {
+		c.publisher.AwaitDelivery(c.session.Via())
 	}
 }
 
@@ -142,18 +143,22 @@ func copyOptions(w *wamp.DictWriter, from wamp.Dict, prefixes ...string) {
 	}
 }
 
-// publish delivers an event on this replica and passes it to the cluster.
-func (b *Broker) publish(e *cluster.Event, o *options, except *Client) (slow *subscription) {
-	slow = b.storeAndDeliver(e, o, except)
+// publish delivers an event on this replica and passes it to the cluster. It returns a subscriber here that
+// is slow, if any.
+func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscription {
+	readers := b.storeAndDeliver(e, o, except)
+	if e.Publisher != nil {
+		e.Publisher.KeptUp = readers.keptUp
+	}
 	b.realm.Publish(e)
 	b.export(e, o.audience)
-	return slow
+	return readers.slow
 }
 
 // storeAndDeliver stores an event that is retained or part of a history, and then delivers it on
 // this replica. So a subscriber that has received an event finds it in the history. An event from
 // this replica has no Stamp yet.
-func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) (slow *subscription) {
+func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) pace {
 	if w := b.watched.Load(); w != nil && w.topics[e.Topic] {
 		e.Everywhere = true
 		w.call()

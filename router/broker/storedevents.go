@@ -15,6 +15,7 @@ const eventOverhead = 400
 func cloneEvent(e *cluster.Event) *cluster.Event {
 	own := *e
 	own.Via = nil
+	own.Publisher = nil
 	own.Topic = strings.Clone(e.Topic)
 	own.Details, own.Options, own.Payload = e.Details.Clone(), e.Options.Clone(), e.Payload.Clone()
 	own.Everywhere = true

@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -254,7 +255,10 @@ type Answer struct {
 // Event is a publication on its way to the subscribers of a topic.
 type Event struct {
 	// Via is where the PUBLISH arrived, or nil. It must not be kept with a copy of the event.
-	Via         *backlog.Via
+	Via *backlog.Via
+	// Publisher is the source of an event that is published here, or nil if that cannot be slowed down. It must
+	// not be kept either.
+	Publisher   *fanout.Publisher
 	Topic       string
 	Publication wamp.ID
 	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's

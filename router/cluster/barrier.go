@@ -65,11 +65,12 @@ func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	if calls {
 		to, flags = n.table.AllMembers(), subscribedFlag|relayFlag
 	}
+	ctx, cancel := context.WithTimeout(n.ctx, barrierWait)
+	defer cancel()
+	r.awaitQueuedEvents(ctx, to)
 	there, here := make(chan struct{}), make(chan struct{})
 	n.barrier(to, flags, func() { close(there) })
 	n.afterSubscribed(func() { close(here) })
-	ctx, cancel := context.WithTimeout(n.ctx, barrierWait)
-	defer cancel()
 	for _, done := range []chan struct{}{there, here} {
 		select {
 		case <-done:

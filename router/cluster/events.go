@@ -1,8 +1,11 @@
 package cluster
 
 import (
+	"slices"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -36,27 +39,37 @@ func (r *Realm) subscriptionKey(s Subscription) registry.RecordKey {
 }
 
 // Publish sends an event to the other replicas that have subscribers of its topic, or to all of
-// them, in the order of the calls. If a link is full, it blocks until there is room, but no longer
-// than 10 s. Then it blocks while a subscriber on another replica is slow, but no longer than a
-// second.
+// them, in the order of the calls. It blocks while the realm has too many events under way to one of them,
+// but no longer than 10 s. Then it waits briefly for slow subscribers on other replicas.
 func (r *Realm) Publish(e *Event) {
-	var to []*registry.Member
+	to := r.node.table.Topics.Audience(r.name, e.Topic)
 	if e.Everywhere {
-		to = r.node.table.AllMembers()
-	} else {
-		to = r.node.table.Topics.Receivers(r.name, e.Topic)
+		to = r.node.withAllMembers(to)
 	}
 	if len(to) == 0 {
 		return
 	}
-	f := e.frame(frameEvent, r.name)
-	for _, m := range to {
-		if m != r.node.self {
-			awaitRoom(e.Via, m)
-			sendTo(m, &f)
+	f := frames.Get().(*frame)
+	*f = e.frame(frameEvent, r.name)
+	for _, receiver := range to {
+		sendEvent(e.Publisher, receiver, f)
+	}
+	*f = frame{}
+	frames.Put(f)
+	if e.Publisher != nil {
+		r.node.slowTopics.wait(e, topicKey{r.name, e.Topic}, to)
+	}
+}
+
+// withAllMembers returns the receivers of an event, and the other replicas that have no subscriber.
+func (n *Node) withAllMembers(subscribed []registry.Receiver) []registry.Receiver {
+	to := slices.Clip(subscribed)
+	for _, m := range n.table.AllMembers() {
+		if m != n.self && !slices.ContainsFunc(subscribed, func(r registry.Receiver) bool { return r.Member == m }) {
+			to = append(to, registry.Receiver{Member: m})
 		}
 	}
-	r.node.slowTopics.wait(e.Via, topicKey{r.name, e.Topic})
+	return to
 }
 
 // RequestKeptEvents requests the events of the realm that the other replicas keep. They are passed to
@@ -70,10 +83,10 @@ func (r *Realm) RequestKeptEvents() {
 
 // sendKept sends the kept events of a realm to the replica that requested them.
 func (n *Node) sendKept(w control.KeptRequest) {
+	var from fanout.Publisher
 	n.host.Kept(w.Realm, func(e *Event) bool {
 		f := e.frame(frameKeep, w.Realm)
-		awaitRoom(nil, w.From)
-		return sendTo(w.From, &f)
+		return sendEvent(&from, registry.Receiver{Member: w.From}, &f)
 	})
 }
 

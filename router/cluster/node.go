@@ -21,6 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 )
 
 // tickInterval is the interval between ticks of the machine.
@@ -43,6 +44,9 @@ type Config struct {
 	CallHeld func()
 	// AwaitDeclarations keeps the replica from joining the owners of procedures until SetDeclared is called.
 	AwaitDeclarations bool
+	// Throttled reports, if it is not nil, whether a CPU limit holds the process back. Other replicas then wait
+	// longer for its heartbeats. It is called often, and must not block.
+	Throttled func() bool
 	// Fabric replaces the sockets of the operating system in the tests of this module.
 	Fabric fabric.Network
 
@@ -69,14 +73,15 @@ type Network struct {
 
 // Node is one replica of the cluster.
 type Node struct {
-	host   Host
-	logger *slog.Logger
-	self   *registry.Member
-	table  *registry.Table
-	calls  *calls
-	links  *link.Mesh
-	gossip *membership.Gossip
-	keys   *link.Keyring // nil if gossip and links are not encrypted
+	host      Host
+	logger    *slog.Logger
+	self      *registry.Member
+	table     *registry.Table
+	calls     *calls
+	links     *link.Mesh
+	gossip    *membership.Gossip
+	keys      *link.Keyring // nil if gossip and links are not encrypted
+	throttled func() bool   // see Config
 	// address is where others link to this replica.
 	address string
 	ctx     context.Context
@@ -98,6 +103,7 @@ type Node struct {
 	// goroutine, so that links and the clock do not wait for the receivers.
 	metaEvents     queue[control.MetaEvent]
 	callbacks      queue[func()]
+	events         fanout.Inbox // from other replicas
 	slowTopics     slowTopics
 	reportedTopics reportedTopics
 	realms         sync.Map // by name: *Realm
@@ -126,6 +132,9 @@ func Start(c Config) (*Node, error) {
 	n.m.Now, n.calls.memory, n.calls.lines.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
 	n.starting.AwaitsDeclarations = c.AwaitDeclarations
 	n.m.Resume = n.step
+	n.events.Memory = c.Memory
+	n.events.Go = n.wg.Go
+	n.throttled = c.Throttled
 	if c.Network == nil {
 		n.calls.alone = true
 		n.step((*control.Machine).AllowReady)

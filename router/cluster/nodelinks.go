@@ -12,7 +12,8 @@ import (
 
 // serveLink uses a link until it breaks.
 func (n *Node) serveLink(l *link.Link) {
-	m := n.useLink(l)
+	events := &eventLink{link: l}
+	m := n.useLink(l, events)
 	n.logger.Info("linked to member", "member", l.To, "protocol", l.Version())
 	var f frame
 	err := l.Run(link.Handler{
@@ -22,12 +23,14 @@ func (n *Node) serveLink(l *link.Link) {
 				return err
 			}
 			f.via = via
-			n.onFrame(m, &f)
+			n.onFrame(m, events, &f)
 			return nil
 		},
 		Silent:    func(silent bool) { n.step(func(m *control.Machine) { m.SetLinkSilent(l.To, silent) }) },
 		Confirmed: func(sent time.Time) { m.LastConfirmed.Store(registry.MonotonicNanos(sent)) },
+		Throttled: n.throttled,
 	})
+	events.outbox.Close()
 	n.logger.Info("link to member broke", "member", l.To, "error", err)
 	n.unlink(l)
 }
@@ -54,7 +57,8 @@ func (n *Node) onMessages(from *registry.Member, received [][]byte) error {
 // frameLink sends frames on a link.
 type frameLink struct {
 	*link.Link
-	table *registry.Table
+	table  *registry.Table
+	events *eventLink
 }
 
 func (l frameLink) send(f *frame) bool {
@@ -63,7 +67,7 @@ func (l frameLink) send(f *frame) bool {
 }
 
 // useLink replaces the current link to a member.
-func (n *Node) useLink(l *link.Link) *registry.Member {
+func (n *Node) useLink(l *link.Link, events *eventLink) *registry.Member {
 	for {
 		var old *link.Link
 		var used *registry.Member
@@ -73,7 +77,7 @@ func (n *Node) useLink(l *link.Link) *registry.Member {
 			}
 			n.active[l.To] = l
 			used = m.AddPeer(l.To, l.Replica).Member
-			var calls registry.Link = frameLink{l, n.table}
+			var calls registry.Link = frameLink{l, n.table, events}
 			used.Link.Store(&calls)
 			used.SupportsTickets.Store(l.Version() >= protocolTickets)
 			used.LastConfirmed.Store(0)
@@ -116,7 +120,7 @@ func (n *Node) unlink(l *link.Link) {
 	}
 }
 
-func (n *Node) onFrame(from *registry.Member, f *frame) {
+func (n *Node) onFrame(from *registry.Member, events *eventLink, f *frame) {
 	if isBarrier(f) {
 		n.onBarrier(from, f)
 		return
@@ -130,14 +134,12 @@ func (n *Node) onFrame(from *registry.Member, f *frame) {
 				m.FenceDone(f.call)
 			}
 		})
-	case frameEvent:
-		if room := n.host.Event(f.realm, f.event()); room != nil {
-			n.reportSlow(from, topicKey{f.realm, f.text}, room)
-		}
+	case frameEvent, frameKeep:
+		n.onEvent(from, events, f)
+	case frameDelivered:
+		events.outbox.Confirm(f.realm, f.seq)
 	case frameSlow, frameSlowOver:
-		n.slowTopics.mark(topicKey{f.realm, f.text}, from, f.kind == frameSlow)
-	case frameKeep:
-		n.host.Keep(f.realm, f.event())
+		n.slowTopics.mark(topicKey{f.realm, f.text}, from, f.slowReport())
 	default:
 		n.calls.receive(from, f)
 	}

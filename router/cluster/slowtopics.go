@@ -2,16 +2,14 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 )
-
-// topicWait is how long a publisher waits, per event, for slow subscribers on other replicas.
-const topicWait = time.Second
 
 // maxSlowTime is how long a subscriber is reported as slow at most.
 const maxSlowTime = 5 * time.Second
@@ -27,24 +25,51 @@ type slowTopics struct {
 type topicKey struct{ realm, topic string }
 
 type slowTopic struct {
-	by   map[*registry.Member]bool
+	by   map[*registry.Member]slowReport
 	over chan struct{}
 }
 
+// slowReport is what a replica has reported about its subscribers of a topic.
+type slowReport uint8
+
+const (
+	noneSlow slowReport = iota
+	someSlow            // and others keep up
+	allSlow             // also what replicas of link protocol 5 and older report
+)
+
+// slowReport returns the content of a frameSlow or frameSlowOver.
+func (f *frame) slowReport() slowReport {
+	switch {
+	case f.kind == frameSlowOver:
+		return noneSlow
+	case f.progress:
+		return someSlow
+	}
+	return allSlow
+}
+
+func (r slowReport) frame(k topicKey) *frame {
+	if r == noneSlow {
+		return &frame{kind: frameSlowOver, realm: k.realm, text: k.topic}
+	}
+	return &frame{kind: frameSlow, realm: k.realm, text: k.topic, progress: r == someSlow}
+}
+
 // mark notes whether a replica has slow subscribers of a topic.
-func (c *slowTopics) mark(k topicKey, by *registry.Member, crowded bool) {
+func (c *slowTopics) mark(k topicKey, by *registry.Member, report slowReport) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.at[k]
 	switch {
-	case crowded && t == nil:
+	case report != noneSlow && t == nil:
 		if c.at == nil {
 			c.at = map[topicKey]*slowTopic{}
 		}
-		c.at[k] = &slowTopic{by: map[*registry.Member]bool{by: true}, over: make(chan struct{})}
+		c.at[k] = &slowTopic{by: map[*registry.Member]slowReport{by: report}, over: make(chan struct{})}
 		c.n.Add(1)
-	case crowded:
-		t.by[by] = true
+	case report != noneSlow:
+		t.by[by] = report
 	case t != nil:
 		if delete(t.by, by); len(t.by) == 0 {
 			close(t.over)
@@ -59,41 +84,53 @@ func (c *slowTopics) forget(by *registry.Member) {
 	c.mu.Lock()
 	var crowded []topicKey
 	for k, t := range c.at {
-		if t.by[by] {
+		if t.by[by] != noneSlow {
 			crowded = append(crowded, k)
 		}
 	}
 	c.mu.Unlock()
 	for _, k := range crowded {
-		c.mark(k, by, false)
+		c.mark(k, by, noneSlow)
 	}
 }
 
-// wait blocks while the topic has slow subscribers, but no longer than topicWait.
-func (c *slowTopics) wait(via *backlog.Via, k topicKey) {
-	if c.n.Load() == 0 {
-		return
+// wait waits for the slow subscribers of an event that was sent to these receivers.
+func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
+	t, keptUp := c.find(k, to)
+	if keptUp {
+		e.Publisher.KeptUp = true
 	}
-	c.mu.Lock()
-	t := c.at[k]
-	c.mu.Unlock()
 	if t == nil {
 		return
 	}
-	via.BeforeWait()
-	timer := time.NewTimer(topicWait)
-	defer timer.Stop()
-	select {
-	case <-t.over:
-	case <-timer.C:
+	e.Publisher.WaitForSlow(func() {
+		e.Via.BeforeWait()
+		timer := time.NewTimer(fanout.SubscriberWait)
+		defer timer.Stop()
+		select {
+		case <-t.over:
+		case <-timer.C:
+		}
+	})
+}
+
+// find returns a topic if it has a slow subscriber, and whether a receiver has a subscriber that is not slow.
+func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
+	if c.n.Load() > 0 {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		t = c.at[k]
 	}
+	return t, slices.ContainsFunc(to, func(r registry.Receiver) bool {
+		return r.Subscribers > 0 && (t == nil || t.by[r.Member] != allSlow)
+	})
 }
 
 // reportedTopics are the topics for which this replica has reported a slow subscriber to a
 // publisher's replica.
 type reportedTopics struct {
 	mu     sync.Mutex
-	topics map[reportedTopic]bool
+	topics map[reportedTopic]slowReport
 }
 
 type reportedTopic struct {
@@ -104,27 +141,36 @@ type reportedTopic struct {
 // reportSlow reports to the publisher's replica that a subscriber here is slow, and again when it
 // is not any more.
 func (n *Node) reportSlow(from *registry.Member, k topicKey, room Waiter) {
-	s := reportedTopic{k, from}
-	n.reportedTopics.mu.Lock()
-	known := n.reportedTopics.topics[s]
-	if !known {
-		if n.reportedTopics.topics == nil {
-			n.reportedTopics.topics = map[reportedTopic]bool{}
-		}
-		n.reportedTopics.topics[s] = true
+	report := allSlow
+	if others, ok := room.(interface{ OthersKeepUp() bool }); ok && others.OthersKeepUp() {
+		report = someSlow
 	}
-	n.reportedTopics.mu.Unlock()
-	if known {
+	if before := n.reportedTopics.report(reportedTopic{k, from}, report); before != noneSlow {
 		return
 	}
-	sendTo(from, &frame{kind: frameSlow, realm: k.realm, text: k.topic})
 	n.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(n.ctx, maxSlowTime)
 		defer cancel()
 		_ = room.WaitRoom(ctx)
-		n.reportedTopics.mu.Lock()
-		delete(n.reportedTopics.topics, s)
-		n.reportedTopics.mu.Unlock()
-		sendTo(from, &frame{kind: frameSlowOver, realm: k.realm, text: k.topic})
+		n.reportedTopics.report(reportedTopic{k, from}, noneSlow)
 	})
+}
+
+// report sends a report if it differs from the last one, which it returns.
+func (r *reportedTopics) report(t reportedTopic, report slowReport) (before slowReport) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before = r.topics[t]
+	if report == before {
+		return before
+	}
+	if r.topics == nil {
+		r.topics = map[reportedTopic]slowReport{}
+	}
+	r.topics[t] = report
+	if report == noneSlow {
+		delete(r.topics, t)
+	}
+	sendTo(t.publisher, report.frame(t.topicKey))
+	return before
 }

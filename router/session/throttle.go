@@ -40,3 +40,19 @@ func (p *Throttle) Wait(ctx context.Context, via *backlog.Via, receiver *Session
 		p.exhausted.Store(true)
 	}
 }
+
+// Pace is Wait for a receiver that may be far behind. Its timeout ends further waits only if the receiver has
+// also read little in that time.
+func (p *Throttle) Pace(ctx context.Context, via *backlog.Via, receiver *Session, limit time.Duration) {
+	conn, ok := receiver.conn.(interface {
+		Drains(ctx context.Context, within time.Duration) bool
+	})
+	if !ok || !receiver.Full() || p.exhausted.Load() {
+		p.Wait(ctx, via, receiver, limit)
+		return
+	}
+	via.BeforeWait()
+	if !conn.Drains(ctx, limit) {
+		p.exhausted.Store(true)
+	}
+}

@@ -200,13 +200,13 @@ func (p *conn) notePong(payload []byte) {
 }
 
 // Drains waits for room, at most for a time. It reports whether there is room, or the peer has taken as
-// many bytes meanwhile as make room in a queue that is just full. A connection that closes has room.
+// many bytes meanwhile as make room in a queue that is just full.
 func (p *conn) Drains(ctx context.Context, within time.Duration) bool {
 	before := p.signs.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err := p.WaitRoom(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		return true
+		return !errors.Is(err, ErrClosed)
 	}
 	return int(p.signs.written.Load()-before) >= p.cfg.SoftLimit/2
 }

@@ -30,7 +30,7 @@ type Topic struct {
 	otherIDs []wamp.ID
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
-	remote atomic.Pointer[[]*Member]
+	remote atomic.Pointer[[]Receiver]
 
 	mu          sync.Mutex
 	subscribers []Subscriber
@@ -41,6 +41,23 @@ type Subscriber struct {
 	Stamp   uint64
 	Session wamp.ID
 	Member  *Member
+}
+
+// Receiver is another replica that an event must reach.
+type Receiver struct {
+	Member *Member
+	// Subscribers is the number of its subscriptions that match.
+	Subscribers int
+}
+
+// addReceiver adds subscribers of a member to a list, which it modifies.
+func addReceiver(list []Receiver, r Receiver) []Receiver {
+	i := slices.IndexFunc(list, func(o Receiver) bool { return o.Member == r.Member })
+	if i < 0 {
+		return append(list, r)
+	}
+	list[i].Subscribers += r.Subscribers
+	return list
 }
 
 // Find returns the topic or pattern with a name.
@@ -112,9 +129,8 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 		return compareEntries(Entry{Stamp: a.Stamp, Session: a.Session}, Entry{Stamp: b.Stamp, Session: b.Session})
 	})
 	t.subscribers = slices.Insert(t.subscribers, at, s)
-	if now := t.remoteMembers(); remote && !slices.Contains(now, s.Member) {
-		now = append(slices.Clone(now), s.Member)
-		t.remote.Store(&now)
+	if remote {
+		t.countRemote(s.Member, 1)
 	}
 	return first
 }
@@ -123,10 +139,10 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 // its last subscriber.
 func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 	t.mu.Lock()
+	before := len(t.subscribers)
 	t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == who && o.Session == session })
-	if !slices.ContainsFunc(t.subscribers, func(o Subscriber) bool { return o.Member == who }) {
-		rest := slices.DeleteFunc(slices.Clone(t.remoteMembers()), func(m *Member) bool { return m == who })
-		t.remote.Store(&rest)
+	if slices.ContainsFunc(t.receivers(), func(r Receiver) bool { return r.Member == who }) {
+		t.countRemote(who, len(t.subscribers)-before)
 	}
 	last = len(t.subscribers) == 0
 	t.mu.Unlock()
@@ -143,32 +159,47 @@ func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 	return last
 }
 
-// remoteMembers returns the other replicas with subscribers.
-func (t *Topic) remoteMembers() []*Member {
-	if m := t.remote.Load(); m != nil {
-		return *m
+// countRemote changes the number of subscribers at another replica. Called with mu held.
+func (t *Topic) countRemote(m *Member, change int) {
+	list := addReceiver(slices.Clone(t.receivers()), Receiver{m, change})
+	list = slices.DeleteFunc(list, func(r Receiver) bool { return r.Subscribers == 0 })
+	t.remote.Store(&list)
+}
+
+// receivers returns the other replicas with subscribers.
+func (t *Topic) receivers() []Receiver {
+	if list := t.remote.Load(); list != nil {
+		return *list
 	}
 	return nil
 }
 
-// Receivers returns the other replicas with subscribers that an event on the topic must reach.
-func (s *topics) Receivers(realm, uri string) []*Member {
-	var to []*Member
+// Audience returns the other replicas with subscribers that an event on the topic must reach, with the
+// number of these. The result must not be modified.
+func (s *topics) Audience(realm, uri string) []Receiver {
+	var to []Receiver
 	if t, ok := s.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
-		to = t.remoteMembers()
+		to = t.receivers()
 	}
 	shared := true
 	s.EachPattern(realm, uri, func(t *Topic) {
-		for _, m := range t.remoteMembers() {
-			switch {
-			case slices.Contains(to, m):
-				continue
-			case shared:
-				to, shared = slices.Clone(to), false
+		for _, r := range t.receivers() {
+			if shared {
+				to = slices.Clone(to)
+				shared = false
 			}
-			to = append(to, m)
+			to = addReceiver(to, r)
 		}
 	})
+	return to
+}
+
+// Receivers returns the members of Audience.
+func (s *topics) Receivers(realm, uri string) []*Member {
+	var to []*Member
+	for _, r := range s.Audience(realm, uri) {
+		to = append(to, r.Member)
+	}
 	return to
 }
 

@@ -1,6 +1,7 @@
 package backlog
 
 import (
+	"runtime"
 	"sync/atomic"
 	"time"
 )
@@ -95,6 +96,23 @@ func (v *Via) Flush() {
 		f.Flush(now)
 	}
 	v.promised = v.promised[:0]
+}
+
+// writesAtOnce is how many connections WriteAll writes to before it yields the processor.
+const writesAtOnce = 64
+
+// WriteAll is Flush for a goroutine that has time: it writes to the connections itself, however many they are,
+// and lets other goroutines run in between.
+func (v *Via) WriteAll() {
+	for i, f := range v.promised {
+		f.Flush(true)
+		if i%writesAtOnce == writesAtOnce-1 {
+			runtime.Gosched()
+		}
+	}
+	clear(v.promised)
+	v.promised = v.promised[:0]
+	v.Flush()
 }
 
 // BeforeWait must be called before the goroutine waits, or begins long work. It flushes. A goroutine

@@ -32,6 +32,9 @@ var _ interface {
 
 // Handle implements session.Handler.
 func (h *handler) Handle(m *wamp.Message) {
+	if m.Type != wamp.Publish {
+		h.broker.AwaitEvents()
+	}
 	switch m.Type {
 	case wamp.Call:
 		if h.newCalls.Load() != callsDropped {
@@ -94,7 +97,10 @@ func (h *handler) Leave() {
 		h.expiry.Stop()
 	}
 	h.set.closing.Add(1)
-	h.unlist(h.dealer.Leave)
+	h.unlist(func() {
+		h.broker.AwaitEvents()
+		h.dealer.Leave()
+	})
 	h.broker.Leave()
 	h.set.leave(h)
 	h.set.Changed(admin.ProcedureKey{})

@@ -1,0 +1,201 @@
+package fanout
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+// windowWait is how long a publisher waits for room in a window. A router that delivers nothing for that long
+// has lost its link, or is about to.
+const windowWait = 10 * time.Second
+
+// Outbox has the windows of all realms on one link. The zero value is ready to use. It is safe for concurrent
+// use.
+type Outbox struct {
+	realms sync.Map // by name: *flow
+	closed atomic.Bool
+}
+
+// flow is the window of one realm on one link. Its numbers are values of Mark.Position.
+type flow struct {
+	outbox *Outbox
+
+	mu        sync.Mutex
+	sent      uint64
+	confirmed uint64 // at most sent
+	asked     uint64 // the last event that will be confirmed; less than a quarter of inlineWindow behind sent
+	// lastQueued is the last queued event. No event is sent inline while it is above confirmed.
+	lastQueued uint64
+	// lastHeavy is the last event that was queued for another reason than to stay behind an earlier one.
+	lastHeavy uint64
+
+	waiting  []*sender // in the order of their arrival
+	reserved uint64    // units of the senders that were admitted and have not sent yet
+	// advanced is closed when confirmed grows or the link closes. It is nil if nothing waits for that.
+	advanced chan struct{}
+}
+
+// sender is a publisher that waits for room.
+type sender struct {
+	cost     Cost
+	admitted chan struct{}
+}
+
+func (o *Outbox) flow(realm string) *flow {
+	found, ok := o.realms.Load(realm)
+	if !ok {
+		found, _ = o.realms.LoadOrStore(realm, &flow{outbox: o})
+	}
+	return found.(*flow)
+}
+
+// Send calls write with the mark of an event. write must append the frame to the link without blocking. Before
+// that, Send waits for room in the realm's window, unless from is nil: the router's own events are few, and
+// may come from a goroutine that must not wait. via belongs to the calling goroutine, and may be nil.
+func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost, write func(Mark)) {
+	f := o.flow(realm)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if from != nil && (len(f.waiting) > 0 || !f.admits(cost)) {
+		f.awaitAdmission(via, cost)
+	}
+	mark := f.place(cost)
+	if mark.Queued && from != nil {
+		from.noteQueued(f, mark.Position)
+	}
+	write(mark)
+}
+
+// admits reports whether an event may be sent now.
+func (f *flow) admits(cost Cost) bool {
+	if f.outbox.closed.Load() {
+		return true
+	}
+	if f.sent-f.confirmed+f.reserved >= window {
+		return false
+	}
+	// A steady stream of light events would keep itself queued for ever. So when only such events are left in
+	// the queue, the next one waits for them, and goes inline.
+	onlyLightOnes := f.confirmed >= f.lastHeavy && f.confirmed < f.lastQueued
+	return !onlyLightOnes || f.needsQueue(cost)
+}
+
+func (f *flow) needsQueue(cost Cost) bool {
+	return cost.heavy() || f.sent-f.confirmed >= inlineWindow
+}
+
+// place adds an event to the window and returns its mark.
+func (f *flow) place(cost Cost) Mark {
+	heavy := f.needsQueue(cost)
+	f.sent += cost.units()
+	mark := Mark{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
+	if heavy {
+		f.lastHeavy = f.sent
+	}
+	if mark.Queued {
+		f.lastQueued = f.sent
+	} else {
+		mark.Confirm = f.sent-f.asked >= inlineWindow/4
+	}
+	if mark.Queued || mark.Confirm {
+		f.asked = f.sent
+	}
+	return mark
+}
+
+// awaitAdmission waits for the turn of an event. Called with mu held, which it releases meanwhile.
+func (f *flow) awaitAdmission(via *backlog.Via, cost Cost) {
+	s := &sender{cost: cost, admitted: make(chan struct{})}
+	f.waiting = append(f.waiting, s)
+	f.mu.Unlock()
+	via.BeforeWait()
+	timeout := time.NewTimer(windowWait)
+	select {
+	case <-s.admitted:
+	case <-timeout.C:
+	}
+	timeout.Stop()
+	f.mu.Lock()
+	if i := slices.Index(f.waiting, s); i >= 0 {
+		f.waiting = slices.Delete(f.waiting, i, i+1)
+		return
+	}
+	f.reserved -= cost.units()
+}
+
+// advance wakes the goroutines that can continue. Called with mu held.
+func (f *flow) advance() {
+	for len(f.waiting) > 0 && f.admits(f.waiting[0].cost) {
+		s := f.waiting[0]
+		f.waiting = f.waiting[1:]
+		f.reserved += s.cost.units()
+		close(s.admitted)
+	}
+	if f.advanced != nil {
+		close(f.advanced)
+		f.advanced = nil
+	}
+}
+
+// Confirm records that the other router has delivered the events of a realm up to a position.
+func (o *Outbox) Confirm(realm string, position uint64) {
+	found, ok := o.realms.Load(realm)
+	if !ok {
+		return
+	}
+	f := found.(*flow)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.confirmed = max(f.confirmed, min(position, f.sent))
+	f.advance()
+}
+
+// Close ends all waits, now and later. It is called when the link has broken.
+func (o *Outbox) Close() {
+	o.closed.Store(true)
+	for _, found := range o.realms.Range {
+		f := found.(*flow)
+		f.mu.Lock()
+		f.advance()
+		f.mu.Unlock()
+	}
+}
+
+// AwaitQueued waits until the queued events that a realm has sent so far are delivered, or ctx ends. A frame that
+// is sent afterwards arrives behind all of these events.
+func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
+	f := o.flow(realm)
+	f.mu.Lock()
+	position := f.lastQueued
+	f.mu.Unlock()
+	f.await(ctx, position)
+}
+
+// await waits until a position is confirmed, the link is closed or ctx ends.
+func (f *flow) await(ctx context.Context, position uint64) {
+	for advanced := f.pending(position); advanced != nil; advanced = f.pending(position) {
+		select {
+		case <-advanced:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// pending returns what to wait for while a position is not confirmed, or else nil.
+func (f *flow) pending(position uint64) <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.confirmed >= position || f.outbox.closed.Load() {
+		return nil
+	}
+	if f.advanced == nil {
+		f.advanced = make(chan struct{})
+	}
+	return f.advanced
+}

@@ -106,11 +106,11 @@ async def run_session(main: Main, address: str, connect_timeout: float) -> None:
 
     tasks = [asyncio.create_task(watch()), asyncio.create_task(work())]
     done, _ = await asyncio.wait([*tasks, protocol.is_closed], return_when=asyncio.FIRST_COMPLETED)
-    if protocol.transport:
-        protocol.transport.abort()
     for task in tasks:
         task.cancel()
     await asyncio.gather(*tasks, return_exceptions=True)
+    if protocol.transport:
+        protocol.transport.abort()
     for task in done:
         task.result()
 

@@ -16,7 +16,7 @@ async def request(session: Session, procedure: str, wait: bool) -> dict:
     try:
         lease = await session.call("wamp.service.lease", procedure, wait=wait)
     except ApplicationError as error:
-        if error.error != "wamp.error.unavailable":
+        if error.error != "wamp.error.unavailable" and not error.error.startswith("wamp.close."):
             log("no lease:", error.error_message())
             await asyncio.sleep(2)
         await asyncio.sleep(0.2)

@@ -105,6 +105,10 @@ func All() []Figure {
 		{"expiries", 6 * time.Minute, expiries},
 		{"switchovers", 3 * time.Minute, switchovers},
 		{"sites", 2 * time.Minute, sites},
+		{"service", time.Hour, serviceFaults},
+		{"lease", 4 * time.Minute, leaseHolderCut},
+		{"minority", 4 * time.Minute, minorityInstances},
+		{"procedures", 8 * time.Minute, largeService},
 		{"overhead", 15 * time.Minute, overhead},
 	}
 }

@@ -56,3 +56,6 @@ func (l *Lab) Listen() (ln net.Listener, err error) {
 	})
 	return ln, err
 }
+
+// IP returns the address at which other hosts reach this one.
+func (h *Host) IP() string { return fmt.Sprintf("%s.%d", clusterNet, h.port+1) }

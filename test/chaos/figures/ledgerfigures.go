@@ -1,0 +1,256 @@
+package figures
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
+)
+
+// defaultLease is the default of failover.leaseDuration.
+const defaultLease = 5 * time.Second
+
+// cut drops all packets between a port of the switch and the given others. Routers have the ports from 0,
+// and the hosts follow.
+func (l *ledger) cut(port int, others ...int) {
+	for _, other := range others {
+		l.Switch.Set(port, other, lab.Rule{Drop: true})
+		l.Switch.Set(other, port, lab.Rule{Drop: true})
+	}
+}
+
+func (l *ledger) cutInstance(name string) {
+	l.cut(len(l.Replicas)+slices.Index(languages, name), len(l.Replicas)+proxyHost)
+}
+
+func (l *ledger) restart(r *lab.Replica, end func() error) error {
+	before := member(r)
+	if err := end(); err != nil {
+		return err
+	}
+	if err := l.again(r, before); err != nil {
+		return err
+	}
+	return l.agree()
+}
+
+// faults returns the faults that can hit an instance or a router for some time, by name.
+func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[string]func() error {
+	process := l.instances[name].Process
+	others := []int{(r.Number() + 1) % 3, (r.Number() + 2) % 3}
+	during := func(begin func()) func() error {
+		return func() error {
+			defer l.Heal()
+			begin()
+			return l.pause(lasts)
+		}
+	}
+	return map[string]func() error{
+		"kill an instance": func() error {
+			return errors.Join(process.Kill(), l.startInstance(slices.Index(languages, name), anyRouterPort))
+		},
+		"pause an instance": func() error {
+			l.historyMu.Lock()
+			l.paused[name] = pauseSpan{time.Now(), time.Now().Add(lasts)}
+			l.historyMu.Unlock()
+			return errors.Join(process.Signal(syscall.SIGSTOP), l.pause(lasts), process.Signal(syscall.SIGCONT))
+		},
+		"cut an instance":  during(func() { l.cutInstance(name) }),
+		"kill a router":    func() error { return l.restart(r, r.Kill) },
+		"pause a router":   func() error { return errors.Join(r.Pause(), l.pause(lasts), r.Resume()) },
+		"cut a router":     during(func() { l.cut(r.Number(), append(others, len(l.Replicas)+proxyHost)...) }),
+		"split":            during(func() { l.cut(r.Number(), others...) }),
+		"reload the proxy": func() error { return errors.Join(l.startProxy(), l.pause(1500*time.Millisecond)) },
+		"switch over": func() error {
+			if _, err := l.admin.Call(l.ctx, switchoverURI, "com.ledger.p0", client.Options{"timeout": 30 * time.Second}); err != nil {
+				l.bench.say("the switchover was refused: %v", err)
+			}
+			return nil
+		},
+		"roll out": func() error {
+			for _, r := range l.Replicas {
+				if err := l.restart(r, r.Terminate); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// ledgerVerdict counts the writes that break a promise, and those of paused processes that the fence stopped.
+type ledgerVerdict struct{ split, twoJobs, rightfulRefused, fenced int }
+
+// judgeLedger takes a write in a term that another instance has used for a split service. A refused write is of a
+// job that overlaps its successor, or of a call that should have been served, unless its process was paused.
+func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) (v ledgerVerdict) {
+	holders := map[uint64]string{}
+	for _, w := range writes {
+		if holders[w.term] == "" {
+			holders[w.term] = w.instance
+		}
+		switch {
+		case holders[w.term] != w.instance:
+			v.split++
+			report("two instances share a term", w)
+		case w.accepted:
+		case w.afterPause:
+			v.fenced++
+		case w.kind == "job":
+			v.twoJobs++
+			report("a job ran beside its successor", w)
+		default:
+			v.rightfulRefused++
+			report("the write of a call was refused", w)
+		}
+	}
+	return v
+}
+
+// serviceFaults hits a service of 50 procedures with random faults, mostly at its active instance.
+func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
+	l, err := b.ledger(ctx, 50)
+	if err != nil {
+		return nil, err
+	}
+	defer l.close()
+	active, err := l.startInstances(anyRouterPort)
+	if err != nil {
+		return nil, err
+	}
+	count := b.rounds(200)
+	var order []string // each kind once, in random order
+	for i := range count {
+		name := active.instance
+		if rand.N(4) == 0 {
+			name = languages[rand.N(len(languages))]
+		}
+		router := l.Replicas[rand.N(len(l.Replicas))]
+		lasts := 500*time.Millisecond + rand.N(7*time.Second)
+		faults := l.faults(name, router, lasts)
+		if len(order) == 0 {
+			for kind := range faults {
+				order = append(order, kind)
+			}
+			rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+		}
+		kind := order[0]
+		order = order[1:]
+		b.say("%s fault %d: %s (%s, %s, %s); %s is active", time.Now().Format(time.StampMilli), i+1, kind, name, router.Name, short(lasts), active.instance)
+		if err := errors.Join(faults[kind](), l.agree()); err != nil {
+			return nil, fmt.Errorf("%s: %w", kind, err)
+		}
+		if active, err = l.await("job", time.Now(), 0); err != nil {
+			return nil, fmt.Errorf("after %s: %w", kind, err)
+		}
+		if _, err := l.await("call", time.Now(), 0); err != nil {
+			return nil, fmt.Errorf("after %s: %w", kind, err)
+		}
+	}
+	writes := l.history()
+	v := judgeLedger(writes, func(what string, w ledgerWrite) {
+		b.say("%s %s: %s of %s, term %d", w.at.Format(time.StampMilli), what, w.kind, w.instance, w.term)
+	})
+	return []Row{{
+		fmt.Sprintf("%d random faults of a service with 50 procedures behind HAProxy: writes in a shared term, of a second job, refused though rightful", count),
+		"0, 0, 0",
+		fmt.Sprintf("%d, %d, %d of %s; %d of paused processes were refused", v.split, v.twoJobs, v.rightfulRefused, grouped(int64(len(writes))), v.fenced),
+		v.split+v.twoJobs+v.rightfulRefused == 0,
+	}}, nil
+}
+
+// takeOvers measures from a fault of the active instance until a call is served in a later term.
+func (b *Bench) takeOvers(ctx context.Context, procedures, port, rounds int, fault func(l *ledger, active string) error) (samples, error) {
+	l, err := b.ledger(ctx, procedures)
+	if err != nil {
+		return nil, err
+	}
+	defer l.close()
+	active, err := l.startInstances(port)
+	if err != nil {
+		return nil, err
+	}
+	var all samples
+	for range rounds {
+		began := time.Now()
+		if err := fault(l, active.instance); err != nil {
+			return nil, err
+		}
+		served, err := l.await("call", began, active.term)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, served.at.Sub(began))
+		l.Heal()
+		if err := l.agree(); err != nil {
+			return nil, err
+		}
+		if active, err = l.awaitInstances(); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func cutHolder(l *ledger, active string) error {
+	l.cutInstance(active)
+	return nil
+}
+
+func leaseHolderCut(ctx context.Context, b *Bench) ([]Row, error) {
+	all, err := b.takeOvers(ctx, 50, anyRouterPort, b.rounds(10), cutHolder)
+	if err != nil {
+		return nil, err
+	}
+	limit := defaultLease + 1500*time.Millisecond
+	return []Row{{"the holder of a lease of 5 s is cut off behind HAProxy: until the standby serves", "≤ 6.5 s", all.String(), all.at(1) <= limit}}, nil
+}
+
+// minorityInstances starts a new cluster for each round, so that all instances are at the router that is split off.
+func minorityInstances(ctx context.Context, b *Bench) ([]Row, error) {
+	var all samples
+	for range b.rounds(5) {
+		one, err := b.takeOvers(ctx, 50, firstRouterPort, 1, func(l *ledger, _ string) error {
+			l.cut(0, 1, 2)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one...)
+	}
+	return []Row{{"all instances are at the router of the minority: until the majority serves", "≤ 10 s", all.String(), all.at(1) <= 10*time.Second}}, nil
+}
+
+// largeService compares take-overs after a cut, which wait for the lease, and switchovers, which do not.
+func largeService(ctx context.Context, b *Bench) ([]Row, error) {
+	switchOver := func(l *ledger, _ string) error {
+		_, err := l.admin.Call(ctx, switchoverURI, "com.ledger.p0")
+		return err
+	}
+	var rows []Row
+	for _, change := range []struct {
+		name  string
+		fault func(*ledger, string) error
+	}{{"take-over after a cut", cutHolder}, {"switchover", switchOver}} {
+		one, err := b.takeOvers(ctx, 1, anyRouterPort, b.rounds(6), change.fault)
+		if err != nil {
+			return rows, err
+		}
+		many, err := b.takeOvers(ctx, 1000, anyRouterPort, b.rounds(6), change.fault)
+		if err != nil {
+			return rows, err
+		}
+		rows = append(rows, Row{
+			change.name + " with 1,000 procedures, and with one: medians", "≤ 2 times",
+			short(many.at(.5)) + ", " + short(one.at(.5)), many.at(.5) <= 2*one.at(.5),
+		})
+	}
+	return rows, nil
+}

@@ -20,4 +20,4 @@ until grep -q 'ready after' "$log" && [ "$(grep -c 'ws://' "$log")" -ge 3 ]; do
 	fi
 	sleep 0.1
 done
-WAMP_ADDRESS=$(grep -o 'ws://[^ ]*' "$log" | sort -u | paste -sd, -) "$@"
+WAMP_ADDRESS=$(grep -o 'ws://[^ ]*/ws' "$log" | sort -u | paste -sd, -) "$@"

@@ -6,7 +6,7 @@ include $(TEST_SRC)/chaos/chaos.mk
 INTEROP := $(TEST_SRC)/interop
 NPM_CLIENTS := $(INTEROP)/autobahn $(INTEROP)/autobahn17 $(INTEROP)/wampy
 # Autobahn|Python is taken from the distribution, with what it needs for scram and CBOR.
-PYTHON_PACKAGES := python3-autobahn python3-argon2 python3-passlib python3-cbor2
+PYTHON_PACKAGES := python3-autobahn python3-argon2 python3-passlib python3-cbor2 python3-twisted
 
 # A cluster that somebody else runs is used only when it is named on the command line, as in
 # `make demo KUBECONFIG=~/.kube/config`: what a shell exports may be a cluster that must not be
@@ -109,7 +109,7 @@ test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API serv
 	@$(WITH_KUBERNETES) cd test/gateway && $(GO_TEST) -count=1 ./...
 
 .PHONY: test-ui
-test-ui: chromium ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
+test-ui: chromium $(INTEROP)/wampy/node_modules/.package-lock.json ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui
 
 .PHONY: picture
@@ -140,7 +140,7 @@ test-chaos: ## Test the tools of the chaos tests: network, clients, load and jud
 .PHONY: python-client
 python-client:
 	@for python in /usr/bin/python3 python3; do \
-		$$python -c 'import autobahn, argon2, cbor2, passlib' 2>/dev/null && exit 0; \
+		$$python -c 'import autobahn, argon2, cbor2, passlib, twisted' 2>/dev/null && exit 0; \
 	done; \
 	hack/apt-install $(PYTHON_PACKAGES)
 

@@ -1,0 +1,168 @@
+package interop
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	own "github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const reconnectRealm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: dev}
+  realm: realm1
+  anonymous: {role: all}
+  roles: [{name: all, permissions: [{uri: com.myapp., match: prefix, allow: [call, register, publish, subscribe]}]}]
+  %s
+`
+
+// newRestartedCluster returns three routers that have not been started.
+func newRestartedCluster(t *testing.T, realm string) []*restarted {
+	dir := t.TempDir()
+	write := func(name, content string) string {
+		file := filepath.Join(dir, name)
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	documents := write("realm.yaml", realm)
+	var routers []*restarted
+	join := ""
+	for range 3 {
+		port, err := freePort()
+		if err != nil {
+			t.Fatal(err)
+		}
+		routers = append(routers, &restarted{port: port})
+	}
+	for i, r := range routers {
+		if i > 0 {
+			join = fmt.Sprintf(`"127.0.0.1:%d"`, routers[0].port+10)
+		}
+		r.file = write(fmt.Sprint(i, ".yaml"), fmt.Sprintf(`
+apiVersion: wamp-operator.io/v1alpha1
+kind: RouterConfiguration
+listen: 127.0.0.1:%d
+admin: {listen: "127.0.0.1:%d"}
+cluster: {name: dev, replica: r%d, gossip: "127.0.0.1:%d", links: "127.0.0.1:%d", advertise: 127.0.0.1, join: [%s]}
+documents: [%s]
+`, r.port, r.port+1, i, r.port+10, r.port+11, join, documents))
+	}
+	return routers
+}
+
+// Programs that use the reconnect of their library survive a rollout and a kill of their router. With the dialect
+// Crossbar, they also do while another session keeps their procedures and their topic alive.
+func TestOwnReconnectOfAutobahn(t *testing.T) {
+	t.Parallel()
+	interpreter, err := python()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, setting := range map[string]string{"default": "", "Crossbar": "dialect: Crossbar"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			routers := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, setting))
+			var urls []string
+			for _, r := range routers {
+				r.start(t)
+				urls = append(urls, fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port))
+			}
+			probe := newReconnectProbe(t, urls[0], setting != "")
+			startExample(t, []string{interpreter, "python/reconnects.py", urls[1]})
+			startExample(t, []string{"node", "autobahn/reconnects.js", urls[1]})
+			probe.check("at first")
+			for _, r := range routers[1:] { // the probe's router stays, and with it the ids
+				r.stop(t)
+				r.start(t)
+			}
+			probe.check("after the rollout")
+			if err := routers[1].running.Process.Kill(); err != nil {
+				t.Fatal(err)
+			}
+			_ = routers[1].running.Wait()
+			routers[1].start(t)
+			probe.check("after the kill")
+		})
+	}
+}
+
+// reconnectProbe calls both programs and counts how often they handle an event.
+type reconnectProbe struct {
+	t        *testing.T
+	ctx      context.Context
+	client   *own.Client
+	recorded chan string
+	number   int
+}
+
+var reconnectingPrograms = []string{"python", "javascript"}
+
+func newReconnectProbe(t *testing.T, url string, keepAlive bool) *reconnectProbe {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, err := own.Dial(ctx, own.Config{Addresses: []string{url}, Realm: "realm1"})
+	must(c, err)
+	t.Cleanup(c.Close)
+	p := &reconnectProbe{t: t, ctx: ctx, client: c, recorded: make(chan string, 100)}
+	must(c.Subscribe(ctx, "com.myapp.recorded", func(e *own.Event) { p.recorded <- fmt.Sprint(e.Args()) }))
+	if keepAlive {
+		must(c.Subscribe(ctx, "com.myapp.reading", func(*own.Event) {}))
+		for _, program := range reconnectingPrograms {
+			answer := func(context.Context, *own.Invocation) (any, error) { return "probe", nil }
+			must(c.Register(ctx, "com.myapp."+program, answer, own.Options{"invoke": "roundrobin"}))
+		}
+	}
+	return p
+}
+
+func (p *reconnectProbe) check(when string) {
+	p.t.Helper()
+	for _, program := range reconnectingPrograms {
+		for {
+			result, err := p.client.Call(p.ctx, "com.myapp."+program)
+			if err == nil && result.Args()[0] == program {
+				break
+			}
+			if p.ctx.Err() != nil {
+				p.t.Fatalf("%s: %s does not answer", when, program)
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+	}
+	p.number++
+	if err := p.client.Publish(p.ctx, "com.myapp.reading", p.number, own.Options{"acknowledge": true}); err != nil {
+		p.t.Fatal(err)
+	}
+	for range 10 {
+		for _, program := range reconnectingPrograms {
+			if _, err := p.client.Call(p.ctx, "com.myapp."+program); err != nil {
+				p.t.Errorf("%s: calling %s: %v", when, program, err)
+			}
+		}
+	}
+	time.Sleep(500 * time.Millisecond) // for an event that is handled twice
+	handled := map[string]int{}
+	for len(p.recorded) > 0 {
+		handled[<-p.recorded]++
+	}
+	for _, program := range reconnectingPrograms {
+		if n := handled[fmt.Sprint([]any{program, p.number})]; n != 1 {
+			p.t.Errorf("%s: %s handled the event %d times", when, program, n)
+		}
+	}
+}

@@ -93,6 +93,7 @@ func All() []Figure {
 		{"many", 3 * time.Minute, many},
 		{"idle", 2 * time.Minute, idle},
 		{"greedy", 4 * time.Minute, greedy},
+		{"neighbours", 15 * time.Minute, neighbours},
 		{"tenfold", 2 * time.Minute, tenfold},
 		{"storm", 6 * time.Minute, storm},
 		{"comeback", 3 * time.Minute, comeback},

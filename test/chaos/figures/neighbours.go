@@ -1,0 +1,169 @@
+package figures
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+	"github.com/wamp-operator/wamp-operator/test/chaos/client"
+	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
+)
+
+const (
+	// neighbourDelay is the aim for the p99 of the quiet realm's calls.
+	neighbourDelay = 50 * time.Millisecond
+	// noiseTime is how long a noise may last. Whatever is not done by then is cut off.
+	noiseTime = 30 * time.Second
+)
+
+// neighbours measures a quiet realm while another one makes each noise, at its size and at ten times that, in a
+// cluster that is new each time. With Bench.Rounds, only that many noises are measured, at the first size.
+func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
+	factors := []int{1, 10}
+	if b.Rounds > 0 {
+		factors = factors[:1]
+	}
+	for _, n := range noises[:min(len(noises), b.rounds(len(noises)))] {
+		for _, factor := range factors {
+			row, err := n.measure(ctx, b, n.size*factor)
+			if err != nil {
+				return rows, fmt.Errorf("%s: %w", row.What, err)
+			}
+			b.say("%s: %s", row.What, row.Measured)
+			rows = append(rows, row)
+		}
+	}
+	return rows, nil
+}
+
+func (n *noise) measure(ctx context.Context, b *Bench, size int) (Row, error) {
+	row := Row{What: "a quiet realm beside " + fmt.Sprintf(n.what, grouped(int64(size))), Aim: "no error; calls p99 < 50 ms"}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: neighbourDocuments(), Limits: n.limits}))
+	if err != nil {
+		return row, err
+	}
+	defer c.close()
+	calls, err := c.others()
+	if err != nil {
+		return row, err
+	}
+	stopVisits := c.visit()
+	noisy, endNoise := context.WithTimeout(ctx, noiseTime)
+	noiseErr := n.make(&neighbour{cluster: &cluster{Lab: c.Lab, ctx: noisy}}, size)
+	cutOff := noisy.Err() != nil
+	if noiseErr == nil { // the neighbour's clients are still connected
+		noiseErr = c.pause(time.Second)
+	}
+	endNoise()
+	if err := c.pause(time.Second); err != nil { // their departure must cost nothing either
+		return row, err
+	}
+	visits, visitErr := stopVisits()
+	waits, callErr := calls.halt(c, b)
+	if cutOff {
+		noiseErr = nil
+	}
+	if err := errors.Join(noiseErr, visitErr, callErr); err != nil {
+		row.Measured = strings.ReplaceAll(err.Error(), "\n", "; ")
+		return row, ctx.Err()
+	}
+	row.Measured = fmt.Sprintf("calls %s; log-in, REGISTER and SUBSCRIBE at most %s", waits, short(visits.at(1)))
+	if cutOff {
+		row.Measured += fmt.Sprintf("; the noise was cut off after %v", noiseTime)
+	}
+	row.Met = waits.at(.99) < neighbourDelay
+	return row, nil
+}
+
+// neighbourDocuments declares the quiet realm, which is that of the other figures, and the noisy one.
+func neighbourDocuments() []any {
+	noisy := openRealm()
+	noisy.Name = noisyRealm
+	noisy.Spec.Realm = noisyRealm
+
+	standbys := declared("standbys", standbysURI)
+	standbys.Spec.Realm = noisyRealm
+	standbys.Spec.Invoke = v1alpha1.InvokeFirst
+	standbys.Spec.Failover = &v1alpha1.Failover{}
+
+	held := declared("held", heldPrefix)
+	held.Spec.Realm = noisyRealm
+	held.Spec.Match = v1alpha1.MatchPolicy(v1alpha1.PatternPrefix)
+	held.Spec.Hold = &metav1.Duration{Duration: time.Minute}
+
+	// The copies of the quiet realm's calls need memory.
+	documents := []any{openRealm(), noisy, standbys, held}
+	for i := range 3 {
+		quiet := declared(fmt.Sprintf("quiet-%d", i), fmt.Sprintf("figures.others.p%d", i))
+		quiet.Spec.Invoke = v1alpha1.InvokeSingle
+		quiet.Spec.Idempotent = true
+		documents = append(documents, quiet)
+	}
+	return documents
+}
+
+// visit lets a new client of the quiet realm log in, register and subscribe every 50 ms, at each replica in turn.
+// stop returns how long they took, and the first error.
+func (c *cluster) visit() (stop func() (samples, error)) {
+	var (
+		took   samples
+		failed error
+		ended  sync.WaitGroup
+	)
+	stopping, cancel := context.WithCancel(c.ctx)
+	ended.Go(func() {
+		for i := 0; failed == nil && stopping.Err() == nil; i++ {
+			began := time.Now()
+			if err := c.visitOnce(i); err != nil {
+				failed = fmt.Errorf("a new client of the quiet realm: %w", err)
+			}
+			took = append(took, time.Since(began))
+			_ = c.pause(50 * time.Millisecond)
+		}
+	})
+	return func() (samples, error) {
+		cancel()
+		ended.Wait()
+		return took, failed
+	}
+}
+
+func (c *cluster) visitOnce(i int) error {
+	p, err := c.opened(i % len(c.Replicas))
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	if err := errors.Join(p.SetDeadline(time.Now().Add(answering)), p.Join(realm, "", "")); err != nil {
+		return err
+	}
+	uri := fmt.Sprintf("figures.visitor.n%d", i)
+	return errors.Join(requestURI(p, wamp.Register, uri, nil), requestURI(p, wamp.Subscribe, uri, nil))
+}
+
+// errRefused is an ERROR in answer to a request.
+var errRefused = errors.New("refused")
+
+// requestURI sends a REGISTER or SUBSCRIBE and waits for its answer.
+func requestURI(p *client.Plain, kind wamp.MessageType, uri string, options map[string]any) error {
+	if err := p.Send(&wamp.Message{Type: kind, Request: wamp.RandomID(), URI: uri, Dict: wamp.MustDict(wamp.MessagePack, options)}); err != nil {
+		return err
+	}
+	var answer wamp.Message
+	if err := p.Next(&answer); err != nil {
+		return err
+	}
+	if answer.Type == wamp.Error {
+		return fmt.Errorf("%s %w: %s", kind, errRefused, answer.URI)
+	}
+	return nil
+}

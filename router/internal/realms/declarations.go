@@ -34,6 +34,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 		d.Selection, d.Key = selection(p.Spec.Selection)
 		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
 		d.Failover = failover(p.Spec.Failover)
+		d.Traffic = traffic(p.Spec.Traffic)
 		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
 			d.Selection = cluster.LocalFirst // every replica reaches the same service
 		}
@@ -99,6 +100,18 @@ func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map
 		in[r.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
 	}
 	return all
+}
+
+// traffic returns the declaration of spec.traffic, or nil if that has no entries.
+func traffic(spec *v1alpha1.Traffic) *registry.Traffic {
+	var rules []registry.TrafficRule
+	for _, share := range spec.Shares() {
+		rules = append(rules, registry.TrafficRule{Instances: share.Instances, Percent: int(share.Percent)})
+	}
+	if rules == nil {
+		return nil
+	}
+	return &registry.Traffic{Rules: rules}
 }
 
 // failover returns the declaration of spec.failover, which may be nil.

@@ -32,3 +32,15 @@ metadata: {name: %[1]s}
 spec: {clusterRef: {name: test}, realm: realm1, uri: %[1]s, %[2]s}
 `, uri, fields)
 }
+
+// Service returns a WampService of Realm with all procedures below "name.", to be appended to other documents. The
+// fields are those of its spec.
+func Service(name, fields string) string {
+	return fmt.Sprintf(`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: %[1]s}
+spec: {clusterRef: {name: test}, realm: realm1, procedures: [{uri: %[1]s., match: prefix}], %[2]s}
+`, name, fields)
+}

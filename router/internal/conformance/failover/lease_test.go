@@ -1,0 +1,146 @@
+package failover_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// leaseHolder renews the lease of a callee, as the helpers of the examples do.
+type leaseHolder struct {
+	mu sync.Mutex
+	// first is when it first had the lease, and until is when the last renewal runs out by its own clock.
+	first, until time.Time
+	recalledAt   time.Time
+}
+
+// keepLease renews a lease until the session ends. When it is recalled, it is released after finishing.
+func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
+	h := &leaseHolder{}
+	go func() {
+		for {
+			sent := time.Now()
+			result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
+			if wamptest.URI(err) == wamp.ErrUnavailable {
+				continue
+			}
+			if err != nil {
+				return
+			}
+			if h.note(sent, result.Args[0].(map[string]any), finishing) {
+				_, _ = callee.Call("wamp.service.release", "svc.a") // a failure ends the next renewal
+			}
+		}
+	}()
+	return h
+}
+
+func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.Duration) (release bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if lease["held"] != true {
+		return false
+	}
+	if h.first.IsZero() {
+		h.first = time.Now()
+	}
+	h.until = sent.Add(time.Duration(wholeNumber(lease["duration"])) * time.Millisecond)
+	if lease["release"] == true && h.recalledAt.IsZero() {
+		h.recalledAt = time.Now()
+	}
+	release = lease["release"] == true && time.Since(h.recalledAt) >= finishing
+	if release {
+		h.until = time.Now()
+	}
+	return release
+}
+
+// precedes checks that the next holder got the lease after this one had lost it.
+func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
+	t.Helper()
+	time.Sleep(100 * time.Millisecond)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	next.mu.Lock()
+	defer next.mu.Unlock()
+	if h.first.IsZero() || next.first.Before(h.until) {
+		t.Errorf("one lease lasted from %v until %v, the next one began at %v", h.first, h.until, next.first)
+	}
+}
+
+func TestStandbyWaitsForTheLease(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"callee killed", "callee frozen", "router killed", "router cut off"} {
+		t.Run(fault, func(t *testing.T) {
+			withService(t, "first", "", func(t *testing.T, s *standbyService) {
+				active, host := s.startOn("10.0.2.1", 0, "a")
+				old := keepLease(active, 0)
+				next := keepLease(s.start(1, "b"), 0)
+				time.Sleep(8 * time.Second)
+				s.answers(2, "a")
+				map[string]func(){
+					"callee killed": active.Kill, "callee frozen": host.Pause,
+					"router killed": func() { s.c.Kill(0) }, "router cut off": func() { s.c.Split(0) },
+				}[fault]()
+				time.Sleep(6500 * time.Millisecond)
+				if took := s.answers(2, "b"); took > 100*time.Millisecond {
+					t.Errorf("the standby served %v after leaseDuration + 1.5s", took)
+				}
+				old.precedes(t, next)
+			})
+		})
+	}
+}
+
+func TestPlannedChangeWaitsForTheLease(t *testing.T) {
+	t.Parallel()
+	for _, planned := range []string{"switchover", "failback", "drain"} {
+		t.Run(planned, func(t *testing.T) {
+			withService(t, "first", "failover: {returnWithin: 1s}", func(t *testing.T, s *standbyService) {
+				old := keepLease(s.start(0, "a"), 3*time.Second)
+				next := keepLease(s.start(1, "b"), 0)
+				time.Sleep(3 * time.Second)
+				switch planned {
+				case "switchover":
+					s.c.Join(2).StartCall(switchoverURI, "svc.a")
+				case "failback":
+					s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Service("svc", "failover: {prefer: [b], failbackAfter: 0s}"))
+				default:
+					s.c.Drain(0)
+				}
+				time.Sleep(2 * time.Second)
+				if took := s.answers(2, "a"); took > 100*time.Millisecond {
+					t.Errorf("a call waited %v for the lease", took)
+				}
+				time.Sleep(10 * time.Second)
+				s.answers(2, "b")
+				old.precedes(t, next)
+				if old.recalledAt.IsZero() || next.first.Sub(old.until) > 2*time.Second {
+					t.Errorf("recalled at %v, released at %v, taken at %v", old.recalledAt, old.until, next.first)
+				}
+			})
+		})
+	}
+}
+
+func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
+	withService(t, "first", "failover: {finishWithin: 2s}", func(t *testing.T, s *standbyService) {
+		old := keepLease(s.start(0, "a"), time.Hour)
+		next := keepLease(s.start(1, "b"), 0)
+		time.Sleep(3 * time.Second)
+		admin := s.c.Join(2)
+		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
+			t.Errorf("switchover: %v", err)
+		}
+		s.answers(2, "a")
+		s.meta(admin, switchoverURI, map[string]any{"force": true})
+		old.precedes(t, next)
+		if _, err := admin.Call("wamp.service.lease", "svc.a"); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
+			t.Errorf("the lease of a session that is no callee: %v", err)
+		}
+	})
+}

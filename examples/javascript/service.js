@@ -3,10 +3,10 @@
 const { instance, run, sleep } = require('./connection');
 const { whileActive } = require('./lease');
 
-// Runs in the active instance alone. Pass the term to your database as a fencing token.
-async function backgroundJob({ term, finish }) {
-  console.log(instance, 'is active in term', term);
-  while (!finish.aborted) {
+// Runs in the active instance alone. Pass lease.term to your database as a fencing token.
+async function backgroundJob(lease) {
+  console.log(instance, 'is active');
+  while (!lease.finish.aborted) {
     await sleep(100); // one step of the work
   }
   console.log(instance, 'is standby');

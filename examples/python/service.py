@@ -9,7 +9,7 @@ from lease import while_active
 
 async def background_job(term: int, finish: asyncio.Event) -> None:
     """Runs in the active instance alone. Pass the term to your database as a fencing token."""
-    log(INSTANCE, "is active in term", term)
+    log(INSTANCE, "is active")
     try:
         while not finish.is_set():
             await asyncio.sleep(0.1)  # one step of the work

@@ -27,9 +27,9 @@ func greeter(c *client.Client) client.Handler {
 	}
 }
 
-// backgroundJob runs in the active instance alone. Pass the term to your database as a fencing token.
+// backgroundJob runs in the active instance alone. Pass lease.Term to your database as a fencing token.
 func backgroundJob(ctx context.Context, lease *client.Lease) {
-	fmt.Println(connection.Instance(), "is active in term", lease.Term)
+	fmt.Println(connection.Instance(), "is active")
 	for ctx.Err() == nil {
 		time.Sleep(100 * time.Millisecond) // one step of the work
 	}

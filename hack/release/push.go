@@ -93,7 +93,7 @@ func unpack(archive, dir string) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close()
+	defer func() { _ = root.Close() }()
 	reader := tar.NewReader(file)
 	for {
 		header, err := reader.Next()

@@ -16,12 +16,13 @@ import (
 // maxAttempts bounds how often a client is started until the Service leads it to a certain node.
 const maxAttempts = 25
 
-// nodeDiesBehindService takes the power from a node that has everything that makes it hard: two of three routers, the
+// nodeDiesBehindService takes the power from a node that has everything that makes it hard: a router, the
 // sessions of the active callee and of its standby, those of a caller in each language, and the leading operator. All
-// clients are the shipped examples, and know only the address of the Service.
+// clients are the shipped examples, and know only the address of the Service. Their WampCluster needs a majority, so
+// two routers stay.
 func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
-	s.Step("A node dies with two routers, both callees' sessions and the leading operator")
-	doomed, _ := s.spread(t, ctx, 2)
+	s.Step("A node dies with a router, both callees' sessions and the leading operator")
+	doomed, _ := s.spread(t, ctx, 1)
 	s.leaderOn(t, ctx, further)
 	s.endpoints(t, ctx, 3)
 	for i, instance := range []string{"active", "standby"} {
@@ -49,7 +50,7 @@ func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
 	_, err := s.Cluster.Kube(ctx, "kill-node", further)
 	must(t, err)
 	dead := time.Now()
-	s.endpoints(t, ctx, 1)
+	s.endpoints(t, ctx, 2)
 	s.took(t, serviceEndpoints, time.Since(died))
 	s.answered(t, ctx, dead.Add(time.Second), callers...) // an answer that was under way does not count
 	s.eventually(t, ctx, time.Minute, "a status that names the node", func() (bool, string) {

@@ -18,7 +18,7 @@ const beatSize = 1 + 8 + 8
 // version of the protocol that knows it.
 const (
 	beatSlow          byte = 1
-	protocolSlowBeats      = 6
+	protocolSlowBeats int  = 6
 )
 
 var errBeat = errors.New("heartbeat has a wrong length or a time in the future")

@@ -43,7 +43,7 @@ type trigger struct {
 
 // subject returns the kind and the name of the declaration, for messages.
 func (t trigger) subject() string {
-	return t.declaration.Kind + " " + t.declaration.NamespacedName.String()
+	return t.declaration.Kind + " " + t.declaration.String()
 }
 
 // parseTrigger reads the trigger of a request. The errors are for the author of the ScaledObject.

@@ -54,7 +54,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.billing.add, invoke: ra
 	for content, want := range map[string]string{
 		billingService + procedure:                "wamp.yaml:9: the WampService billing at wamp.yaml:1 contains com.billing.add, and the WampProcedure has invoke: random",
 		billingService + "---\n" + billingService: "service apps/billing is already declared at wamp.yaml:1",
-		billingService + "  trafic: []\n":         "wamp.yaml:8: spec.trafic: unknown field; did you mean traffic?",
+		billingService + "  traffik: []\n":        "wamp.yaml:8: spec.traffik: unknown field; did you mean traffic?",
 	} {
 		_, err := ParseDocuments("wamp.yaml", []byte(content))
 		if err == nil || !strings.Contains(err.Error(), want) {

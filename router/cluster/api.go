@@ -114,7 +114,7 @@ const (
 	// Progress reports that further pieces of this call follow (CALL.Options.progress).
 	Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
-	// Only replicas of link protocol 4 and older use it.
+	// The cluster does not set it: calls wait at their caller's replica.
 	Queue
 	// Disclosed reports that the caller's identity is disclosed to every callee
 	// (CALL.Options.disclose_me).
@@ -141,7 +141,8 @@ type Call struct {
 	Timeout uint32
 	// Describe is called, if it is not nil, when a callee of the procedure has flags that the
 	// caller's dealer must know. It returns the Details to use instead, or what the call must wait
-	// for before it can be sent. It may be called from another goroutine if the call had to wait.
+	// for before it can be sent. If the call has to wait, it is called again with the flags that new
+	// callees add, possibly from another goroutine.
 	Describe func(c *Call, flags registry.RegistrationFlags) (wamp.Dict, Waiter)
 	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
 	// is 0, the caller named no key, and the arguments may contain one.
@@ -155,8 +156,8 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it.
 	Order *Order
 
-	wait      *memoryWait // nil until it has to wait; each session has a Call, so this is kept small
-	described bool
+	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
+	described registry.RegistrationFlags // see callRecord
 }
 
 // memoryWait has the times of a call that waits for memory.
@@ -200,10 +201,9 @@ type Delivery struct {
 
 	calls     *calls
 	procedure *registry.Procedure
-	called    string // the procedure that was called, even if it is not a pattern
-	lost      int    // how often the call was lost with a callee
-	key       uint64 // see Call.Key
-	place     *place // its place if it has waited
+	called    string     // the procedure that was called, even if it is not a pattern
+	key       uint64     // see Call.Key
+	record    callRecord // the zero value if the caller is on another replica
 }
 
 // Procedure returns the URI that was called.

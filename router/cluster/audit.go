@@ -56,7 +56,7 @@ func (x *calls) audit() {
 		}
 	})
 	for _, m := range x.table.AllMembers() {
-		if ask[m] != nil && m.SupportsTickets.Load() {
+		if ask[m] != nil {
 			sendTo(m, &frame{kind: frameAudit, Payload: wamp.Payload{Args: ask[m]}})
 		}
 	}

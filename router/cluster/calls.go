@@ -18,7 +18,7 @@ import (
 
 const (
 	// routeWait is how long a call waits while no callee, or no owner of its rotation, can be reached.
-	routeWait = 10 * time.Second
+	routeWait = waiting.RouteWait
 	// routePause is the pause before another attempt if there is nothing to wait for.
 	routePause = 5 * time.Millisecond
 )
@@ -41,8 +41,8 @@ type calls struct {
 	progressive registry.Shards[remoteCall, remoteInvocation]
 	// streams are the progressive results from callees here to callers on other replicas.
 	streams     registry.Shards[remoteCall, *answerStream]
-	lines       lines
-	gates       gates
+	rooms       waitingRooms
+	arbiters    arbiters
 	bars        waiting.Bars
 	departures  departures
 	audits      audits
@@ -78,61 +78,51 @@ type clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
-// openCall is a call that is on another replica, or on its way there.
+// openCall holds the record of a call that is on another replica, or on its way there.
 type openCall struct {
-	caller    Caller
+	callRecord
 	procedure wamp.ID
 	// at is the replica that has the call. If the links to it break, the call is lost.
 	at *registry.Member
 	// forwarder is the owner that forwarded the call to at, if there is one. If the links between
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
+	// stamp identifies the callee. It is 0 if that is not known.
+	stamp uint64
 	// killed reports that it was canceled with Kill.
 	killed    bool
 	departure uint32 // see Order.sentAfter
-	realm     string
-	// uri is the URI of the procedure, for error messages. It is empty for patterns.
-	uri string
-	// lost is how often the call was lost with a callee.
-	lost int
-	// place is set if the call has waited.
-	place *place
-	// progress is set for progressive calls.
-	progress *progressiveCall
-	// credit is set when progressive results have arrived.
-	credit *credit
+	// window is set when progressive results have arrived.
+	window *resultWindow
 	path   *callPath
 }
 
-// routing is the state of a call that is being routed.
+// routing is a call with its content while a callee is chosen for it, or while it waits. The record is the zero
+// value if the caller is on another replica.
 type routing struct {
-	procedure    wamp.ID
-	realm        string
-	uri          string // the URI that was called; empty if only the procedure's id is known
-	pattern      bool   // procedure is a pattern that matches the URI
-	caller       Caller
-	details      wamp.Dict
-	payload      wamp.Payload
-	flags        CallFlags
-	timeout      uint32
-	skip         registry.Skip
-	lost         int              // how often the call was lost with a callee
-	number       uint64           // the number that it was sent with before it was returned
-	place        *place           // set if it has waited
-	held         time.Duration    // how much of its hold it used while it waited for memory
-	lacks        Waiter           // the memory that it needs, after refusedMemory
-	procedureURI string           // a copy of the URI that outlives the frame
-	progress     *progressiveCall // for progressive calls
-	describe     *Call            // provides the details if the callees have flags
-	via          *backlog.Via     // the connection it came in on; nil if another goroutine reads that
-	role         []byte           // of a caller on another replica
-	must         bool             // see Call.Must
-	owned        bool             // details, payload and uri are copies that belong to the call
-	memory       int              // bytes taken from the caller's memory for the copies; see freeMemory
-	order        *Order           // of the caller's session; nil if the order does not matter
-	behind       string           // the marks that it must arrive behind, as received from the caller's replica
-	credited     bool             // it is sent for a credit
-	reports      bool             // the owner wants to know the load of the callee
+	callRecord
+	procedure wamp.ID
+	uri       string // the URI that was called; empty if only the procedure's id is known
+	pattern   bool   // procedure is a pattern that matches the URI
+	flags     CallFlags
+	timeout   uint32
+	details   wamp.Dict
+	payload   wamp.Payload
+	skip      registry.Skip
+
+	// These fields belong to one attempt.
+	original *Call           // set while Realm.Call runs
+	via      *backlog.Via    // the connection it came in on; nil if another goroutine reads that
+	role     []byte          // of a caller on another replica
+	behind   string          // the marks that it must arrive behind, as received from the caller's replica
+	number   uint64          // the number that it was sent with
+	held     time.Duration   // how much of its hold it used while it waited for memory
+	lacks    Waiter          // the memory that it needs, after waiting.NoMemory
+	credit   *registry.Entry // the callee that has given a credit for it
+	credited bool            // it is sent for a credit
+	reports  bool            // the owner wants to know the load of the callee
+
+	callMemory
 }
 
 func newCalls(self *registry.Member, t *registry.Table, c clock, pending func(func(Callee, Caller))) *calls {
@@ -140,14 +130,14 @@ func newCalls(self *registry.Member, t *registry.Table, c clock, pending func(fu
 	x.progressive.Init()
 	x.streams.Init()
 	x.balanced.Init()
-	x.lines.byID.Init()
-	x.lines.byNumber.Init()
-	x.gates.byKey.Init()
+	x.rooms.queues.Init()
+	x.rooms.byNumber.Init()
+	x.arbiters.byKey.Init()
 	t.OnCalleesChange = x.calleesChanged
 	return x
 }
 
-// Call sends a call to a callee. It returns nil if the call is on its way, or waits in the line of
+// Call sends a call to a callee. It returns nil if the call is on its way, or waits in the queue of
 // its procedure. The answer goes to c.Caller, perhaps before Call returns.
 //
 // It returns a Waiter if the call must be copied and there is no memory. The caller must wait for it
@@ -163,7 +153,7 @@ func (r *Realm) Call(c *Call) Waiter {
 		departing = &x.departures[c.Via.Number()%uint32(len(x.departures))].RWMutex
 		departing.RLock()
 	}
-	sent := !x.othersWait(&route) && x.attempt(&route).why == 0
+	sent := !x.othersWait(&route) && x.attempt(&route).Reason == 0
 	if departing != nil {
 		departing.RUnlock()
 	}
@@ -199,66 +189,86 @@ func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 }
 
 func (r *Realm) routing(c *Call) routing {
-	route := routing{
-		via: c.Via, procedure: r.node.table.LikelyID(r.key(registry.Exact, c.URI)), realm: r.name, uri: c.URI,
-		caller: c.Caller, details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout,
-		lost: c.Lost, must: c.Must, skip: registry.Skip{Random: r.node.calls.random, Key: c.Key}, order: c.Order,
+	return routing{
+		callRecord: callRecord{
+			caller: c.Caller, realm: r.name, order: c.Order, describe: c.Describe, described: c.described, lost: int32(c.Lost),
+		},
+		procedure: r.node.table.LikelyID(r.key(registry.Exact, c.URI)), uri: c.URI,
+		details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout,
+		skip: registry.Skip{Random: r.node.calls.random, Key: c.Key}, original: c, via: c.Via, callMemory: callMemory{must: c.Must},
 	}
-	if c.Describe != nil && !c.described {
-		route.describe = c
-	}
-	return route
 }
 
-// attempt chooses a callee for a call of a caller here, and sends the call to it.
-func (x *calls) attempt(r *routing) verdict {
-	p, l := x.resolve(r), r.line()
-	if p == nil {
-		if x.mayHold(r) {
-			return verdict{why: refusedNoCallee}
-		}
-		if l != nil && l.held && r.place.Absent(l.room.now) >= maxDelay && !x.table.InMinority.Load() {
-			x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
-			return verdict{}
-		}
-		return verdict{why: x.askOwner(r)}
+// attempt chooses a callee for a call of a caller here, and sends the call to it. Every such call leaves through
+// here, also one that has waited or has a credit.
+func (x *calls) attempt(r *routing) waiting.Verdict {
+	p := x.resolve(r)
+	v := registry.NoCallees
+	if p != nil {
+		v = p.Callees()
 	}
-	v := p.Callees()
-	if len(v.Entries) == 0 || l != nil && l.callees != v {
-		return verdict{why: refusedChanged}
+	q := r.queue()
+	switch {
+	case p == nil && r.credit == nil:
+		return waiting.Verdict{Reason: x.withoutCallee(r)}
+	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
+		return waiting.Verdict{Reason: waiting.Changed}
+	case v.Exclusive && x.table.InMinority.Load():
+		x.refuseInMinority(r)
+		return waiting.Verdict{}
+	case v.AllDrained() && x.mayHold(r):
+		return waiting.Verdict{Reason: waiting.NoCallee}
+	case v.AllDrained():
+		x.failDrained(r)
+		return waiting.Verdict{}
 	}
 	if !r.pattern {
-		r.procedureURI = p.Key.URI
+		r.name = p.Key.URI
 	}
-	if v.Exclusive && x.table.InMinority.Load() {
-		x.refuseInMinority(r)
-		return verdict{}
-	}
-	if v.Flags != 0 && r.describe != nil {
-		c := r.describe
-		details, room := c.Describe(c, v.Flags)
-		if room != nil {
-			r.lacks = room
-			return verdict{why: refusedMemory}
+	if v.Flags != 0 {
+		r.lacks = r.describeFor(v.Flags)
+		if r.lacks != nil {
+			return waiting.Verdict{Reason: waiting.NoMemory}
 		}
-		c.described, c.Details = true, details
-		r.details, r.must, r.describe = details, c.Must, nil
 	}
 	r.findKey(v)
-	var result verdict
-	switch x.chooser(p, v, r) {
-	case registry.LocalRotation:
-		result = x.rotateLocally(p, v, r)
-	case registry.Owner:
-		result = x.rotateByOwner(p, v, r)
-	default:
-		result = x.chooseHere(p, v, r)
-	}
-	if result.why == refusedAll {
+	verdict := x.route(p, v, r)
+	if verdict.Reason == waiting.AllDeclined {
 		x.failNoneAvailable(r)
-		return verdict{}
+		return waiting.Verdict{}
 	}
-	return result
+	return verdict
+}
+
+// withoutCallee handles a call for which this replica knows no callee.
+func (x *calls) withoutCallee(r *routing) waiting.Reason {
+	if x.mayHold(r) {
+		return waiting.NoCallee
+	}
+	if p, ok := x.table.Find(r.called()); ok {
+		// Its callees are drained, or are standbys of a service. The owner has no other one.
+		if v := p.Callees(); len(v.Entries) > 0 && !v.Served() {
+			x.failNoProcedure(r)
+			return 0
+		}
+	}
+	q := r.queue()
+	if q != nil && q.Held() && r.wait.Absent() >= maxDelay && !x.table.InMinority.Load() {
+		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
+		return 0
+	}
+	return x.askOwner(r)
+}
+
+// describeIdempotent informs the caller's dealer that the procedure is declared idempotent. That is
+// necessary if the call goes to the owner because this replica knows no callee. It returns what the
+// call must wait for before it can be sent.
+func (x *calls) describeIdempotent(r *routing) Waiter {
+	d := x.table.Declaration(r.called())
+	if d == nil || !d.Idempotent {
+		return nil
+	}
+	return r.describeFor(registry.Idempotent)
 }
 
 // resolve returns the procedure for a call: the one with exactly its URI, else the best matching
@@ -308,44 +318,50 @@ func (x *calls) callFrame(kind frameKind, p *registry.Procedure, r *routing) fra
 }
 
 // sendToOwner sends a call to the owner of the slot, which chooses the callee.
-func (x *calls) sendToOwner(s *registry.Slot, r *routing) refusal {
+func (x *calls) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	owner := s.Owner.Load()
 	if owner == nil || owner == x.self || !owner.Up.Load() {
 		if x.table.InMinority.Load() {
 			x.refuseInMinority(r)
 			return 0
 		}
-		return refusedNotOwner // a new one will be elected soon
+		return waiting.NotOwner // a new one will be elected soon
 	}
-	if l := r.line(); owner.Full() || l != nil && l.awaitsOwner(owner) {
-		return refusedNotOwner
+	q := r.queue()
+	if owner.Full() || q != nil && q.AwaitsOwner(owner) {
+		return waiting.NotOwner
 	}
 	p, ok := x.table.Procedures.Get(r.procedure)
 	if !ok || !r.isFor(p) {
 		p = nil
 	}
 	f := x.callFrame(frameDeal, p, r)
+	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= protocolPositions {
+		r.group(p.Callees())
+		f.setPosition(r.position)
+	}
 	if !x.sendCall(r, owner, &f) {
-		return refusedNotOwner
+		return waiting.NotOwner
 	}
 	return 0
 }
 
 // askOwner handles a call to a procedure without callees on this replica's list. The owner already
 // knows a registration that was confirmed elsewhere a moment ago.
-func (x *calls) askOwner(r *routing) refusal {
+func (x *calls) askOwner(r *routing) waiting.Reason {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
 	if x.ownedEpoch(s) == 0 {
-		if r.procedureURI == "" {
-			r.procedureURI = strings.Clone(r.uri)
+		if r.name == "" {
+			r.name = strings.Clone(r.uri)
 		}
-		if r.lacks = x.describeIdempotent(r); r.lacks != nil {
-			return refusedMemory
+		r.lacks = x.describeIdempotent(r)
+		if r.lacks != nil {
+			return waiting.NoMemory
 		}
 		return x.sendToOwner(s, r)
 	}
-	if p, ok := x.table.Find(r.called()); ok && len(p.Callees().Entries) > 0 {
-		return refusedChanged
+	if p, ok := x.table.Find(r.called()); ok && p.Callees().Served() {
+		return waiting.Changed
 	}
 	x.failNoProcedure(r)
 	return 0
@@ -359,12 +375,12 @@ func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
 
 // deliverTo delivers a call to a callee that is connected here.
-func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) refusal {
+func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
 	d := deliveries.Get().(*Delivery)
 	*d = Delivery{
 		Via: r.via, Registration: p.ID, Caller: caller, Details: r.details, Payload: r.payload, Flags: r.flags,
 		Timeout: r.timeout, Stamp: stamp, Tried: r.skip.Tried, Must: r.must, Role: r.role, called: p.Key.URI,
-		lost: r.lost, place: r.place, key: r.skip.Key, calls: x, procedure: p,
+		record: r.in(stateDelivered), key: r.skip.Key, calls: x, procedure: p,
 	}
 	v := p.Callees()
 	d.Reports, d.Watched = r.reports || v.Selection == registry.LeastBusy, v.DetectsOutliers
@@ -388,24 +404,24 @@ func (x *calls) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *rou
 	}
 	if lacks, ok := errors.AsType[NoRoom](err); ok && r.caller != nil && !r.must {
 		r.lacks = lacks.Waiter
-		return refusedMemory
+		return waiting.NoMemory
 	}
-	return refusalOf(err)
+	return reasonOf(err)
 }
 
-// refusalOf returns the reason for an error of Callee.Deliver.
-func refusalOf(err error) refusal {
+// reasonOf returns the reason for an error of Callee.Deliver.
+func reasonOf(err error) waiting.Reason {
 	switch {
 	case err == nil:
 		return 0
 	case errors.Is(err, waiting.ErrPaused):
-		return refusedPaused
+		return waiting.Paused
 	case errors.Is(err, ErrLimit):
-		return refusedLimit
+		return waiting.Limit
 	case errors.Is(err, ErrBusy):
-		return refusedBusy
+		return waiting.Busy
 	}
-	return refusedGone
+	return waiting.Gone
 }
 
 // sendCall sends a call of a caller here to another replica and stores where it is.
@@ -422,8 +438,7 @@ func (x *calls) sendCall(r *routing, to *registry.Member, f *frame) bool {
 		f.setBehind(behind)
 	}
 	x.open.set(f.call, openCall{
-		caller: r.caller, procedure: r.procedure, at: to, realm: r.realm, uri: r.procedureURI, progress: r.progress,
-		lost: r.lost, place: r.place, path: w, departure: departure,
+		callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, stamp: f.stamp, path: w, departure: departure,
 	})
 	r.caller.Sent(f.call)
 	if sendTo(to, f) {

@@ -13,7 +13,7 @@ func (r *Realm) Cancel(call uint64, i *Interruption) {
 	if x.cancelAt(call, i) {
 		return
 	}
-	x.withWaiting(call, func(at *place) { at.room.leave(at.Value) })
+	x.withWaiting(call, func(s *waitState) { s.room.machine.Remove(&s.Call) })
 	if i.Mode == Kill {
 		answerError(i.Caller, i.Reason, "the call was canceled before a callee got it")
 	}
@@ -38,10 +38,8 @@ func (x *calls) cancelAt(call uint64, i *Interruption) bool {
 		return true
 	}
 	f := x.cancelFrame(call, c.procedure, c.at, i)
-	// The owner may be gone by now. Older replicas would interrupt a callee for each copy.
-	if !sendTo(c.forwarder, f) || c.at.SupportsTickets.Load() {
-		sendTo(c.at, f)
-	}
+	sendTo(c.forwarder, f)
+	sendTo(c.at, f) // the owner may be gone by now
 	return true
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -60,7 +61,7 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 		}
 	}
 	s.run(s.now.Add(2 * time.Second))
-	if callee.tries == 0 || callee.tries > int(2*time.Second/lookInterval)+2 {
+	if callee.tries == 0 || callee.tries > int(2*time.Second/waiting.PollInterval)+2 {
 		t.Errorf("%d calls were tried %d times in two seconds", calls, callee.tries)
 	}
 	sent := calls
@@ -104,7 +105,7 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 				t.Fatal("the first call waits before anybody was refused")
 			}
 			s.run(s.now.Add(time.Second))
-			if a.calls.lines.n.Load() == 0 {
+			if a.calls.rooms.queueCount.Load() == 0 {
 				t.Fatal("no callee has room, and callers do not wait: this test does not show what it should")
 			}
 			here.open = true

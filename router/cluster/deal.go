@@ -6,26 +6,29 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 // rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
-func (x *calls) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) verdict {
+func (x *calls) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	if x.table.InMinority.Load() {
 		x.refuseInMinority(r)
-		return verdict{}
+		return waiting.Verdict{}
 	}
-	if l := r.line(); l != nil && (len(l.tickets) > 0 || r.place.needsCredit) {
-		// The owner skips the callees that the line waits for. If these are all, it is not asked.
-		if result := x.choose(p, v, r, 0, func(*registry.Entry) refusal { return 0 }); result.why != 0 {
-			return result
+	q := r.queue()
+	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit()) {
+		// The owner skips the callees that the queue waits for. If these are all, it is not asked.
+		verdict := x.choose(p, v, r, r.group(v), 0, func(*registry.Entry) waiting.Reason { return 0 })
+		if verdict.Reason != 0 {
+			return verdict
 		}
 	}
 	if x.ownedEpoch(p.Slot) == 0 {
-		return verdict{why: x.sendToOwner(p.Slot, r)}
+		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
 	result := x.deal(p, x.self, 0, r)
-	if result.why != 0 && result.why != refusedMemory && p.Callees() != v {
-		return verdict{why: refusedChanged}
+	if result.Reason != 0 && result.Reason != waiting.NoMemory && p.Callees() != v {
+		return waiting.Verdict{Reason: waiting.Changed}
 	}
 	return result
 }
@@ -33,16 +36,16 @@ func (x *calls) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *
 // deal gives a call to a callee, as the owner of the procedure's slot. In a rotation that is the
 // next turn. origin is the caller's replica, and call the number of the call there. Both are used
 // only if it is another replica.
-func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) verdict {
+func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	epoch := x.ownedEpoch(p.Slot)
 	if epoch == 0 {
-		return verdict{why: refusedNotOwner}
+		return waiting.Verdict{Reason: waiting.NotOwner}
 	}
 	v := p.Callees()
 	if len(v.Entries) == 0 {
-		return verdict{why: refusedNoCallee}
+		return waiting.Verdict{Reason: waiting.NoCallee}
 	}
 	last := p.EnsureRotation()
 	next := registry.Turn{Epoch: epoch, Seq: last.Dealt.Seq + 1}
@@ -54,7 +57,12 @@ func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64
 	routed := false
 	balance := x.balance(p, r)
 	r.findKey(v)
-	return x.choose(p, v, r, last.Dealt.Stamp, func(e *registry.Entry) refusal {
+	group := r.group(v)
+	cursor := &last.Dealt.Stamp
+	if group != registry.AllCallees {
+		cursor = last.GroupCursor(group)
+	}
+	return x.choose(p, v, r, group, *cursor, func(e *registry.Entry) waiting.Reason {
 		next.Stamp = e.Stamp
 		switch {
 		case e.Handle != nil:
@@ -67,10 +75,10 @@ func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64
 			}
 			x.delivered(caller, calleeOf(e))
 			if routed {
-				sendTo(origin, &frame{kind: frameRouted, call: call, origin: x.self.Hash})
+				sendTo(origin, &frame{kind: frameRouted, call: call, origin: x.self.Hash, stamp: e.Stamp})
 			}
 		case e.Member.Full():
-			return refusedBusy
+			return waiting.Busy
 		default:
 			f := x.callFrame(frameTurn, p, r)
 			f.call, f.origin = call, origin.Hash
@@ -78,11 +86,12 @@ func (x *calls) deal(p *registry.Procedure, origin *registry.Member, call uint64
 			f.setWantsLoad(balance != nil)
 			routed = origin != x.self
 			if !x.sendTurn(origin, e.Member, r, &f) {
-				return refusedGone
+				return waiting.Gone
 			}
 			balance.dealt(x, p, e, next)
 		}
 		last.Dealt = next
+		*cursor = e.Stamp
 		if x.observe != nil {
 			x.observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
 		}
@@ -96,7 +105,7 @@ func (x *calls) sendTurn(origin, to *registry.Member, r *routing, f *frame) bool
 		return x.sendCall(r, to, f)
 	}
 	// The note must be sent before the turn. Then it arrives before the news that the link broke.
-	sendTo(origin, &frame{kind: frameRouted, call: f.call, origin: to.Hash})
+	sendTo(origin, &frame{kind: frameRouted, call: f.call, origin: to.Hash, stamp: f.stamp})
 	return sendTo(to, f)
 }
 

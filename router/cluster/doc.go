@@ -19,15 +19,15 @@
 //
 // A call takes locks in this order, and may leave any out:
 //
-//  1. audits.mu
-//  2. waitingRoom.mu, of one realm
+//  1. audits.mu or invocationIndex.building
+//  2. waitingRoom.mu, of one realm; link readers only try it
 //  3. departures
 //  4. Procedure.RotationMu, of one procedure
-//  5. gate.mu
+//  5. arbiters.mu, then arbiter.mu
 //  6. Order.mu
 //  7. marks.mu
 //  8. the locks of the dealer, in the methods of [Callee] and [Caller]
-//  9. shards, bars, budgets and the output of connections
+//  9. shards, bars, the inbox of a waitingRoom, budgets and the output of connections
 //
 // Calls never take Node.mu, and a step of control takes none of the first three.
 package cluster

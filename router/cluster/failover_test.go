@@ -17,7 +17,7 @@ func TestFailoverIsOffBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net, key := memnet.New(1), registry.ProcedureKey{Realm: "realm1", URI: "p"}
-		n, _ := startSpeaking(t, net, 1, member.Versions{})
+		n, _ := startSpeaking(t, net, 1, member.Versions{Least: 4, Most: linkProtocol})
 		n.SetDeclared(map[registry.ProcedureKey]registry.Declaration{key: {Invoke: First, Failover: &registry.Failover{FinishWithin: time.Second}}})
 		time.Sleep(founding.JoinWait)
 		for session := range wamp.ID(2) {

@@ -21,7 +21,7 @@ type frame struct {
 	// not sent.
 	via    *backlog.Via
 	kind   frameKind
-	reason refusal // for frameRefused
+	reason waiting.Reason // for frameRefused
 	// progress marks an answer that is not the final one.
 	progress bool
 	// lost marks an answer for a callee that was lost; see Answer.Lost.
@@ -82,36 +82,13 @@ const (
 	frameFenced
 	frameMark     // a mark behind the earlier calls of the sender; see order.go
 	frameLoad     // callee's replica to owner: the load of a callee; see leastbusy.go
-	frameNext     // owner of protocol 4 to a caller's replica: a callee has room; it is returned unused
+	_             // no longer used
 	frameTicket   // caller's replica to callee's: calls wait for this callee
 	frameCredit   // answer to frameTicket
 	frameRecall   // follows the calls of a procedure that are in transit; see recall.go
 	frameRecalled // answer to frameRecall; origin is the first member on its path
 	frameAudit    // callee's replica to caller's: which of these calls are over?
 	frameOver     // answer to frameAudit
-)
-
-// refusal is the reason why a call was not delivered. The callee has received nothing, so the call
-// can be sent to another one.
-type refusal = waiting.Reason
-
-const (
-	refusedGone   = waiting.Gone
-	refusedBusy   = waiting.Busy
-	refusedLimit  = waiting.Limit
-	refusedPaused = waiting.Paused
-
-	refusedStale       refusal = 3  // the owner of the turn was replaced
-	refusedNotOwner    refusal = 4  // the receiver is not the owner
-	refusedNoCallee    refusal = 5  // the owner has no callee in its list
-	refusedUnavailable refusal = 7  // the callee answered that it is not available
-	refusedAll         refusal = 8  // every callee answered that it is not available
-	refusedAllFull     refusal = 9  // refusedLimit from an owner of protocol 4, which will send frameNext
-	refusedUnreachable refusal = 11 // no callee can be reached
-
-	// These are never sent.
-	refusedMemory  refusal = 254 // there is no memory for a copy; see routing.lacks
-	refusedChanged refusal = 255 // the callee list has changed during the attempt
 )
 
 // Flags of a frame.
@@ -178,7 +155,7 @@ func parseFrame(b []byte, f *frame) error {
 	if len(b) < frameHeader {
 		return errFrame
 	}
-	*f = frame{kind: frameKind(b[0]), reason: refusal(b[1]), progress: b[2]&markProgress != 0, lost: b[2]&markLost != 0, flags: CallFlags(b[5])}
+	*f = frame{kind: frameKind(b[0]), reason: waiting.Reason(b[1]), progress: b[2]&markProgress != 0, lost: b[2]&markLost != 0, flags: CallFlags(b[5])}
 	f.credited = b[2]&markCredited != 0
 	f.Format, f.details.Format, f.options.Format = wamp.Format(b[3]), wamp.Format(b[4]&15), wamp.Format(b[4]>>4)
 	if f.Format > wamp.CBOR || f.details.Format > wamp.CBOR || f.options.Format > wamp.CBOR {

@@ -31,6 +31,10 @@ func (f *frame) key() uint64 {
 
 func (f *frame) setKey(key uint64) { f.epoch = key }
 
+// position returns the callRecord.position of a frameDeal. It is 0 if the owner has to draw one.
+func (f *frame) position() uint16            { return uint16(f.origin) }
+func (f *frame) setPosition(position uint16) { f.origin = uint64(position) }
+
 // turn returns the turn of a frameTurn, or the last one that a frameLoad includes.
 func (f *frame) turn() registry.Turn {
 	return registry.Turn{Epoch: f.epoch, Seq: f.seq, Stamp: f.stamp}
@@ -64,10 +68,10 @@ func (f *frame) calls(yield func(uint64) bool) {
 	}
 }
 
-// gate returns the callee of a frameTicket or frameCredit.
-func (f *frame) gate() gateKey { return gateKey{wamp.ID(f.procedure), f.stamp} }
+// callee returns the callee of a frameTicket or frameCredit.
+func (f *frame) callee() calleeKey { return calleeKey{wamp.ID(f.procedure), f.stamp} }
 
-func ticketFrame(via *backlog.Via, key gateKey, t waiting.Ticket) *frame {
+func ticketFrame(via *backlog.Via, key calleeKey, t waiting.Ticket) *frame {
 	return &frame{
 		via: via, kind: frameTicket, procedure: uint64(key.procedure), stamp: key.stamp, reason: t.Reason, credited: t.Settles,
 		call: uint64(t.Calls), seq: uint64(t.Bytes), epoch: uint64(t.Waited),
@@ -78,8 +82,8 @@ func (f *frame) ticket() waiting.Ticket {
 	return waiting.Ticket{Calls: int(f.call), Bytes: int(f.seq), Waited: time.Duration(f.epoch), Reason: f.reason, Settles: f.credited}
 }
 
-func creditFrame(via *backlog.Via, key gateKey, c gateCredit) *frame {
+func creditFrame(via *backlog.Via, key calleeKey, c waiting.Credit) *frame {
 	return &frame{via: via, kind: frameCredit, procedure: uint64(key.procedure), stamp: key.stamp, reason: c.Reason, call: uint64(c.Calls)}
 }
 
-func (f *frame) credit() gateCredit { return gateCredit{Calls: int(f.call), Reason: f.reason} }
+func (f *frame) credit() waiting.Credit { return waiting.Credit{Calls: int(f.call), Reason: f.reason} }

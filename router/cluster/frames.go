@@ -43,14 +43,10 @@ func (x *calls) receive(from *registry.Member, f *frame) {
 		x.onPieceTaken(from, f)
 	case frameLoad:
 		x.onLoad(from, f)
-	case frameNext:
-		if f.origin == 0 {
-			sendTo(from, &frame{kind: frameNext, call: f.call, procedure: f.procedure, origin: from.Hash})
-		}
 	case frameTicket:
-		x.onCredit(f.via, x.self, f.gate(), x.askGate(f.via, f.gate(), from, f.ticket()))
+		x.onCredit(f.via, x.self, f.callee(), x.askArbiter(f.via, f.callee(), from, f.ticket()))
 	case frameCredit:
-		x.onCredit(f.via, from, f.gate(), f.credit())
+		x.onCredit(f.via, from, f.callee(), f.credit())
 	case frameRecall:
 		x.onRecall(from, f)
 	case frameRecalled:
@@ -64,19 +60,19 @@ func (x *calls) receive(from *registry.Member, f *frame) {
 	}
 }
 
-func (x *calls) routing(f *frame, caller Caller) routing {
-	return routing{
-		via: f.via, procedure: wamp.ID(f.procedure), uri: f.text, pattern: f.text != "", caller: caller, details: f.details,
+// routing returns the call in a frame, without its record.
+func (x *calls) routing(f *frame) routing {
+	r := routing{
+		via: f.via, procedure: wamp.ID(f.procedure), uri: f.text, pattern: f.text != "", details: f.details,
 		payload: f.Payload, flags: f.flags, timeout: f.timeout, skip: registry.Skip{Random: x.random, Key: f.key()}, role: f.role(),
 		behind: f.behind(), number: f.call, reports: f.wantsLoad(), credited: f.credited,
 	}
+	unpackSkips(&r.skip, f.skips)
+	return r
 }
 
 // refuse returns a whole call to the caller's replica, so that this one need not store it.
-func (x *calls) refuse(to *registry.Member, f *frame, why refusal) {
-	if why > refusedAllFull && !to.SupportsTickets.Load() {
-		why = refusedBusy
-	}
+func (x *calls) refuse(to *registry.Member, f *frame, why waiting.Reason) {
 	back := *f
 	back.kind, back.reason = frameRefused, why
 	x.reply(to, &back)
@@ -102,35 +98,43 @@ func (x *calls) replyLater(to *registry.Member, f *frame, since time.Time) {
 }
 
 func (x *calls) onCall(from *registry.Member, f *frame) {
-	if why := x.deliver(from, f, newRemoteCaller(x, from, f.call, f.flags)); why != 0 {
+	if why := x.deliver(from, f, newRemoteCaller(x, from, f.call, f.flags), nil); why != 0 {
 		x.refuse(from, f, why)
 	}
 }
 
-// deliver delivers a call to the callee with this stamp, if it is still connected here.
-func (x *calls) deliver(origin *registry.Member, f *frame, caller Caller) refusal {
+// deliver delivers a call to the callee with this stamp, if it is still connected here. record is nil
+// unless the caller is here too.
+func (x *calls) deliver(origin *registry.Member, f *frame, caller Caller, record *callRecord) waiting.Reason {
 	p, ok := x.procedureOf(f)
 	if !ok {
-		return refusedGone
+		return waiting.Gone
 	}
-	e := findCallee(p.Callees(), x.self, f.stamp)
+	e := p.Callees().FindAt(x.self, f.stamp)
 	if e == nil {
-		return refusedGone
+		return waiting.Gone
 	}
 	toCallee := waiting.Way{Origin: origin.Hash, Procedure: f.procedure, Callee: e.Stamp}
 	toSession := waiting.Way{Origin: origin.Hash, Callee: uint64(e.Session)}
 	why := cmp.Or(x.bars.Check(toCallee, f.call), x.bars.Check(toSession, f.call))
 	if why == 0 {
-		r := x.routing(f, nil)
-		unpackSkips(&r.skip, f.skips)
-		if why = x.admit(p, e, &r, origin, caller); why == refusedBusy {
-			x.raiseBar(origin, toSession, f, why)
+		r := x.routing(f)
+		if record != nil {
+			// The call is delivered like one of another replica: its marks came with the frame, and the link
+			// reader cannot wait for memory.
+			r.callRecord = *record
+			r.caller = nil
+			r.order = nil
+		}
+		why = x.admit(p, e, &r, origin, caller)
+		if why == waiting.Busy {
+			x.raiseBar(toSession, f, why)
 		}
 	}
 	if why == 0 {
 		x.delivered(caller, calleeOf(e))
-	} else if lacksRoom(why) {
-		x.raiseBar(origin, toCallee, f, why)
+	} else if why.LacksRoom() {
+		x.raiseBar(toCallee, f, why)
 	}
 	return why
 }
@@ -153,34 +157,25 @@ func (x *calls) onDeal(from *registry.Member, f *frame) {
 	if why == 0 {
 		return
 	}
-	if why != refusedNoCallee && why != refusedAll {
-		x.raiseBar(from, way, f, why)
+	if why != waiting.NoCallee && why != waiting.AllDeclined {
+		x.raiseBar(way, f, why)
 	}
 	x.refuse(from, f, why)
 }
 
 // dealFor deals a call of another replica.
-func (x *calls) dealFor(from *registry.Member, f *frame) refusal {
+func (x *calls) dealFor(from *registry.Member, f *frame) waiting.Reason {
 	p, ok := x.procedureOf(f)
 	if !ok {
 		// Only the owner can decide that there is no callee.
 		if x.ownedEpoch(&x.table.Slots[registry.SlotOf(wamp.ID(f.procedure))]) == 0 {
-			return refusedNotOwner
+			return waiting.NotOwner
 		}
-		return refusedNoCallee
+		return waiting.NoCallee
 	}
-	r := x.routing(f, nil)
-	unpackSkips(&r.skip, f.skips)
-	why := x.deal(p, from, f.call, &r).why
-	if why != refusedLimit || from.SupportsTickets.Load() {
-		return why
-	}
-	// The caller's replica has no lines, so the call waits at a callee.
-	r.flags, r.skip.Limited, r.skip.Full = r.flags|Queue, nil, false
-	if why = x.deal(p, from, f.call, &r).why; why == refusedLimit {
-		return refusedBusy
-	}
-	return why
+	r := x.routing(f)
+	r.position = f.position()
+	return x.deal(p, from, f.call, &r).Reason
 }
 
 // onTurn delivers a turn of a rotation, unless its owner was replaced.
@@ -197,31 +192,31 @@ func (x *calls) onTurn(f *frame) {
 			x.skipTurn(f)
 			return
 		}
-		if why := x.deliverTurn(origin, f, c.caller); why != 0 {
+		if why := x.deliverTurn(origin, f, c.caller, &c.callRecord); why != 0 {
 			f.reason = why
-			x.takeReturned(x.self, f, &c)
+			x.takeRefused(x.self, f, &c)
 		}
 	default:
-		if why := x.deliverTurn(origin, f, newRemoteCaller(x, origin, f.call, f.flags)); why != 0 {
+		if why := x.deliverTurn(origin, f, newRemoteCaller(x, origin, f.call, f.flags), nil); why != 0 {
 			x.refuse(origin, f, why)
 		}
 	}
 }
 
-func (x *calls) deliverTurn(origin *registry.Member, f *frame, caller Caller) refusal {
+func (x *calls) deliverTurn(origin *registry.Member, f *frame, caller Caller, record *callRecord) waiting.Reason {
 	p, ok := x.procedureOf(f)
 	if !ok {
-		return refusedGone
+		return waiting.Gone
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	if f.epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
-		return refusedStale
+		return waiting.Stale
 	}
 	last, t := p.EnsureRotation(), f.turn()
 	before := last.Seen
 	last.Seen = t
-	why := x.deliver(origin, f, caller)
+	why := x.deliver(origin, f, caller, record)
 	// The load is reported here if no end of a call will report it, or the owner is new.
 	if f.wantsLoad() && (why != 0 || before.Epoch != t.Epoch || x.isIdle(p, f.stamp)) {
 		x.reportLoad(p, f.stamp, nil)
@@ -246,17 +241,22 @@ func (x *calls) onRouted(owner *registry.Member, f *frame) {
 	}
 	if !x.open.update(f.call, func(c *openCall) {
 		if to != nil {
-			c.at, c.forwarder = to, owner
+			c.at = to
+			c.forwarder = owner
+			c.stamp = f.stamp
 		}
 	}) {
 		return
 	}
 	if to == nil || to != owner && mayHaveLost(to, f.call, owner) {
 		if c, ok := x.open.take(f.call); ok {
-			x.answerUnreachable(c.caller, c.lost)
+			x.answerUnreachable(c.caller, int(c.lost))
 		}
 	}
 }
+
+// lossPause is what each loss of a call adds to the pause of answerUnreachable.
+const lossPause = 250 * time.Millisecond
 
 // answerUnreachable answers a call that an owner has forwarded beyond the links of this replica. While a
 // split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
@@ -266,7 +266,7 @@ func (x *calls) answerUnreachable(caller Caller, losses int) {
 		answer()
 		return
 	}
-	x.clock.AfterFunc(min(time.Duration(losses)*maxRoutePause, maxDelay), answer)
+	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, maxDelay), answer)
 }
 
 // mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call

@@ -26,19 +26,15 @@ type remoteLoad struct {
 	dealt []uint64
 }
 
-// balance prepares the choice for a call, and returns nil if the policy alone chooses. That is also so
-// while the replica of a callee runs a release that reports no loads. RotationMu must be held.
+// balance prepares the choice for a call, and returns nil if the policy alone chooses.
+// RotationMu must be held.
 func (x *calls) balance(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
-	v := p.Callees()
-	if v.Selection != registry.LeastBusy ||
-		slices.ContainsFunc(v.Entries, func(e registry.Entry) bool { return e.Member != x.self && !e.Member.SupportsMarks.Load() }) {
+	if p.Callees().Selection != registry.LeastBusy {
 		return nil
 	}
 	b := x.balancerOf(p)
-	if r.flags&Queue == 0 {
-		r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
-	}
+	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
 	return b
 }
 

@@ -37,13 +37,13 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		all[key] = load
 	}
 	patterns := map[string]*pattern.Index[registry.ProcedureKey]{}
-	n.calls.eachLine(func(l *line) {
-		key := l.key
-		if l.p == nil && key.Match == registry.Exact {
+	n.calls.eachQueue(func(q *waiting.Queue) {
+		key := q.Key
+		if q.Procedure() == nil && key.Match == registry.Exact {
 			key = n.declarationFor(Called{key.Realm, key.URI}, declared, patterns)
 		}
 		if load := all[key]; load != nil {
-			load.Waiting += l.Len(waiting.ForCallee) + l.queued()
+			load.Waiting += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
 		}
 	})
 	for called, count := range blocked {
@@ -54,33 +54,22 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	return all
 }
 
-// eachLine calls f for each line, under the lock of its realm.
-func (x *calls) eachLine(f func(*line)) {
-	for _, w := range x.lines.rooms.Range {
-		w.(*waitingRoom).each(f)
+// eachQueue calls f for each queue, under the lock of its realm.
+func (x *calls) eachQueue(f func(*waiting.Queue)) {
+	for _, w := range x.rooms.byRealm.Range {
+		w.(*waitingRoom).eachQueue(f)
 	}
 }
-
-func (w *waitingRoom) each(f func(*line)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, l := range w.lines {
-		f(l)
-	}
-}
-
-// queued returns the number of calls that wait although they have a callee.
-func (l *line) queued() int { return l.Len(waiting.ForRoom) + l.Len(waiting.Behind) }
 
 // HeldCalls returns the number of calls of the realm that wait here for a callee.
 func (r *Realm) HeldCalls() (n int) {
-	r.node.calls.room(r.name).each(func(l *line) { n += l.Len(waiting.ForCallee) })
+	r.node.calls.room(r.name).eachQueue(func(q *waiting.Queue) { n += q.Len(waiting.ForCallee) })
 	return n
 }
 
 // QueuedCalls returns the number of calls of the realm that wait here until a callee has room.
 func (r *Realm) QueuedCalls() (n int) {
-	r.node.calls.room(r.name).each(func(l *line) { n += l.queued() })
+	r.node.calls.room(r.name).eachQueue(func(q *waiting.Queue) { n += q.Len(waiting.ForRoom) + q.Len(waiting.Behind) })
 	return n
 }
 

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 const (
 	// maxDelay is how long a call is delayed at most for marks that do not arrive.
-	maxDelay = time.Second
+	maxDelay = waiting.OrderWait
 	// checkInterval is how often delayed calls are checked. The member that should forward a mark may
 	// be gone.
 	checkInterval = 50 * time.Millisecond
@@ -130,7 +131,7 @@ func (x *calls) onMark(from *registry.Member, f *frame) {
 	if f.seq == markForAll {
 		on := frame{kind: frameMark, call: f.call, origin: from.Hash}
 		for _, m := range x.table.AllMembers() {
-			if m != x.self && m.SupportsMarks.Load() {
+			if m != x.self {
 				sendTo(m, &on)
 			}
 		}
@@ -223,9 +224,6 @@ func (s *marks) checkLater(x *calls) {
 
 // sendLost sends the marks to a member with new links that were lost with the old ones.
 func (s *marks) sendLost(x *calls, to *registry.Member) {
-	if !to.SupportsMarks.Load() {
-		return
-	}
 	sendTo(to, &frame{kind: frameMark, call: x.last.Add(1), seq: markForAll})
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,11 +6,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
-// copyOverhead is the size that a copy of a call counts in addition to its payload and details.
-const copyOverhead = 256
+const (
+	// copyOverhead is the size that a copy of a call counts in addition to its payload and details.
+	copyOverhead = 256
+	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond copyOverhead.
+	waitOverhead = 768
+	// queueOverhead is the size of a waiting.Queue with one lane and its entries in maps, without its URI.
+	queueOverhead = 1280
+)
 
-// placeOverhead is the size of the routing and the place of a waiting call, beyond copyOverhead.
-const placeOverhead = 768
+// callMemory is what a routing has taken from its caller's budget. All of it is returned by freeMemory.
+type callMemory struct {
+	must  bool // see Call.Must
+	owned bool // details, payload and uri are copies that belong to the call
+	// paysQueue reports that overhead includes a queue, or will when the call is copied.
+	paysQueue bool
+	// overhead and content are the bytes for the structures and for the copies.
+	overhead, content int
+	// buffer has the payload, unless the caller keeps a copy.
+	buffer *waiting.Buffer
+}
 
 // size returns the size that a copy of the call counts.
 func (r *routing) size() int {
@@ -23,54 +38,71 @@ func (r *routing) own() Waiter {
 	if r.owned {
 		return nil
 	}
-	size, shared := placeOverhead, r.shareCopy()
-	if !shared {
-		size += r.size()
+	overhead := waitOverhead
+	if r.paysQueue {
+		overhead += queueOverhead + len(r.uri)
 	}
-	if memory := r.caller.Memory(); r.must {
-		memory.Force(size)
-	} else if full := memory.Take(size); full != nil {
+	content := 0
+	shared := r.shareCopy()
+	if !shared {
+		content = r.size()
+	}
+	if r.must {
+		r.caller.Memory().Force(overhead + content)
+	} else if full := r.caller.Memory().Take(overhead + content); full != nil {
 		return full
 	}
-	if r.memory = size; !shared {
-		b := waiting.NewBuffer(r.payload.Size())
-		r.place.buffer, r.payload.Args, r.payload.Kwargs = b, b.Add(r.payload.Args), b.Add(r.payload.Kwargs)
+	r.overhead = overhead
+	r.content = content
+	if !shared {
+		r.buffer = waiting.NewBuffer(r.payload.Size())
+		r.payload.Args = r.buffer.Add(r.payload.Args)
+		r.payload.Kwargs = r.buffer.Add(r.payload.Kwargs)
 	}
-	r.owned, r.must, r.details, r.uri = true, true, r.details.Clone(), strings.Clone(r.uri)
-	if r.describe != nil { // its results are stored again
-		d := *r.describe
-		d.Via, d.URI, d.Details, d.Payload, d.Must = nil, r.uri, r.details, r.payload, true
-		r.describe = &d
-	}
+	r.details = r.details.Clone()
+	r.uri = strings.Clone(r.uri)
+	r.original = nil
+	r.owned = true
+	r.must = true
 	return nil
+}
+
+// PayForQueue implements waiting.Request.
+func (r *routing) PayForQueue() {
+	if r.owned && !r.paysQueue {
+		size := queueOverhead + len(r.uri)
+		r.caller.Memory().Force(size)
+		r.overhead += size
+	}
+	r.paysQueue = true
 }
 
 // shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
 func (r *routing) shareCopy() bool {
-	c, ok := r.caller.(waitingCaller)
+	c, ok := r.caller.(dealerCaller)
 	if !ok {
 		return false
 	}
 	payload, ok := c.Copy()
 	if ok {
-		r.payload, r.place.buffer = payload, nil
-		if r.memory > placeOverhead {
-			r.caller.Memory().Give(r.memory - placeOverhead)
-			r.memory = placeOverhead
-		}
+		r.payload = payload
+		r.buffer = nil
+		r.caller.Memory().Give(r.content)
+		r.content = 0
 	}
 	return ok
 }
 
-// freeMemory returns the memory that own has taken to the budget.
+// freeMemory returns the memory of the call to the budget.
 func (r *routing) freeMemory() {
-	if b := r.place.buffer; b != nil {
-		r.place.buffer = nil
-		b.Free()
+	if r.buffer != nil {
+		r.buffer.Free()
+		r.buffer = nil
 	}
-	if r.memory > 0 {
-		r.caller.Memory().Give(r.memory)
-		r.memory = 0
+	if taken := r.overhead + r.content; taken > 0 {
+		r.caller.Memory().Give(taken)
+		r.overhead = 0
+		r.content = 0
 	}
 }
 

@@ -95,14 +95,6 @@ func (r *routing) isFor(p *registry.Procedure) bool {
 	return p.Key.Match == registry.Exact && p.Key.URI == r.uri
 }
 
-// find returns the line of a procedure, or nil.
-func (w *waitingRoom) find(key registry.ProcedureKey) *line {
-	if l := w.lines[w.x.table.LikelyID(key)]; l != nil && l.key == key {
-		return l
-	}
-	return nil
-}
-
 // named reports whether the frame has the name of a procedure.
 func (f *frame) named() bool { return f.name != registry.ProcedureKey{} }
 

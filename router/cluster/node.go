@@ -129,7 +129,7 @@ func Start(c Config) (*Node, error) {
 		host: c.Host, logger: c.Logger, self: self, table: t, calls: newCalls(self, t, wallClock{}, c.Host.Pending),
 		ctx: ctx, stop: stop, m: control.New(self, t, c.Logger, randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
 	}
-	n.m.Now, n.calls.memory, n.calls.lines.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
+	n.m.Now, n.calls.memory, n.calls.rooms.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
 	n.starting.AwaitsDeclarations = c.AwaitDeclarations
 	n.m.Resume = n.step
 	n.events.Memory = c.Memory

@@ -79,9 +79,9 @@ func (n *Node) useLink(l *link.Link, events *eventLink) *registry.Member {
 			used = m.AddPeer(l.To, l.Replica).Member
 			var calls registry.Link = frameLink{l, n.table, events}
 			used.Link.Store(&calls)
-			used.SupportsTickets.Store(l.Version() >= protocolTickets)
+			used.SupportsTickets.Store(true)
 			used.LastConfirmed.Store(0)
-			used.SupportsMarks.Store(l.Version() >= protocolMarks)
+			used.SupportsMarks.Store(true)
 			used.Protocol.Store(uint32(l.Version()))
 			n.calls.linkRenewed(used)
 			m.LinkUp(l.To, l.Replica)

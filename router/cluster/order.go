@@ -24,9 +24,8 @@ import (
 
 // Order preserves the order of the calls of one session. The zero value is ready to use.
 type Order struct {
-	chained atomic.Int32 // number of its calls in chains; see chains.go
-	waiting atomic.Int32 // number of its calls in lines
-	remote  atomic.Bool  // a call was sent to another replica
+	queued waiting.Caller
+	remote atomic.Bool // a call was sent to another replica
 
 	mu         sync.Mutex
 	paths      []*callPath
@@ -129,14 +128,20 @@ func (o *Order) sentAfter(departure uint32) bool {
 // a second.
 func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
 	x := r.node.calls
+	w := x.room(r.name)
+	routed := func() bool {
+		key, _ := x.table.KeyOf(registration)
+		w.lock(via)
+		defer w.unlock()
+		q := w.machine.Find(key)
+		return q == nil || q.Len(waiting.ForCallee) == 0
+	}
 	arrived := func() bool {
-		routed := true
-		look := func(l *line) { routed = routed && l.Len(waiting.ForCallee) == 0 }
-		x.withLine(via, registration, look)
+		if !routed() {
+			return false
+		}
 		behind, _, _ := x.depart(o, nil, false)
-		passed := x.marks.passed(x, x.self.Hash, behind)
-		x.withLine(via, registration, look) // a call may have been returned before the mark
-		return routed && passed
+		return x.marks.passed(x, x.self.Hash, behind) && routed() // a call may have been returned before the mark
 	}
 	for began := time.Now(); !arrived() && time.Since(began) < maxDelay && ctx.Err() == nil; {
 		via.BeforeWait()
@@ -170,12 +175,8 @@ func (x *calls) marksFor(o *Order, to *registry.Member, dealt bool) string {
 	return o.marks
 }
 
-// markPath sends a mark behind the calls on a path. Replicas of an older release do not forward
-// marks, so calls through them may overtake each other.
+// markPath sends a mark behind the calls on a path.
 func (x *calls) markPath(o *Order, w *callPath) {
-	if !w.to.SupportsMarks.Load() {
-		return
-	}
 	m := mark{dealt: w.dealt, to: w.to.Hash, number: x.last.Add(1)}
 	f := frame{kind: frameMark, call: m.number}
 	if w.dealt {

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"slices"
+	"cmp"
 	"sync"
 	"time"
 
@@ -100,9 +100,9 @@ func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session
 	if d == nil || d.Outliers == nil {
 		return
 	}
-	entries := p.Callees().Entries
-	at := slices.IndexFunc(entries, func(e registry.Entry) bool { return e.Handle != nil && e.Session == session })
-	if at < 0 {
+	var entry *registry.Entry
+	p.Callees().EachLocal(session, func(e *registry.Entry) { entry = cmp.Or(entry, e) })
+	if entry == nil {
 		return
 	}
 	now := x.clock.Now()
@@ -110,14 +110,14 @@ func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session
 	if pause == 0 {
 		return
 	}
-	e := p.Record(&entries[at])
+	e := p.Record(entry)
 	x.clock.AfterFunc(0, func() { x.eject(&e, now.Add(pause)) })
 	readmit := func() {
 		h.readmit(x.clock.Now())
 		x.eject(&e, time.Time{})
 	}
 	// A callee that is still silent would only fail further calls.
-	if callee, ok := entries[at].Handle.(interface{ WhenResponsive(func()) }); ok {
+	if callee, ok := entry.Handle.(dealerCallee); ok {
 		x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
 		return
 	}

@@ -1,16 +1,16 @@
 package cluster
 
 import (
-	"time"
-
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// paused reports whether calls for a callee must wait: it is away, finishing its calls, or has no term.
+// paused reports whether calls for a callee must wait: it is away, drained, finishing its calls, or has no term.
 func (x *calls) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+	if v.Drained(e) { // a replica with older documents has chosen it
+		return true
+	}
 	if !v.Guarded || e.Member != x.self {
 		return v.Paused(e)
 	}
@@ -59,41 +59,4 @@ func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 	}
 	return 0, false
-}
-
-// passCallback sends a call to the finishing callee that it waits for, if that may have caused it.
-func (l *line) passCallback(r *routing, stamp uint64) (sent bool) {
-	t, at := l.ticket(stamp), r.place
-	c, ok := r.caller.(handover.Caller)
-	if !ok || t == nil || !takesCallbacks(l.callees, t.callee) {
-		return false
-	}
-	if first := t.kept[at.order]; first != nil && first.Waits() && first.Order < at.Order {
-		return false
-	}
-	rested := l.room.now.Sub(at.Since) >= time.Duration(at.returns)*lookInterval // a full callee returns it
-	if rested && c.Serving() && l.send(r, t.callee).why == 0 {
-		l.room.leave(r)
-		return true
-	}
-	if t.kept == nil {
-		t.kept = map[*Order]*place{}
-	}
-	t.kept[at.order] = at
-	l.retryCallbacks(t)
-	return false
-}
-
-// retryCallbacks routes the calls again after a while, since no credit comes from a finishing callee.
-func (l *line) retryCallbacks(t *ticket) {
-	if t.retries {
-		return
-	}
-	t.retries = true
-	l.room.x.clock.AfterFunc(lookInterval, func() {
-		l.room.x.withLine(nil, l.id, func(l *line) {
-			t.retries = false
-			l.stale.Store(true)
-		})
-	})
 }

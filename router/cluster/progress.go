@@ -66,7 +66,7 @@ func (x *calls) waitForNumber(call uint64, c *Call) Waiter {
 		return nil
 	}
 	var w Waiter = pause{clock: x.clock}
-	x.withWaiting(call, func(at *place) {
+	x.withWaiting(call, func(at *waitState) {
 		if at.left == nil {
 			at.left = make(chan struct{})
 		}

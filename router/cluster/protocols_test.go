@@ -57,23 +57,27 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
-		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
+		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 4})
 		time.Sleep(founding.JoinWait)
 		if !old.Joined() || old.Waiting() != "" {
 			t.Fatalf("the first replica is not ready: %s", old.Waiting())
 		}
 		var young []*Node
 		for number := range 2 { // which can speak with each other
-			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: 4, Most: 5})
+			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: linkProtocolLeast, Most: linkProtocol})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
 			for _, n := range young {
-				if why := n.Waiting(); n.Joined() || !strings.Contains(why, "version") || !strings.Contains(why, old.Member()) {
+				if why := n.Waiting(); n.Joined() || !strings.Contains(why, "speaks version 4") {
 					t.Errorf("%s: joined %v, waiting: %s", n.Member(), n.Joined(), why)
 				}
 			}
 			for who, log := range map[string]*logged{"the old one": oldLog, "the new one": log} {
-				for _, name := range []string{old.Member(), n.Member()} {
+				names := []string{old.Member(), n.Member()}
+				if log != oldLog {
+					names[0] = "speaks version 4" // memberlist does not report the name of the older member
+				}
+				for _, name := range names {
 					if got := strings.Count(log.String(), "refused a member"); got == 0 || got > len(young) || !strings.Contains(log.String(), name) {
 						t.Errorf("%s logged %d lines of it and %s:\n%s", who, got, name, log)
 					}
@@ -105,7 +109,7 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(2)
-		speaks := []member.Versions{{Least: 3, Most: 3}, {Least: 3, Most: 4}, {Least: 3, Most: 5}}
+		speaks := []member.Versions{{Least: 3, Most: 5}, {Least: linkProtocolLeast, Most: linkProtocol}, {Least: linkProtocolLeast, Most: linkProtocol + 1}}
 		var nodes []*Node
 		for i, p := range speaks {
 			n, _ := startSpeaking(t, net, 1+i, p)

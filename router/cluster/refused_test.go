@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,14 +16,14 @@ import (
 type refusing struct {
 	calls  *calls
 	member *registry.Member
-	why    refusal
+	why    waiting.Reason
 	now    time.Time
 	queue  []frame
 	sent   int
 	timers map[int64][]func() // by millisecond
 }
 
-func newRefusing(why refusal) *refusing {
+func newRefusing(why waiting.Reason) *refusing {
 	r := &refusing{why: why, timers: map[int64][]func(){}, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
 	self := registry.NewMember("a.1", "a")
 	self.Up.Store(true)
@@ -85,14 +86,14 @@ func (o *outcome) Answer(a *Answer) {
 // A call does not go round for ever between callees that are on the list here and gone there.
 func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(refusedGone)
+	r := newRefusing(waiting.Gone)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
 	p := r.calls.table.FindOrAdd(key)
 	for stamp := range uint64(2) {
 		r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.First, Member: r.member}, nil)
 	}
 	var got outcome
-	r.calls.wait(routing{procedure: p.ID, realm: key.Realm, uri: key.URI, caller: &got, skip: registry.Skip{Random: r.calls.random}})
+	r.calls.wait(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.random}})
 	r.run()
 	if got.uri != wamp.ErrNoAvailableCallee {
 		t.Errorf("after %d attempts the answer is %q", r.sent, got.uri)
@@ -102,10 +103,10 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 // Whichever replica says that there is no such procedure, the sentence names it.
 func TestUnknownProcedureIsNamed(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(refusedNoCallee)
+	r := newRefusing(waiting.NoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome
-	r.calls.wait(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), realm: key.Realm, uri: key.URI, caller: &got})
+	r.calls.wait(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
 	r.run()
 	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
 		t.Errorf("%q: %s", got.uri, got.text)
@@ -116,7 +117,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
-		r.calls.open.set(1, openCall{caller: caller, at: r.member, lost: losses})
+		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lost: int32(losses)}, at: r.member})
 		r.calls.receive(r.member, &frame{kind: frameRouted, call: 1, origin: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
 			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)

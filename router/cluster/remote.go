@@ -206,9 +206,9 @@ func (x *calls) onResultsTaken(from *registry.Member, f *frame) {
 	}
 }
 
-// credit is the counterpart of answerStream at the caller's replica. It counts the results, and
+// resultWindow is the counterpart of answerStream at the caller's replica. It counts the results, and
 // reports what the caller has received.
-type credit struct {
+type resultWindow struct {
 	mu                 sync.Mutex
 	received, reported uint64 // bytes
 	waits              bool   // for the caller
@@ -216,13 +216,13 @@ type credit struct {
 
 // countTaken counts a progressive result for a caller here.
 func (x *calls) countTaken(from *registry.Member, call uint64, c *openCall, f *frame) {
-	t := c.credit
+	t := c.window
 	if t == nil {
 		if !x.open.update(call, func(c *openCall) {
-			if c.credit == nil {
-				c.credit = &credit{}
+			if c.window == nil {
+				c.window = &resultWindow{}
 			}
-			t = c.credit
+			t = c.window
 		}) {
 			return
 		}
@@ -238,7 +238,7 @@ func (x *calls) countTaken(from *registry.Member, call uint64, c *openCall, f *f
 
 // reportTaken reports the received bytes to the callee's replica when the caller has room, now or
 // later.
-func (x *calls) reportTaken(to *registry.Member, call uint64, caller Caller, t *credit, pause time.Duration) {
+func (x *calls) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
 	room := caller.Room() == nil
 	t.mu.Lock()
 	t.waits = !room

@@ -72,7 +72,7 @@ func TestLostCallSaysSo(t *testing.T) {
 	t.Parallel()
 	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
 		a := make(answered, 1)
-		r := routing{caller: a, lost: lost}
+		r := routing{callRecord: callRecord{caller: a, lost: int32(lost)}}
 		r.fail(wamp.ErrNoAvailableCallee, "all are full")
 		got := <-a
 		args, _, _ := got.Payload.Decode()

@@ -30,13 +30,13 @@ func (x *calls) calleesChanged(p *registry.Procedure) {
 	})
 }
 
-// waitingProcedures returns the sorted ids of the procedures that have a line or a gate here.
+// waitingProcedures returns the sorted ids of the procedures that have a queue or an arbiter here.
 func (x *calls) waitingProcedures() (ids []wamp.ID) {
-	if x.lines.n.Load() > 0 {
-		x.lines.byID.Each(func(id wamp.ID, _ *line) { ids = append(ids, id) })
+	if x.rooms.queueCount.Load() > 0 {
+		x.rooms.queues.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
 	}
-	if x.gates.n.Load() > 0 {
-		x.gates.byKey.Each(func(key gateKey, _ *gate) { ids = append(ids, key.procedure) })
+	if x.arbiters.count.Load() > 0 {
+		x.arbiters.byKey.Each(func(key calleeKey, _ *arbiter) { ids = append(ids, key.procedure) })
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -234,6 +235,11 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		}
 	})
 	n.calls.random = s.random.IntN
+	n.calls.rooms.afterStep = func(m *waiting.Machine) {
+		if err := m.Check(); err != nil {
+			s.fail("the waiting calls of %s: %v", id, err)
+		}
+	}
 	n.m = control.New(self, t, s.logger, s.random.Int64N)
 	n.m.MaxStepSize, n.m.MaxScan = 1+s.random.IntN(8), 20*s.random.IntN(2)
 	n.realm = &Realm{name: "realm1", node: &Node{calls: n.calls, table: t}}

@@ -56,7 +56,7 @@ func (w *simWorld) arriving(l *simLink, f *frame) {
 
 // gated reports whether a turn would overtake calls that wait for its callee.
 func gated(n *simNode, f *frame) bool {
-	if g := n.calls.gates.find(f.gate()); g != nil && !g.Empty() {
+	if g := n.calls.arbiters.find(f.callee()); g != nil && !g.Empty() {
 		return true
 	}
 	return n.calls.bars.Check(waiting.Way{Origin: f.origin, Procedure: f.procedure, Callee: f.stamp}, f.call) != 0

@@ -396,7 +396,7 @@ func (c *simCallee) Deliver(d *Delivery) error {
 		return nil
 	}
 	call := c.w.calls[binary.BigEndian.Uint64(d.Payload.Args)]
-	if full := s.chance(200); full || d.Flags&Queue == 0 && s.chance(200) {
+	if full := s.chance(200); full || s.chance(200) {
 		c.busy = append(c.busy, s.now)
 		c.turned[call] = true
 		if full {

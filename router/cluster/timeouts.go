@@ -49,7 +49,8 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 
 // serving returns the procedure that gets a call of the URI now, or nil.
 func (r *Realm) serving(uri string) *registry.Procedure {
-	return r.node.calls.resolve(&routing{procedure: r.node.table.LikelyID(r.key(registry.Exact, uri)), realm: r.name, uri: uri})
+	call := routing{callRecord: callRecord{realm: r.name}, procedure: r.node.table.LikelyID(r.key(registry.Exact, uri)), uri: uri}
+	return r.node.calls.resolve(&call)
 }
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.

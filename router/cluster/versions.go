@@ -6,14 +6,11 @@ const (
 	// replicas use the highest version that both support. A replica without a common version is
 	// refused, by gossip and on links, and both sides log that.
 	//
-	// Gossip compares the ranges of all members at once, and assumes that each uses its oldest
-	// version. So every release must support the oldest version of all releases that run beside it.
+	// membership/versions.go explains how gossip announces them, and how to raise the oldest one.
 	linkProtocol      = 6
-	linkProtocolLeast = 3
-	// protocolMarks is the first version with frameMark.
-	protocolMarks = 4
-	// protocolTickets is the first version with tickets, recalls and audits.
-	protocolTickets = 5
+	linkProtocolLeast = 5
+	// protocolPositions is the first version whose frameDeal has a position.
+	protocolPositions = 6
 )
 
 // Mixed reports whether a linked replica has an older protocol than this one.

@@ -17,7 +17,7 @@ import (
 // at their callers' replicas.
 //
 // The queue here has calls that were accepted and cannot be written yet: before REGISTERED, or while an
-// earlier call is in transit. Replicas of link protocol 4 also use it for calls beyond the limit.
+// earlier call is in transit.
 const (
 	maxQueued      = 1000     // calls that wait for one registration
 	maxQueuedBytes = 16 << 20 // and what they may take up

@@ -144,8 +144,7 @@ func Start(c *Config) (*Gossip, error) {
 	m.PushPullInterval = 15 * time.Second
 	// Compressing a list of 100,000 records costs 17 times as much as sending it.
 	m.EnableCompression = false
-	m.DelegateProtocolMin, m.DelegateProtocolMax = uint8(c.Versions.Least), uint8(c.Versions.Most)
-	m.DelegateProtocolVersion = m.DelegateProtocolMin
+	announceVersions(m, c.Versions)
 	m.Delegate, m.Events, m.Ping, m.Alive = g, g, g, g
 	m.Logger = log.New(gossipLog{g}, "", 0)
 	if m.Transport, err = c.Network.Transport(host, port, m.Logger); err != nil {

@@ -10,9 +10,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
+// oldestCurrent is the smallest current version that a release announces beside which this one runs.
+const oldestCurrent = 3
+
+// announceVersions sets the protocol versions that gossip announces.
+//
+// memberlist has a minimum, a current version and a maximum for each member. It refuses to merge unless the
+// current version of every member is within the range of every other. So a release announces the oldest version
+// that it speaks as its current one, and as its minimum the current version of the release before it, even if it
+// no longer speaks that. NotifyAlive and the handshake of links check the versions that are really spoken.
+//
+// To drop a version, raise Versions.Least in one release, and oldestCurrent to the same number in the next one.
+func announceVersions(m *memberlist.Config, speaks member.Versions) {
+	m.DelegateProtocolMin = uint8(min(oldestCurrent, speaks.Least))
+	m.DelegateProtocolVersion = uint8(speaks.Least)
+	m.DelegateProtocolMax = uint8(speaks.Most)
+}
+
 // incompatible matches memberlist's error for a member with an incompatible version. The joining
 // side gets it as an error. The other side only has it in its log.
-var incompatible = regexp.MustCompile(`Node '([^']*)' delegate protocol version \((\d+)\) is incompatible`)
+var incompatible = regexp.MustCompile(`Node '([^']*)' delegate protocol version \((\d+)\) is incompatible: \[\d+, (\d+)\]`)
+
+// olderMember stands for a member whose name memberlist does not report.
+const olderMember = "of an older release"
 
 // gossipLog receives memberlist's log. Everything except incompatible versions is discarded.
 type gossipLog struct{ *Gossip }
@@ -32,6 +52,11 @@ func (g *Gossip) parseIncompatible(said string) (text string, ok bool) {
 	version, err := strconv.Atoi(found[2])
 	if err != nil {
 		return "", false
+	}
+	most, err := strconv.Atoi(found[3])
+	if err == nil && most < g.versions.Least {
+		// memberlist names a member whose current version is too new for another one, and not that other one.
+		return g.logIncompatible(olderMember, member.Versions{Least: most, Most: most}), true
 	}
 	return g.logIncompatible(found[1], member.Versions{Least: version, Most: version}), true
 }
@@ -54,7 +79,7 @@ func (g *Gossip) logIncompatible(name string, speaks member.Versions) string {
 
 // NotifyAlive implements memberlist.AliveDelegate. It refuses members with an incompatible version.
 func (g *Gossip) NotifyAlive(n *memberlist.Node) error {
-	theirs := member.Versions{Least: int(n.DMin), Most: int(n.DMax)}
+	theirs := member.Versions{Least: int(n.DCur), Most: int(n.DMax)}
 	if _, ok := g.versions.Common(theirs); !ok {
 		return fmt.Errorf("%s", g.logIncompatible(n.Name, theirs))
 	}

@@ -92,6 +92,7 @@ type CalleeList struct {
 	Held, Exclusive, Guarded bool
 	hasUnreachable           bool
 	allDrained               bool    // every instance is drained, and has finished its calls
+	created                  bool    // the list before it was empty
 	latestStays              bool    // of rivals; see Survivor
 	avoidsEjected            bool    // see Avoids
 	Concurrency              int32   // for LeastBusy, the declared limit of each callee; 0 if there is none
@@ -174,6 +175,7 @@ func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declarat
 		at, _ := slices.BinarySearchFunc(entries, *add, compareEntries)
 		entries = slices.Insert(entries, at, *add)
 	}
+	next.created = len(v.Entries) == 0
 	v = next
 	v.Entries, v.Invoke = entries, effectivePolicy(entries, declared)
 	for i := range entries {
@@ -196,6 +198,9 @@ func effectivePolicy(entries []Entry, declared *Declaration) Policy {
 	}
 	return Single
 }
+
+// Created reports whether this is the first list of its procedure.
+func (v *CalleeList) Created() bool { return v.created }
 
 // FindLocal returns the callee with this stamp if it is connected to this replica, else nil.
 func (v *CalleeList) FindLocal(stamp uint64) *Entry {

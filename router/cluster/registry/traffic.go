@@ -75,6 +75,8 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 type division struct {
 	traffic *Traffic
 	groups  []group // the first one is unused
+	// drained is the number of callees in drained groups.
+	drained int
 	// draws counts the positions that were drawn. Successive lists of a procedure share it.
 	draws *atomic.Uint32
 }
@@ -114,6 +116,9 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 		width := min(left, rule.Percent*percent)
 		left -= width
 		next.groups[i+1] = group{v.subset(members[i+1], d), width, rule.Percent == 0}
+		if rule.Percent == 0 {
+			next.drained += len(members[i+1])
+		}
 	}
 	next.groups[rest] = group{list: v.subset(members[rest], d), width: left}
 	v.division = next
@@ -148,6 +153,11 @@ func (v *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g
 // Drained reports whether a callee of a divided list must get no new calls.
 func (v *CalleeList) Drained(e *Entry) bool {
 	return v.division != nil && int(e.group) < len(v.division.groups) && v.division.groups[e.group].drained
+}
+
+// AllDrained reports whether the list has callees, and none of them may get a new call.
+func (v *CalleeList) AllDrained() bool {
+	return v.division != nil && v.division.drained > 0 && v.division.drained == len(v.Entries)
 }
 
 // GroupFor returns the group that gets a call. It draws Skip.Position if the call needs one and has none.

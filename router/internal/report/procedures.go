@@ -63,6 +63,10 @@ func (r *Reporter) calleeState(key cluster.ProcedureKey, c *registry.CalleeInfo)
 		Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
 		PodNamespace: name.PodNamespace,
 	}
+	if rule, ok := r.realms.Node.TrafficRule(key, c.Session); ok {
+		callee.Traffic = rule.Instances
+		callee.Drained = rule.Percent == 0
+	}
 	if !c.EjectedUntil.IsZero() {
 		callee.EjectedUntil = c.EjectedUntil.Unix()
 	}

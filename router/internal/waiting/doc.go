@@ -1,25 +1,41 @@
-// Package waiting has the state of calls that wait for a callee.
+// Package waiting decides when a call that could not be delivered is sent, and in which order.
 //
-// A call waits at its caller's replica, in the [Line] of its procedure. The line leaves a ticket at
-// the [Gate] of each callee that it waits for, and the gate answers with a [Credit] when the callee
-// has room. [Bars] keep calls that are in transit behind one that was returned.
+// A call waits at its caller's replica, in the [Queue] of its procedure, so it survives the loss of any
+// other replica. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
+// lock and starts no goroutine. Its driver, cluster/waitingroom.go, passes inputs to it, calls
+// [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
+// They are calls and not a list, because the result of one delivery decides the next one.
 //
-// The package does no I/O and reads no clock. Package cluster drives it.
+// The machine has no rule of selection. It asks the [Request], and cluster/choose.go answers for calls
+// that wait and for those that do not.
+//
+// # Room: tickets and credits
+//
+// A queue whose call finds a callee full takes a ticket for that callee, and sends it to the [Arbiter] at
+// the callee's replica. When the callee has room, the arbiter reserves it for the replica with the oldest
+// call and sends a [Credit]. The queue sends calls for the credit, and then a ticket that settles it. So
+// payloads do not travel back and forth, and no replica starves. Tickets and credits can be lost with a
+// link. Therefore tickets are repeated, and the arbiter forgets those that are not.
+//
+// # Order: bars and recalls
+//
+// Calls are sent without asking for room first, which saves a round trip. When a replica returns one,
+// later calls may be in flight behind it. The replica raises a bar ([Bars]) and returns those too. The
+// queue sends a recall behind them on every path, and sends no call until all recalls are answered. Links
+// keep their order, so by then every call is either delivered or back in the queue, which sorts them.
+//
+// # Order across procedures: chains and gathering
+//
+// WAMP orders the calls of one caller to one callee across procedures. A chain links such calls in
+// different queues (chains.go). While a pattern has no callee, each called URI has a queue of its own. All
+// of them hand their calls to the pattern's queue before that sends one ([Queue.gather]).
+//
+// # Work
+//
+// A step routes a bounded number of calls. Adding or removing a call, and a credit, cost O(log n) in the
+// number of waiting calls, whatever the number of callees. A change of the callees costs O(callees).
+// Waiting calls are routed again only if they wait for one certain callee, and that may have changed.
+//
+// The invariants stand at the fields that they bind. [Machine.Check] verifies them, and the simulation of
+// package cluster calls it after each step.
 package waiting
-
-import "errors"
-
-// Reason is why a call was not delivered. Its values are part of the protocol between replicas,
-// which has further ones.
-type Reason uint8
-
-// The reasons that concern one callee.
-const (
-	Gone   Reason = 1  // the callee has left
-	Busy   Reason = 2  // its connection, or the link to its replica, is full
-	Limit  Reason = 6  // it is at its concurrency
-	Paused Reason = 10 // it takes no calls for now, and keeps its place
-)
-
-// ErrPaused is the error of a delivery to a callee that is Paused.
-var ErrPaused = errors.New("the callee takes no calls for now")

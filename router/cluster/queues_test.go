@@ -23,7 +23,7 @@ func (c *slotCallee) Load(wamp.ID) (open, limit int) { return len(c.node.pending
 func (c *slotCallee) Interrupt(i *Interruption) bool { return c.node.settle(i.Caller) }
 
 func (c *slotCallee) Deliver(d *Delivery) error {
-	if len(c.node.pending) >= c.limit && d.Flags&Queue == 0 {
+	if len(c.node.pending) >= c.limit {
 		return ErrLimit
 	}
 	c.node.pending, c.got = append(c.node.pending, simPending{c, d.Caller}), append(c.got, d.Payload.Args[0])
@@ -56,7 +56,7 @@ func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
 	if !slices.Equal(callee.got, []byte{1, 2}) || len(callee.node.pending) != 1 {
 		t.Errorf("the callee got %v and has %d calls", callee.got, len(callee.node.pending))
 	}
-	if lines, gates := a.calls.lines.n.Load(), callee.node.calls.gates.n.Load(); lines+gates != 0 {
+	if lines, gates := a.calls.rooms.queueCount.Load(), callee.node.calls.arbiters.count.Load(); lines+gates != 0 {
 		t.Errorf("%d lines and %d gates are left", lines, gates)
 	}
 }
@@ -71,24 +71,6 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 	lost.Lost, callee.limit = 1, 3
 	a.realm.Retry(lost)
 	if s.run(s.now.Add(time.Second)); !slices.Equal(callee.got, []byte{1, 2, 3}) {
-		t.Errorf("the callee got %v", callee.got)
-	}
-}
-
-func TestCallsQueueAtACalleeOfProtocol4(t *testing.T) {
-	t.Parallel()
-	s, a, callee := slotPair()
-	a.links[callee.node.id].member.SupportsTickets.Store(false)
-	callee.node.links[a.id].member.SupportsTickets.Store(false)
-	s.sent = func(_ *simLink, f *frame) {
-		if f.kind > frameNext {
-			t.Errorf("protocol 4 has no frame of kind %d", f.kind)
-		}
-	}
-	for i := range byte(100) {
-		a.realm.Call(slotCall(i))
-	}
-	if s.run(s.now.Add(3 * auditInterval)); len(callee.got) != 100 || !slices.IsSorted(callee.got) {
 		t.Errorf("the callee got %v", callee.got)
 	}
 }

@@ -1,0 +1,157 @@
+package waiting
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+const (
+	// Unlimited is the room of a callee without a concurrency.
+	Unlimited = math.MaxInt32
+	// CreditBytes bounds the calls that are sent for one credit. A single call may be larger.
+	CreditBytes = 256 << 10
+	// Renewal is how often a queue repeats a ticket, which may have been lost with a link.
+	Renewal = time.Second
+
+	// ticketLife is how long an arbiter keeps a ticket that is not repeated.
+	ticketLife = 3 * Renewal
+	// creditLife is how long an arbiter reserves room for a credit.
+	creditLife = Renewal
+	// spareCalls is added to a credit for calls that arrive while it is in transit. Without them a queue
+	// with steady arrivals would never end.
+	spareCalls = 8
+)
+
+// Ticket describes the calls that a replica has for a callee. One without calls withdraws the
+// previous one.
+type Ticket struct {
+	Calls, Bytes int
+	// Waited is how long the first call has waited. It is no time of day, since clocks may differ.
+	Waited time.Duration
+	// Reason is why they wait, as far as the replica knows.
+	Reason Reason
+	// Settles returns what is left of the last credit.
+	Settles bool
+}
+
+// Credit allows a replica to send calls. It is answered with a Ticket that settles it. A credit
+// without calls only corrects the reason.
+type Credit struct {
+	Calls  int
+	Reason Reason
+}
+
+// Grant is a credit for a replica.
+type Grant[R comparable] struct {
+	To R
+	Credit
+}
+
+// Arbiter shares the room of one callee among the replicas R whose calls wait for it. It is at the
+// callee's replica. The zero value has no tickets. It is not safe for concurrent use.
+type Arbiter[R comparable] struct {
+	// claims has at most one claim of each replica, sorted by since.
+	claims []*claim[R]
+}
+
+// claim is the latest ticket of a replica.
+type claim[R comparable] struct {
+	Ticket
+	from    R
+	since   time.Time // when its first call began to wait
+	expires time.Time
+	// credited reports that a credit was sent and is not settled. reserved is how many calls of that
+	// credit have not arrived. No other call may use their room.
+	credited bool
+	reserved int
+}
+
+// Empty reports whether no replica waits.
+func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
+
+// Ask stores the ticket of a replica in place of its previous one.
+func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
+	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
+	if at >= 0 {
+		if a.claims[at].credited && !t.Settles && t.Calls > 0 {
+			return // it has crossed the credit
+		}
+		a.claims = slices.Delete(a.claims, at, at+1)
+	}
+	if t.Calls <= 0 {
+		return
+	}
+	added := &claim[R]{Ticket: t, from: from, since: now.Add(-t.Waited), expires: now.Add(ticketLife)}
+	at = len(a.claims)
+	for at > 0 && a.claims[at-1].since.After(added.since) {
+		at--
+	}
+	a.claims = slices.Insert(a.claims, at, added)
+}
+
+// free returns what credits leave of the callee's room.
+func (a *Arbiter[R]) free(room int) int {
+	bytes := 0
+	for _, c := range a.claims {
+		if c.credited {
+			room -= c.reserved
+			bytes += c.Bytes
+		}
+	}
+	if bytes >= CreditBytes {
+		return 0
+	}
+	return room
+}
+
+// Grant returns the credits to send. room is how many more calls the callee takes. If that is 0,
+// why is the reason.
+func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
+	for _, c := range a.claims {
+		free := a.free(room)
+		switch {
+		case c.credited:
+		case free > 0:
+			c.credited = true
+			c.reserved = min(free, 2*c.Calls+spareCalls)
+			c.expires = now.Add(creditLife)
+			grants = append(grants, Grant[R]{c.from, Credit{Calls: c.reserved}})
+		case why != 0 && why != Busy && why != c.Reason: // Busy changes too often to report it
+			c.Reason = why
+			grants = append(grants, Grant[R]{c.from, Credit{Reason: why}})
+		}
+	}
+	if why == Gone {
+		a.claims = nil
+	}
+	return grants
+}
+
+// Admit returns 0 if a call may pass, else why it has to wait. A call without a credit passes only
+// if it overtakes no waiting call and takes no reserved room.
+func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
+	passes := a.free(room) > 0
+	for _, c := range a.claims {
+		if c.from == from && credited && c.reserved > 0 {
+			c.reserved--
+			return 0
+		}
+		passes = passes && c.credited && c.from != from
+	}
+	switch {
+	case passes || a.Empty():
+		return 0
+	case a.claims[0].Reason == Limit && room != Unlimited: // a ticket may only assume its reason
+		return Limit
+	}
+	return Busy
+}
+
+// Expire removes the tickets and credits that are too old, and those of replicas that are lost. It
+// reports whether there were any.
+func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
+	before := len(a.claims)
+	a.claims = slices.DeleteFunc(a.claims, func(c *claim[R]) bool { return now.After(c.expires) || lost(c.from) })
+	return len(a.claims) < before
+}

@@ -1,0 +1,110 @@
+package waiting
+
+import (
+	"cmp"
+	"sync/atomic"
+	"time"
+)
+
+// State is what a call waits for.
+type State uint8
+
+const (
+	// NotWaiting is the state of a call before it is added, and after it was sent or has ended.
+	NotWaiting State = iota
+	// ForCallee waits to be routed, or for a callee that can be reached. Every call begins here.
+	ForCallee
+	// ForRoom waits for a credit.
+	ForRoom
+	// Behind waits for an earlier call of the same caller to another procedure of the same callee.
+	Behind
+
+	states = iota
+)
+
+// Caller is the session of some calls. Its counters tell new calls, without a lock, that they could
+// overtake one that waits.
+type Caller struct {
+	// Waiting is the number of its calls in queues, and Chained the number of those in chains.
+	Waiting, Chained atomic.Int32
+}
+
+// Call is the machine's state of one call. The call keeps it when it is sent, so a call that is returned
+// gets its old position and has used a part of its hold.
+type Call struct {
+	// Request is set while the call waits.
+	Request Request
+	// Caller is nil if the order of the call does not matter.
+	Caller *Caller
+	// Number is unique at this replica, and larger for later calls of a caller. It never changes.
+	Number uint64
+	// Redelivery reports that a callee had the call before it first waited. It never changes.
+	Redelivery bool
+	// Since is when it first waited.
+	Since time.Time
+	// Size is its size in bytes. It must not change while the call waits.
+	Size int
+
+	// queue and lane are both nil, or lane belongs to queue and lane.calls[index] is this call.
+	queue *Queue
+	lane  *lane
+	index int
+
+	entered time.Time     // when it entered its lane
+	absent  time.Duration // how long it was in ForCallee before that
+
+	// chain is the zero value unless the call waits and is in that chain of the machine.
+	chain chainKey
+	// boundTo is the stamp of the only callee that may take it, or 0; see Queue.bind.
+	boundTo uint64
+	// stalledIn is the last Queue.pass in which it found no callee.
+	stalledIn uint64
+	// returns is how often it was refused by a replica.
+	returns int
+	// needsCredit reports that it has waited for room, or was held with many others. Such a call is sent
+	// only for a credit. Otherwise a whole backlog would travel to each new callee and back.
+	needsCredit bool
+}
+
+// compare is the order in which waiting calls are sent: redeliveries first, since they are the oldest, and
+// then by number. Lanes, chains and callbacks all use it, and these rules depend on it:
+//
+//   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
+//   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
+//     them. That is WAMP's guarantee of order.
+//   - An Arbiter serves the replica whose first call has waited longest (Ticket.Waited). It knows no other
+//     order between the calls of different replicas.
+func compare(a, b *Call) int {
+	switch {
+	case a.Redelivery == b.Redelivery:
+		return cmp.Compare(a.Number, b.Number)
+	case a.Redelivery:
+		return -1
+	}
+	return 1
+}
+
+// State returns what the call waits for.
+func (c *Call) State() State {
+	if c.lane == nil {
+		return NotWaiting
+	}
+	return c.lane.state
+}
+
+// Queue returns the queue of the call, or nil if it does not wait.
+func (c *Call) Queue() *Queue { return c.queue }
+
+// NeedsCredit reports whether the call may be sent only for a credit.
+func (c *Call) NeedsCredit() bool { return c.needsCredit }
+
+// Absent returns how long the call has waited for a callee in total. The wait for room does not count.
+func (c *Call) Absent() time.Duration {
+	if c.State() == ForCallee {
+		return c.absent + c.queue.m.now.Sub(c.entered)
+	}
+	return c.absent
+}
+
+// AddAbsent counts time without a callee that the call spent outside of the machine.
+func (c *Call) AddAbsent(d time.Duration) { c.absent += d }

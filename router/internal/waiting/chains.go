@@ -1,0 +1,109 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// WAMP orders the calls of one caller to one callee across procedures. So a call that waits only because
+// the way to its callee is full or changing holds up the caller's later calls to that callee. One that
+// waits for concurrency does not: the open invocations may depend on those calls.
+
+// chainKey identifies the calls of one caller to the session of one callee.
+type chainKey struct {
+	caller *Caller
+	callee wamp.ID
+}
+
+// chain has waiting calls of any queues, sorted by compare. A call in Behind is in a chain, and not its first.
+type chain []*Call
+
+// chainedCallee returns the callee in whose chain a call belongs, or nil.
+func (q *Queue) chainedCallee(c *Call) *registry.Entry {
+	if c.Caller == nil {
+		return nil
+	}
+	return c.Request.SoleCallee(q.callees)
+}
+
+// chain moves a call to the chain of a callee, or out of its chain if that is nil.
+func (m *Machine) chain(c *Call, callee *registry.Entry) {
+	var key chainKey
+	if callee != nil && c.Caller != nil {
+		key = chainKey{c.Caller, callee.Session}
+	}
+	if key == c.chain {
+		return
+	}
+	if c.chain != (chainKey{}) {
+		m.unchain(c)
+	}
+	c.chain = key
+	if key != (chainKey{}) {
+		at, _ := slices.BinarySearchFunc(m.chains[key], c, compare)
+		m.chains[key] = slices.Insert(m.chains[key], at, c)
+		c.Caller.Chained.Add(1)
+	}
+}
+
+// unchain removes a call from its chain, and routes the call that waited behind it.
+func (m *Machine) unchain(c *Call) {
+	calls := m.chains[c.chain]
+	at, _ := slices.BinarySearchFunc(calls, c, compare)
+	if at == 0 {
+		calls[0] = nil
+		calls = calls[1:]
+	} else {
+		calls = slices.Delete(calls, at, at+1)
+	}
+	if len(calls) == 0 {
+		delete(m.chains, c.chain)
+	} else {
+		m.chains[c.chain] = calls
+	}
+	c.Caller.Chained.Add(-1)
+	if at < len(calls) && calls[at].State() == Behind {
+		q := calls[at].queue
+		q.put(calls[at], &q.unrouted, ForCallee)
+		q.touch()
+	}
+}
+
+// staysBehind reports whether a call would overtake an earlier one to its callee. If so, the call waits
+// for that one. An earlier call that waits for room in the same queue is sent first anyway.
+func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
+	if callee == nil {
+		q.m.chain(c, nil)
+		return false
+	}
+	calls := q.m.chains[chainKey{c.Caller, callee.Session}]
+	at, _ := slices.BinarySearchFunc(calls, c, compare)
+	if at == 0 || calls[at-1].queue == q && calls[at-1].State() == ForRoom {
+		return false
+	}
+	q.m.chain(c, callee)
+	q.put(c, &q.behind, Behind)
+	return true
+}
+
+// refreshChains moves the unrouted calls to the chains of their new callees. That cannot wait until they
+// are routed, since other queues consult the chains meanwhile.
+func (q *Queue) refreshChains() {
+	if len(q.m.chains) == 0 {
+		return
+	}
+	var chained []*Call
+	for _, l := range q.unrouted {
+		for _, c := range l.calls {
+			if c.chain != (chainKey{}) {
+				chained = append(chained, c)
+			}
+		}
+	}
+	slices.SortFunc(chained, compare) // so that each leaves the front of one chain for the end of another
+	for _, c := range chained {
+		q.m.chain(c, q.chainedCallee(c))
+	}
+}

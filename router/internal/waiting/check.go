@@ -1,0 +1,144 @@
+package waiting
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Check verifies the invariants that stand at the fields of Machine, Queue and Call. It visits every call,
+// so only tests use it.
+func (m *Machine) Check() error {
+	if len(m.queues) != len(m.deadlines) {
+		return fmt.Errorf("%d queues have %d deadlines", len(m.queues), len(m.deadlines))
+	}
+	waiting := map[*Caller]int32{}
+	dirty := 0
+	for i, q := range m.deadlines {
+		if m.queues[q.Key] != q || q.index != i {
+			return fmt.Errorf("queue %s is misplaced", q.Key.URI)
+		}
+		if q.dirty {
+			dirty++
+		}
+		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkTickets()); err != nil {
+			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
+		}
+	}
+	if dirty != len(m.dirty) {
+		return fmt.Errorf("%d queues are dirty, and %d are listed as that", dirty, len(m.dirty))
+	}
+	return m.checkCallers(waiting)
+}
+
+func (q *Queue) checkSchedule() error {
+	switch {
+	case q.dirty:
+		return nil
+	case q.deadline.IsZero():
+		return errors.New("it has no deadline")
+	case q.empty() && len(q.tickets) == 0 && q.recall == nil:
+		return errors.New("it has ended and is still open")
+	case len(q.due) > 0 && q.recall == nil:
+		return errors.New("a ticket is due and no step is scheduled")
+	}
+	return nil
+}
+
+// checkLanes adds the calls of each caller to waiting.
+func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
+	sets := map[*laneSet]State{&q.unrouted: ForCallee, &q.behind: Behind, &q.shared: ForRoom}
+	for _, t := range q.tickets {
+		sets[&t.lanes] = ForRoom
+	}
+	var calls [states]int
+	for set, state := range sets {
+		for _, l := range *set {
+			if l.set != set || l.state != state || len(l.calls) == 0 || set.find(l.class) != l {
+				return errors.New("a lane is empty or misplaced")
+			}
+			if err := q.checkLane(l, waiting); err != nil {
+				return err
+			}
+			calls[state] += len(l.calls)
+		}
+	}
+	if calls != q.calls {
+		return fmt.Errorf("it has %v calls and counts %v", calls, q.calls)
+	}
+	if q.payer != nil && q.payer.queue != q {
+		return errors.New("its payer has left")
+	}
+	return nil
+}
+
+func (q *Queue) checkLane(l *lane, waiting map[*Caller]int32) error {
+	bytes := 0
+	for i, c := range l.calls {
+		calls := q.m.chains[c.chain]
+		at, chained := slices.BinarySearchFunc(calls, c, compare)
+		switch {
+		case c.queue != q || c.lane != l || c.index != i || c.Request == nil:
+			return fmt.Errorf("call %d is misplaced", c.Number)
+		case compare(l.calls[max(0, i-1)/2], c) > 0:
+			return fmt.Errorf("call %d is out of order", c.Number)
+		case chained != (c.chain != chainKey{}):
+			return fmt.Errorf("call %d is not in its chain", c.Number)
+		case l.state == Behind && at == 0:
+			return fmt.Errorf("call %d waits behind no call", c.Number)
+		}
+		bytes += c.Size
+		waiting[c.Caller]++
+	}
+	if bytes != l.bytes {
+		return fmt.Errorf("a lane has %d bytes and counts %d", bytes, l.bytes)
+	}
+	return nil
+}
+
+func (q *Queue) checkTickets() error {
+	if len(q.tickets) != len(q.byStamp) {
+		return fmt.Errorf("it has %d tickets and %d stamps", len(q.tickets), len(q.byStamp))
+	}
+	for i, t := range q.tickets {
+		stamp := t.callee.Stamp
+		switch {
+		case t.index != i || q.byStamp[stamp] != t || q.callees.FindAt(t.callee.Member, stamp) != t.callee:
+			return fmt.Errorf("the ticket for %d is misplaced", stamp)
+		case t.due != slices.Contains(q.due, t), !t.due && (t.sent.IsZero() || t.credit > 0):
+			return fmt.Errorf("the ticket for %d is not scheduled", stamp)
+		case slices.Contains(q.paused, t) != (t.reason == Paused && t.callee.Handle != nil):
+			return fmt.Errorf("the pause of %d is not noted", stamp)
+		}
+	}
+	if q.invalid || q.hashReach(q.procedure, q.callees) != q.reach {
+		return nil // the next step takes the tickets
+	}
+	for _, l := range q.shared {
+		for i := range q.callees.Entries {
+			callee := &q.callees.Entries[i]
+			if l.first().Request.MayTake(q.callees, l.class, callee) && q.byStamp[callee.Stamp] == nil {
+				return fmt.Errorf("call %d waits for room and has not asked %d", l.first().Number, callee.Stamp)
+			}
+		}
+	}
+	return nil
+}
+
+func (m *Machine) checkCallers(waiting map[*Caller]int32) error {
+	chained := map[*Caller]int32{}
+	for key, calls := range m.chains {
+		stray := slices.ContainsFunc(calls, func(c *Call) bool { return c.chain != key || c.queue == nil })
+		if stray || len(calls) == 0 || !slices.IsSortedFunc(calls, compare) {
+			return fmt.Errorf("the chain to session %d is broken", key.callee)
+		}
+		chained[key.caller] += int32(len(calls))
+	}
+	for caller, n := range waiting {
+		if caller != nil && (caller.Waiting.Load() != n || caller.Chained.Load() != chained[caller]) {
+			return fmt.Errorf("a caller has %d waiting and %d chained calls, and counts %d and %d",
+				n, chained[caller], caller.Waiting.Load(), caller.Chained.Load())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,265 @@
+package waiting
+
+import (
+	"container/heap"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+)
+
+const (
+	// StepSize is the default of Machine.MaxStep.
+	StepSize = 256
+	// PollInterval is how often queues and arbiters check for changes that cause no input, such as a
+	// member that has become silent.
+	PollInterval = 50 * time.Millisecond
+	// RouteWait is how long a call waits while no callee, or no owner of its rotation, can be reached.
+	RouteWait = 10 * time.Second
+	// OrderWait is how long a call waits at most in order to keep the order of its caller's calls.
+	OrderWait = time.Second
+)
+
+// Machine has the waiting calls of one realm at one replica. An input only changes the state and marks
+// queues as dirty. Step does the work that follows. It is not safe for concurrent use.
+type Machine struct {
+	// MaxStep is how many calls a step routes or sends at most.
+	MaxStep int
+
+	router Router
+	self   *registry.Member
+	table  *registry.Table
+
+	now time.Time
+	// woken is the deadline for which the timer fired last. The timer may be early by the clock.
+	woken time.Time
+	// work is what is left of MaxStep in this step.
+	work int
+
+	// queues and deadlines have the same queues. A queue exists while it has calls, tickets or a recall.
+	queues    map[registry.ProcedureKey]*Queue
+	deadlines deadlineHeap
+	// dirty has the queues with Queue.dirty, once each, in the order in which they are advanced.
+	dirty []*Queue
+	// chains has no empty chain.
+	chains map[chainKey]chain
+	// gathered is the last pattern for which a queue has gathered. It saves that pattern's next queue a search.
+	gathered *registry.Procedure
+	// passes numbers the passes of all queues; see Queue.pass.
+	passes uint64
+}
+
+// New returns a machine without calls.
+func New(router Router, self *registry.Member, table *registry.Table) *Machine {
+	return &Machine{
+		MaxStep: StepSize, router: router, self: self, table: table,
+		queues: map[registry.ProcedureKey]*Queue{}, chains: map[chainKey]chain{},
+	}
+}
+
+// SetTime sets the time of the next inputs and steps.
+func (m *Machine) SetTime(now time.Time) { m.now = now }
+
+// Now returns the time of SetTime.
+func (m *Machine) Now() time.Time { return m.now }
+
+// Wake is the input of the timer that was set for a deadline.
+func (m *Machine) Wake(deadline time.Time) {
+	if deadline.After(m.woken) {
+		m.woken = deadline
+	}
+}
+
+// Add adds a call that does not wait. called is the URI that its caller named.
+func (m *Machine) Add(c *Call, called registry.ProcedureKey) {
+	if c.Since.IsZero() {
+		c.Since = m.now
+	}
+	if c.Caller != nil {
+		c.Caller.Waiting.Add(1)
+	}
+	if earlier := m.queues[called]; earlier != nil {
+		earlier.touch() // its calls may have to move to a pattern first
+	}
+	q := m.queue(c.Request.Resolve())
+	q.put(c, &q.unrouted, ForCallee)
+	q.touch()
+	m.chain(c, q.chainedCallee(c))
+}
+
+// Remove removes a waiting call, because it was sent or has ended.
+func (m *Machine) Remove(c *Call) {
+	q := c.queue
+	m.chain(c, nil)
+	if c.Caller != nil {
+		c.Caller.Waiting.Add(-1)
+	}
+	q.take(c)
+	if q.empty() || q.calls[ForCallee] > 0 {
+		q.touch()
+	}
+	request := c.Request
+	c.Request = nil
+	request.Dequeued()
+}
+
+// CalleesChanged reports that the callee list of a procedure has changed.
+func (m *Machine) CalleesChanged(key registry.ProcedureKey) {
+	if q := m.queues[key]; q != nil {
+		q.changed = true
+		q.touch()
+	}
+}
+
+// ProcedureCreated reports that a procedure has got its first callee. It may take calls over from the
+// queues of other procedures.
+func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
+	if key.Match == registry.Exact {
+		if wider := m.table.MatchPattern(key.Realm, key.URI); wider != nil && m.queues[wider.Key] != nil {
+			m.queues[wider.Key].invalidate()
+		}
+		return
+	}
+	m.gathered = nil
+	m.touchUnserved(key)
+	for _, q := range m.deadlines {
+		if q.Key.Match != registry.Exact && q.Key != key && mayOverlap(key, q.Key) {
+			q.invalidate()
+		}
+	}
+}
+
+// mayOverlap reports whether a URI can match two patterns. It is exact only for two prefixes.
+func mayOverlap(a, b registry.ProcedureKey) bool {
+	if a.Match != registry.Prefix || b.Match != registry.Prefix {
+		return true
+	}
+	return strings.HasPrefix(a.URI, b.URI) || strings.HasPrefix(b.URI, a.URI)
+}
+
+// touchUnserved marks the queues of the URIs that have no callee and match a pattern.
+func (m *Machine) touchUnserved(key registry.ProcedureKey) {
+	for _, q := range m.deadlines {
+		if q.procedure == nil && q.Key.Match == registry.Exact && pattern.Matches(key.Match, key.URI, q.Key.URI) {
+			q.touch()
+		}
+	}
+}
+
+// Step sends the calls that can be sent, and removes the queues that have ended. If work is left over,
+// Deadline is now.
+func (m *Machine) Step() {
+	for m.work = m.MaxStep; m.work > 0; m.work-- {
+		m.expireOne()
+		if len(m.dirty) == 0 {
+			return
+		}
+		q := m.dirty[0]
+		m.dirty[0] = nil
+		m.dirty = m.dirty[1:]
+		q.dirty = false
+		if !q.advance() {
+			m.resumeFirst(q)
+			return
+		}
+	}
+}
+
+// resumeFirst makes the next step begin with a queue that has used up this one. Queue.gather relies on
+// that: no queue passes one that was marked before it.
+func (m *Machine) resumeFirst(q *Queue) {
+	if q.dirty {
+		m.dirty = slices.DeleteFunc(m.dirty, func(other *Queue) bool { return other == q })
+	}
+	q.dirty = true
+	m.dirty = slices.Insert(m.dirty, 0, q)
+}
+
+// expireOne marks the queue with the earliest deadline, if that has passed.
+func (m *Machine) expireOne() {
+	if len(m.deadlines) == 0 {
+		return
+	}
+	q := m.deadlines[0]
+	if q.deadline.IsZero() || q.deadline.After(m.now) && q.deadline.After(m.woken) {
+		return
+	}
+	q.deadline = time.Time{}
+	heap.Fix(&m.deadlines, 0)
+	q.touch()
+}
+
+// Deadline returns when the next step is needed. It reports false if none is needed without an input.
+func (m *Machine) Deadline() (time.Time, bool) {
+	if len(m.dirty) > 0 {
+		return m.now, true
+	}
+	if len(m.deadlines) == 0 {
+		return time.Time{}, false
+	}
+	deadline := m.deadlines[0].deadline
+	return deadline, !deadline.IsZero()
+}
+
+// Find returns the queue of a procedure, or nil.
+func (m *Machine) Find(key registry.ProcedureKey) *Queue { return m.queues[key] }
+
+// Queues yields all queues.
+func (m *Machine) Queues() iter.Seq[*Queue] { return slices.Values(m.deadlines) }
+
+// queue returns the queue of a procedure, and opens it if there is none.
+func (m *Machine) queue(key registry.ProcedureKey) *Queue {
+	q := m.queues[key]
+	if q != nil {
+		return q
+	}
+	key.URI = strings.Clone(key.URI) // it may belong to a message
+	q = &Queue{Key: key, m: m}
+	m.queues[key] = q
+	heap.Push(&m.deadlines, q)
+	q.ID = m.router.Opened(q)
+	q.touch()
+	q.refresh()
+	return q
+}
+
+func (m *Machine) close(q *Queue) {
+	delete(m.queues, q.Key)
+	heap.Remove(&m.deadlines, q.index)
+	m.router.Closed(q)
+}
+
+// deadlineHeap implements heap.Interface, and keeps Queue.index current. Queues without a deadline are last.
+type deadlineHeap []*Queue
+
+func (h deadlineHeap) Len() int { return len(h) }
+
+func (h deadlineHeap) Less(i, j int) bool {
+	if h[i].deadline.IsZero() {
+		return false
+	}
+	return h[j].deadline.IsZero() || h[i].deadline.Before(h[j].deadline)
+}
+
+func (h deadlineHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index = i
+	h[j].index = j
+}
+
+func (h *deadlineHeap) Push(v any) {
+	q := v.(*Queue)
+	q.index = len(*h)
+	*h = append(*h, q)
+}
+
+func (h *deadlineHeap) Pop() any {
+	last := len(*h) - 1
+	q := (*h)[last]
+	(*h)[last] = nil
+	*h = (*h)[:last]
+	return q
+}

@@ -1,0 +1,209 @@
+package waiting
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+const (
+	// minOwnerPause and maxOwnerPause bound the pause between two attempts to reach an owner.
+	minOwnerPause = 5 * time.Millisecond
+	maxOwnerPause = 250 * time.Millisecond
+)
+
+// Path is a way that calls take. Through is the owner that forwards them, or the same as To.
+type Path struct{ Through, To *registry.Member }
+
+// Refusal describes why a replica has returned a call.
+type Refusal struct {
+	From *registry.Member
+	// Callee is the stamp of the callee that did not take the call. It is 0 if an owner found none.
+	Callee uint64
+	Reason Reason
+	// Followed reports that the caller has sent further calls behind this one.
+	Followed bool
+}
+
+// returns is the state of a queue that follows from returned calls.
+type returns struct {
+	// recall is set while calls in flight may still be returned. No call is sent meanwhile.
+	recall *recall
+	// unrecalled reports that a ticket was taken after the last recall.
+	unrecalled bool
+	// notOwner has answered that it does not act as the owner.
+	notOwner *registry.Member
+	// ownerPause is until when no call is sent to the owner, which has refused one.
+	ownerPause time.Time
+	// boundUntil is when Call.boundTo ends for all calls. It is zero if no call is bound.
+	boundUntil time.Time
+}
+
+type recall struct {
+	last    uint64 // the number of the last call in flight
+	pending []Path
+	until   time.Time
+}
+
+// Return is Add for a call that a replica has refused. That replica has raised a bar, so the calls in
+// flight behind it are recalled.
+func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal) {
+	m.Add(c, called)
+	q := c.queue
+	q.refresh()
+	c.returns++
+	q.noteRefusal(c, refusal)
+	q.recallFrom(refusal.From)
+	if refusal.Reason == Busy && c.Caller != nil && (c.boundTo != 0 || refusal.Followed) {
+		q.bind(c, refusal.Callee)
+	}
+}
+
+// Barred reports that a replica has refused a call that has ended meanwhile. Its bar needs a recall too.
+func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
+	m.queue(key).recallFrom(from)
+}
+
+// Recalled is the answer to a recall. through and to are the hashes of the members on its path. owns
+// reports that the member at its end acts as the owner of the procedure.
+func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
+	q := m.queues[key]
+	if q == nil {
+		return
+	}
+	if owns && q.notOwner != nil && q.notOwner.Hash == to {
+		q.notOwner = nil
+		q.ownerPause = time.Time{}
+	}
+	if r := q.recall; r != nil && r.last == last {
+		r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return p.Through.Hash == through && p.To.Hash == to })
+	}
+	q.touch()
+}
+
+// noteRefusal keeps further calls from being refused for the same reason.
+func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
+	why := refusal.Reason
+	callee := q.callees.FindAt(refusal.From, refusal.Callee)
+	switch {
+	case why == Gone && callee != nil:
+		q.setReason(q.takeTicket(callee, why), why)
+	case why == Gone && c.returns == 1: // the owner's list is probably up to date by now
+	case why == NotOwner:
+		q.notOwner = refusal.From
+	case why.LacksRoom() && callee != nil:
+		q.takeTicket(callee, why)
+		if c.returns > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
+			q.takeTickets(c, why) // its payload does not visit every callee
+		}
+	case why.LacksRoom() && refusal.Callee == 0 && q.takeTickets(c, why): // the owner found no room
+	default:
+		q.ownerPause = q.m.now.Add(min(max(minOwnerPause, c.Absent()/4), maxOwnerPause))
+	}
+}
+
+// AwaitsOwner reports whether calls must not be sent to an owner, because it has refused one. A recall
+// asks it whether it acts by now, so that no payload travels for that.
+func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
+	m := q.m
+	if m.now.Before(q.ownerPause) {
+		return true
+	}
+	if q.notOwner != owner {
+		return false
+	}
+	q.ownerPause = m.now.Add(minOwnerPause)
+	m.router.Recall(q.ID, Path{owner, owner}, m.router.LastSent())
+	return true
+}
+
+// bind makes a call wait for the callee whose full connection has returned it, like the calls in that
+// connection. At another callee it could arrive behind later calls of its caller. The callee may never read
+// again, so the calls of a queue are released OrderWait after the last one was bound.
+func (q *Queue) bind(c *Call, stamp uint64) {
+	t := q.byStamp[stamp]
+	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
+		return
+	}
+	q.setReason(t, Busy) // it may have been assumed
+	c.boundTo = stamp
+	q.boundUntil = q.m.now.Add(OrderWait)
+}
+
+// boundCallee returns the callee that a call is still bound to, or nil.
+func (q *Queue) boundCallee(c *Call) *registry.Entry {
+	if c.boundTo == 0 {
+		return nil
+	}
+	t := q.byStamp[c.boundTo]
+	if t != nil && t.reason == Busy && !q.boundUntil.IsZero() && q.mayTake(c, t) {
+		return t.callee
+	}
+	c.boundTo = 0
+	return nil
+}
+
+// recallFrom recalls the calls in flight, after a member has returned one.
+func (q *Queue) recallFrom(from *registry.Member) {
+	m := q.m
+	q.unrecalled = false
+	q.touch()
+	var paths []Path
+	if q.recall != nil {
+		paths = q.recall.pending
+	}
+	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
+		return // its answer comes behind the calls that it returns
+	}
+	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}
+	q.recall = r
+	for _, path := range q.appendPaths(paths, from) {
+		if path.Through == nil || path.Through == m.self || slices.Contains(r.pending, path) {
+			continue
+		}
+		if m.router.Recall(q.ID, path, r.last) {
+			r.pending = append(r.pending, path)
+		}
+	}
+}
+
+// appendPaths appends the paths that calls in flight may be on. Through is nil for those without an owner.
+func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
+	paths = append(paths, Path{from, from})
+	if !q.callees.Open() {
+		return paths
+	}
+	var owner *registry.Member
+	if q.callees.Chooser == registry.Owner || q.callees.Selection == registry.ByKey {
+		owner = q.procedure.Slot.Owner.Load()
+	}
+	paths = append(paths, Path{owner, owner}, Path{owner, from})
+	for _, member := range q.members {
+		paths = append(paths, Path{member, member}, Path{owner, member})
+	}
+	return paths
+}
+
+// recallKeyless recalls the calls that are on their way through the owner, before one without a key waits
+// for a credit. Calls with a key go directly, so they can fill a callee before any of those is returned.
+func (q *Queue) recallKeyless(c *Call) {
+	if q.unrecalled && q.callees.Selection == registry.ByKey && c.Request.DealtByOwner(q.callees) {
+		q.recallFrom(q.m.self)
+	}
+}
+
+// recalling reports whether calls in flight may still be returned, and otherwise ends the recall.
+func (q *Queue) recalling() bool {
+	r := q.recall
+	if r == nil {
+		return false
+	}
+	r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return !p.Through.Up.Load() || !p.To.Up.Load() })
+	if len(r.pending) > 0 && q.m.now.Before(r.until) {
+		return true
+	}
+	q.m.router.LiftBars(q.ID, r.last)
+	q.recall = nil
+	return false
+}

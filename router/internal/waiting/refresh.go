@@ -1,0 +1,174 @@
+package waiting
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// routes is what the calls of a queue were sorted into lanes by.
+type routes struct {
+	// procedure is nil if it has no callees. callees is never nil.
+	procedure *registry.Procedure
+	callees   *registry.CalleeList
+	// members are those of callees.
+	members []*registry.Member
+	rules   rules
+	// reach is a hash of what the choice among callees depends on, and what changes without a new list.
+	reach uint64
+	// invalid reports that all calls must be routed again, whatever has changed.
+	invalid bool
+	// changed reports that the standing of callees may have changed without a new list, as in a service.
+	changed bool
+	// served is since when a callee can be reached. It is zero if none can.
+	served time.Time
+	// gathered is the last procedure for which the queue has gathered.
+	gathered *registry.Procedure
+}
+
+// rules is what decides on the lane of a call, apart from the callees. When it changes, all calls are
+// routed again.
+type rules struct {
+	procedure *registry.Procedure
+	invoke    registry.Policy
+	selection registry.Selection
+	keyWaits  bool
+	exclusive bool
+	minority  bool
+	traffic   registry.TrafficState
+}
+
+// Procedure returns the procedure of the queue, or nil if it has no callees.
+func (q *Queue) Procedure() *registry.Procedure { return q.procedure }
+
+// Callees returns the list that the calls are routed by. An attempt that finds another list must end in
+// Changed.
+func (q *Queue) Callees() *registry.CalleeList { return q.callees }
+
+// invalidate schedules all calls to be routed again.
+func (q *Queue) invalidate() {
+	q.invalid = true
+	q.touch()
+}
+
+// refresh adopts the current callees, and routes those calls again whose lane may have become wrong.
+func (q *Queue) refresh() {
+	m := q.m
+	list := registry.NoCallees
+	p, ok := m.table.Procedures.Get(q.ID)
+	if ok {
+		list = p.Callees()
+	}
+	if !list.Served() {
+		p = nil
+		list = registry.NoCallees
+	}
+	if list != q.callees {
+		q.members = list.Members()
+	}
+	if !q.boundUntil.IsZero() && !m.now.Before(q.boundUntil) {
+		q.boundUntil = time.Time{}
+		q.invalid = true
+	}
+	reach := q.hashReach(p, list)
+	if !q.invalid && !q.changed && list == q.callees && reach == q.reach {
+		return
+	}
+	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState()}
+	all := q.invalid || now != q.rules
+	q.procedure = p
+	q.callees = list
+	q.reach = reach
+	q.rules = now
+	q.invalid = false
+	q.changed = false
+	q.pass = 0
+	q.noteServed()
+	q.refreshTickets()
+	if all {
+		q.rerouteAll()
+	} else {
+		q.revalidate()
+	}
+	q.refreshChains()
+}
+
+func (q *Queue) hashReach(p *registry.Procedure, list *registry.CalleeList) uint64 {
+	const prime = 1099511628211 // of FNV
+	var hash uint64
+	add := func(fact bool) {
+		hash *= prime
+		if fact {
+			hash++
+		}
+	}
+	add(q.m.table.InMinority.Load())
+	for _, member := range q.members {
+		add(member.Up.Load())
+		add(member.Draining.Load())
+	}
+	if list.Held { // its term can run out, and its service can change its holder
+		target := list.Target()
+		add(target != nil && q.m.router.Paused(p, list, target))
+		if target != nil {
+			hash ^= target.Stamp
+		}
+	}
+	return hash
+}
+
+// revalidate routes those calls again that may wait for other callees now. A backlog for which any
+// callee will do stays where it is, and so does one whose only callee is still the same.
+func (q *Queue) revalidate() {
+	q.rerouteSet(&q.behind)
+	for _, t := range q.tickets {
+		for _, l := range slices.Clone(t.lanes) {
+			if !q.stillWaitsFor(l, t) {
+				q.reroute(l)
+			}
+		}
+	}
+	for _, l := range slices.Clone(q.shared) {
+		if !q.stillShared(l) {
+			q.reroute(l)
+		}
+	}
+}
+
+// stillWaitsFor reports whether all calls of a lane still wait for the room of a ticket's callee. With an
+// open choice they are in that lane because of their keys, or are bound, so each has to be checked.
+func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
+	return !q.callees.Open() && t.reason != Paused && l.first().Request.SoleCallee(q.callees) == t.callee &&
+		!q.m.router.Paused(q.procedure, q.callees, t.callee)
+}
+
+// stillShared reports whether the calls of a shared lane still have callees, and takes tickets for new ones.
+func (q *Queue) stillShared(l *lane) bool {
+	c := l.first()
+	if c.chain != (chainKey{}) {
+		return false // it had a single callee
+	}
+	if len(q.callees.Entries) == 1 && q.Blocked(q.callees.Entries[0].Stamp) != Limit {
+		return false // it has a single callee, and may need a chain
+	}
+	return q.cover(c, l.class, Limit)
+}
+
+// noteServed records whether a callee can be reached. When the last one is gone, the time that calls have
+// waited for an owner meanwhile is given back to their hold.
+func (q *Queue) noteServed() {
+	now := q.m.now
+	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
+	switch {
+	case served && q.served.IsZero():
+		q.served = now
+	case !served && !q.served.IsZero():
+		for _, l := range q.unrouted {
+			for _, c := range l.calls {
+				c.absent -= min(now.Sub(q.served), now.Sub(c.entered))
+			}
+		}
+		q.served = time.Time{}
+	}
+}

@@ -1,0 +1,328 @@
+package waiting
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// ticket is the state of a queue for a callee that had no room. While it exists, calls are sent to the
+// callee only for a credit.
+type ticket struct {
+	// callee is an entry of Queue.callees.
+	callee *registry.Entry
+	// index is the position in ticketSet.tickets, or -1 after the ticket has ended.
+	index  int
+	reason Reason
+	// lanes has the calls in ForRoom that wait for this callee and no other.
+	lanes laneSet
+	// sent is when the ticket was last sent to the arbiter. It is zero before that.
+	sent time.Time
+	// credit is how many calls may be sent.
+	credit int
+	// due reports that the ticket is in ticketSet.due.
+	due bool
+	// callbacks has the first call of each caller that passCallback did not send.
+	callbacks map[*Caller]*Call
+}
+
+// ticketSet has the tickets of a queue.
+type ticketSet struct {
+	// tickets and byStamp have the same tickets. The order of tickets keeps simulations reproducible.
+	tickets []*ticket
+	byStamp map[uint64]*ticket
+	// due has every ticket that is new or has a credit, and those that must be repeated. So each call in
+	// ForRoom has asked for room, or will in the next step.
+	due []*ticket
+	// renewAt is when the tickets are next checked for those that must be repeated.
+	renewAt time.Time
+	// paused has the tickets with reason Paused whose callees are connected here.
+	paused []*ticket
+	// covered is a class for which cover has succeeded since the tickets last changed, or nil.
+	covered *Class
+	// retryAt is when calls that could not pass a pause are tried again. It is zero if there are none.
+	retryAt time.Time
+}
+
+// Blocked returns why the queue waits for a callee, or 0 if calls may be sent to it without a credit.
+func (q *Queue) Blocked(stamp uint64) Reason {
+	if t := q.byStamp[stamp]; t != nil {
+		return t.reason
+	}
+	return 0
+}
+
+// BlockedOf yields the stamp and the reason of each callee of a list that is Blocked. It may yield others too.
+func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
+	return func(yield func(uint64, Reason) bool) {
+		if len(list.Entries) < len(q.tickets) {
+			for i := range list.Entries {
+				t := q.byStamp[list.Entries[i].Stamp]
+				if t != nil && !yield(t.callee.Stamp, t.reason) {
+					return
+				}
+			}
+			return
+		}
+		for _, t := range q.tickets {
+			if !yield(t.callee.Stamp, t.reason) {
+				return
+			}
+		}
+	}
+}
+
+// HasBlocked reports whether any callee is Blocked.
+func (q *Queue) HasBlocked() bool { return len(q.tickets) > 0 }
+
+// Saturated reports whether calls of the same class wait for any of their callees. All of these are Blocked then.
+func (q *Queue) Saturated(c *Call) bool {
+	return len(q.shared) > 0 && q.shared.find(c.Request.Class(q.callees)) != nil
+}
+
+// Credit applies the answer of a callee's arbiter. It reports false if no call waits for that callee. The
+// ticket must then be withdrawn, so that the room is not reserved in vain.
+func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
+	q := m.queues[key]
+	if q == nil || q.byStamp[stamp] == nil {
+		return false
+	}
+	q.applyCredit(q.byStamp[stamp], credit)
+	return true
+}
+
+func (q *Queue) applyCredit(t *ticket, credit Credit) {
+	switch {
+	case credit.Calls > 0:
+		t.credit = credit.Calls
+		q.schedule(t)
+	case credit.Reason != 0:
+		q.setReason(t, credit.Reason)
+	}
+}
+
+// schedule makes the next step use a ticket.
+func (q *Queue) schedule(t *ticket) {
+	if !t.due {
+		t.due = true
+		q.due = append(q.due, t)
+	}
+	q.touch()
+}
+
+// takeTicket returns the ticket for a callee, and adds one if there is none.
+func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
+	t := q.byStamp[callee.Stamp]
+	if t != nil {
+		return t
+	}
+	if q.byStamp == nil {
+		q.byStamp = map[uint64]*ticket{}
+	}
+	t = &ticket{callee: callee, index: len(q.tickets), reason: why}
+	q.tickets = append(q.tickets, t)
+	q.byStamp[callee.Stamp] = t
+	q.unrecalled = true
+	q.notePause(t)
+	q.schedule(t)
+	return t
+}
+
+// takeTickets takes a ticket for each callee that may take a call. It reports false if there is none.
+func (q *Queue) takeTickets(c *Call, why Reason) bool {
+	return q.cover(c, c.Request.Class(q.callees), why)
+}
+
+// cover is takeTickets for the class of a call.
+func (q *Queue) cover(c *Call, class Class, why Reason) bool {
+	if q.covered != nil && *q.covered == class {
+		return true
+	}
+	found := false
+	entries := q.callees.Group(class.Group).Entries
+	for i := range entries {
+		callee := q.callees.FindAt(entries[i].Member, entries[i].Stamp)
+		if c.Request.MayTake(q.callees, class, callee) && q.takeTicket(callee, why).reason != Gone {
+			found = true
+		}
+	}
+	if found {
+		q.covered = new(class)
+	}
+	return found
+}
+
+// mayTake reports whether the callee of a ticket may get a call for which the choice is open.
+func (q *Queue) mayTake(c *Call, t *ticket) bool {
+	return c.Request.MayTake(q.callees, c.Request.Class(q.callees), t.callee)
+}
+
+// dropTicket ends a ticket. Calls that waited for its callee alone are routed again.
+func (q *Queue) dropTicket(t *ticket) {
+	q.rerouteSet(&t.lanes)
+	last := len(q.tickets) - 1
+	q.tickets[t.index] = q.tickets[last]
+	q.tickets[t.index].index = t.index
+	q.tickets[last] = nil
+	q.tickets = q.tickets[:last]
+	delete(q.byStamp, t.callee.Stamp)
+	t.index = -1
+	q.covered = nil
+	q.notePause(t)
+}
+
+// refreshTickets points the tickets to the entries of a new list, and ends those of callees that are gone.
+func (q *Queue) refreshTickets() {
+	q.covered = nil
+	for i := len(q.tickets) - 1; i >= 0; i-- {
+		t := q.tickets[i]
+		callee := q.callees.FindAt(t.callee.Member, t.callee.Stamp)
+		if callee == nil || !callee.Member.Up.Load() || t.reason == Gone {
+			q.dropTicket(t)
+		} else {
+			t.callee = callee
+		}
+	}
+}
+
+// setReason changes why calls wait for a callee, which determines whether they may go to another.
+func (q *Queue) setReason(t *ticket, why Reason) {
+	if t.reason == why {
+		return
+	}
+	t.reason = why
+	q.notePause(t)
+	q.rerouteSet(&t.lanes)
+	q.rerouteSet(&q.behind)
+	if why == Paused && q.m.router.Calling(t.callee) || len(q.callees.Entries) == 1 {
+		q.rerouteSet(&q.shared) // for passPause, or for their chains
+	}
+	if why == Gone {
+		q.covered = nil
+		q.revalidate()
+	}
+	q.touch()
+}
+
+// firstFor returns the first call that waits for a callee's room, or nil, and the ticket for all.
+func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
+	var first *Call
+	ask := Ticket{Reason: t.reason}
+	add := func(l *lane) {
+		ask.Calls += len(l.calls)
+		ask.Bytes += l.bytes
+		if first == nil || compare(l.first(), first) < 0 {
+			first = l.first()
+		}
+	}
+	for _, l := range t.lanes {
+		add(l)
+	}
+	for _, l := range q.shared {
+		if l.first().Request.MayTake(q.callees, l.class, t.callee) {
+			add(l)
+		}
+	}
+	if first == nil {
+		return nil, Ticket{}
+	}
+	ask.Waited = q.m.now.Sub(first.Since)
+	return first, ask
+}
+
+// useTickets spends the credits, and sends the tickets that are due. It reports false if the step is used
+// up first. It stops when calls were rerouted, since they may be the earlier ones.
+func (q *Queue) useTickets() bool {
+	q.scheduleRenewals()
+	for len(q.due) > 0 && !q.rerouted {
+		if q.m.work <= 0 {
+			return false
+		}
+		q.m.work--
+		t := q.due[0]
+		q.due[0] = nil
+		q.due = q.due[1:]
+		t.due = false
+		if t.index >= 0 {
+			q.useTicket(t)
+		}
+	}
+	return true
+}
+
+// scheduleRenewals schedules the tickets that must be repeated.
+func (q *Queue) scheduleRenewals() {
+	now := q.m.now
+	if now.Before(q.renewAt) {
+		return
+	}
+	q.renewAt = now.Add(PollInterval)
+	for _, t := range q.tickets {
+		if now.Sub(t.sent) >= Renewal {
+			q.schedule(t)
+		}
+	}
+}
+
+func (q *Queue) useTicket(t *ticket) {
+	fresh := t.sent.IsZero()
+	settles := fresh || t.credit > 0
+	t.sent = q.m.now
+	if t.reason == Gone {
+		t.credit = 0
+		if !fresh && !settles { // the callee is still listed, so it is tried again
+			q.dropTicket(t)
+			q.revalidate()
+		}
+		return
+	}
+	q.spend(t)
+	_, ask := q.firstFor(t)
+	if fresh && ask.Calls == 0 { // its calls went to others, and further ones skip it until it has room
+		ask = Ticket{Calls: 1, Reason: t.reason}
+	}
+	ask.Settles = settles
+	q.applyCredit(t, q.m.router.Ask(q.ID, t.callee.Member, t.callee.Stamp, ask))
+	if ask.Calls == 0 && t.reason != Gone {
+		q.dropTicket(t)
+	}
+}
+
+// spend sends calls for the credit of a ticket. What the step leaves unused is settled, and granted anew.
+func (q *Queue) spend(t *ticket) {
+	left := t.credit
+	t.credit = 0
+	for bytes := 0; left > 0 && (bytes == 0 || q.m.work > 0); q.m.work-- {
+		c, _ := q.firstFor(t)
+		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
+			return
+		}
+		if q.staysBehind(c, t.callee) {
+			continue
+		}
+		switch c.Request.Send(t.callee).Reason {
+		case 0, NoMemory:
+			left--
+			bytes += c.Size
+			q.m.Remove(c)
+		case Gone:
+			q.setReason(t, Gone)
+			return
+		default:
+			return
+		}
+	}
+}
+
+// notePause keeps ticketSet.paused current after a ticket has begun, changed or ended.
+func (q *Queue) notePause(t *ticket) {
+	if t.callee.Handle == nil {
+		return
+	}
+	q.paused = slices.DeleteFunc(q.paused, func(other *ticket) bool { return other == t })
+	if t.reason == Paused && t.index >= 0 {
+		q.paused = append(q.paused, t)
+	}
+}

@@ -69,6 +69,7 @@ var effects = map[string]struct{ set, with, object, text string }{
 	"cluster.spec":                       {`{"replicas":5}`, "cluster.enabled=true", "ConfigMap wamp-operator-cluster", "replicas: 5"},
 	"cluster.realms":                     {`{"r":{}}`, "cluster.enabled=true", "ConfigMap wamp-operator-cluster", "realm: r"},
 	"cluster.procedures":                 {`{"p":{"uri":"com.p"}}`, "cluster.enabled=true", "ConfigMap wamp-operator-cluster", "uri: com.p"},
+	"cluster.services":                   {`{"s":{"procedures":[{"uri":"com.s"}]}}`, "cluster.enabled=true", "ConfigMap wamp-operator-cluster", "kind: WampService"},
 }
 
 const digest = "sha256:0123456789012345678901234567890123456789012345678901234567890123"

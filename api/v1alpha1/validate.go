@@ -60,6 +60,9 @@ func (r *WampRealm) Validate() error {
 	if r.Spec.Dialect != "" {
 		errs = append(errs, validateEnum(spec.Child("dialect"), r.Spec.Dialect, DialectWAMP, DialectCrossbar)...)
 	}
+	if r.Spec.IDs != "" {
+		errs = append(errs, validateEnum(spec.Child("ids"), r.Spec.IDs, IDsShared, IDsPerSession)...)
+	}
 	if a := r.Spec.Anonymous; a != nil && !slices.ContainsFunc(r.Spec.Roles, func(role Role) bool { return role.Name == a.Role }) {
 		errs = append(errs, field.Invalid(spec.Child("anonymous", "role"), a.Role, sayAnonymousRole))
 	}
@@ -157,6 +160,7 @@ func (c *WampCluster) Validate() error {
 	}
 	errs = append(errs, validateEnum(spec.Child("partitionPolicy"), c.Spec.PartitionPolicy, PartitionAvailable, PartitionMajority)...)
 	errs = append(errs, c.Spec.Egress.validate(spec.Child("egress"))...)
+	errs = append(errs, validateRealmLimits(spec.Child("realmLimits"), c.Spec.RealmLimits)...)
 	return errs.ToAggregate()
 }
 

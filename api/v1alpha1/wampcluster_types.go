@@ -236,6 +236,13 @@ type WampClusterSpec struct {
 	// time.
 	// +optional
 	Limits Limits `json:"limits,omitempty,omitzero"`
+	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
+	// of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+	// +optional
+	// +listType=map
+	// +listMapKey=realm
+	// +kubebuilder:validation:MaxItems=1024
+	RealmLimits []RealmLimit `json:"realmLimits,omitempty"`
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	// +optional
 	// +kubebuilder:default={from: Same}

@@ -45,6 +45,17 @@ const (
 	DialectCrossbar Dialect = "Crossbar"
 )
 
+// IDScope is who shares the id of a registration or subscription.
+// +kubebuilder:validation:Enum=Shared;PerSession
+type IDScope string
+
+const (
+	// IDsShared gives all callees of a procedure one id, and all subscribers of a topic.
+	IDsShared IDScope = "Shared"
+	// IDsPerSession gives each session ids of its own.
+	IDsPerSession IDScope = "PerSession"
+)
+
 // Permission allows a role actions on matching URIs.
 // +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always requires call or publish in allow"
 // +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
@@ -132,6 +143,12 @@ type WampRealmSpec struct {
 	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	// +optional
 	Dialect Dialect `json:"dialect,omitempty"`
+	// ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
+	// when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
+	// one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
+	// +optional
+	IDs IDScope `json:"ids,omitempty"`
 	// anonymous, if set, admits unauthenticated clients.
 	// +optional
 	Anonymous *AnonymousAccess `json:"anonymous,omitempty"`

@@ -377,7 +377,7 @@ spec:
                     - type: string
                     description: |-
                       memory limits what a router buffers for all clients together, 16Mi to 1Ti: partly received large messages,
-                      waiting calls, outbound queues, retained events, and the URIs of registrations and subscriptions. Defaults to
+                      waiting calls, outbound queues, retained events, and the cluster's registrations and subscriptions. Defaults to
                       45% of the container's memory limit, or without one to half of the node's memory. Requests beyond it wait or are
                       refused.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
@@ -2511,6 +2511,51 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              realmLimits:
+                description: |-
+                  realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
+                  of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+                items:
+                  description: RealmLimit caps what the clients of one realm may use.
+                  properties:
+                    memory:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: |-
+                        memory is how much of limits.memory the realm may use on each router for registrations, subscriptions,
+                        testaments, waiting and idempotent calls, retained events and histories, 1Mi to 1Ti. If unset, it may use all of it.
+                      maxLength: 32
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                      x-kubernetes-validations:
+                      - message: must be between 1Mi and 1Ti
+                        rule: quantity(string(self)).compareTo(quantity('1Mi')) >=
+                          0 && quantity(string(self)).compareTo(quantity('1Ti')) <=
+                          0
+                    realm:
+                      description: realm is the name of a realm, or * for each realm
+                        that has no entry of its own.
+                      maxLength: 255
+                      minLength: 1
+                      type: string
+                    sessions:
+                      description: |-
+                        sessions is the maximum number of sessions of the realm across the cluster, 1 to 10000000. If unset, there is
+                        no limit. Further clients get ABORT. Simultaneous log-ins at different routers can exceed it, and lowering it
+                        ends no session.
+                      format: int32
+                      maximum: 10000000
+                      minimum: 1
+                      type: integer
+                  required:
+                  - realm
+                  type: object
+                maxItems: 1024
+                type: array
+                x-kubernetes-list-map-keys:
+                - realm
+                x-kubernetes-list-type: map
               replicas:
                 default: 3
                 description: replicas is the number of routers, from 0 to 64.

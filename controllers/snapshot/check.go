@@ -36,7 +36,7 @@ func validate(object interface {
 }
 
 func checkEgress(cluster *v1alpha1.WampCluster) error {
-	_, err := encode(cluster, v1alpha1.KindWampCluster, map[string]any{"egress": cluster.Spec.Egress})
+	_, err := encode(cluster, v1alpha1.KindWampCluster, map[string]any{"egress": cluster.Spec.Egress, "realmLimits": cluster.Spec.RealmLimits})
 	if err = cmp.Or(validate(cluster.DeepCopy()), err); err != nil {
 		return fmt.Errorf("the WampCluster is invalid: %w", err)
 	}

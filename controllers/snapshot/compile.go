@@ -139,6 +139,7 @@ func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampR
 		s.add(o)
 	}
 	c.documents = run.kept
+	s.noteRealmLimits(info)
 	s.fitContent()
 	s.fitSecrets()
 	return s

@@ -94,7 +94,7 @@ func remarkOn(object client.Object) string {
 	return " Its permissions: " + strings.Join(narrowed, "; ") + "."
 }
 
-// clusterDocument returns what routers need of the cluster: the allowed hosts, and its size where
+// clusterDocument returns what routers need of the cluster: the allowed hosts, the limits of realms, and its size where
 // partitionPolicy depends on it. Elsewhere the size is left out, so that scaling is no new snapshot.
 // An egress that routers would refuse is left out, which allows no host, and is the error.
 func clusterDocument(info ClusterInfo) ([]byte, error) {
@@ -105,6 +105,9 @@ func clusterDocument(info ClusterInfo) ([]byte, error) {
 	invalid := checkEgress(info.Cluster)
 	if egress := info.Cluster.Spec.Egress; egress != nil && invalid == nil {
 		spec["egress"] = egress
+	}
+	if limits := info.Cluster.Spec.RealmLimits; len(limits) > 0 && invalid == nil && supportsRealmLimits(info) {
+		spec["realmLimits"] = limits
 	}
 	if len(spec) == 0 {
 		return nil, invalid

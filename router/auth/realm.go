@@ -11,6 +11,7 @@ import (
 type Realm struct {
 	name       string
 	crossbar   bool
+	ownIDs     bool
 	http       bool
 	roles      map[string]*Role
 	anonymous  *Role // nil when anonymous clients are not admitted
@@ -77,6 +78,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 		principals: make(map[string]*principal, len(r.Spec.Principals)), byKey: map[string]*principal{},
 		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
 	}
+	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
 		role := compileRole(&r.Spec.Roles[i])
 		role.setWildcardFirst(realm.crossbar)
@@ -107,7 +109,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 func (r *Realm) Crossbar() bool { return r != nil && r.crossbar }
 
 // OwnIDs reports whether each session gets its own registration and subscription ids. It is false for a nil Realm.
-func (r *Realm) OwnIDs() bool { return r != nil && r.crossbar }
+func (r *Realm) OwnIDs() bool { return r != nil && r.ownIDs }
 
 // HTTP reports whether the realm can be used by HTTP requests. It is false for a nil Realm.
 func (r *Realm) HTTP() bool { return r != nil && r.http }

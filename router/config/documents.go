@@ -173,9 +173,10 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		p.docs.Cluster = cluster
 		rest := cluster.Spec
 		rest.Replicas, rest.PartitionPolicy, rest.Egress = nil, "", nil
+		rest.RealmLimits = nil
 		if !reflect.ValueOf(rest).IsZero() {
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf(
-				"%s:%d: of %s %s a router uses spec.replicas, spec.partitionPolicy and spec.egress; all else in it is for the operator",
+				"%s:%d: of %s %s a router uses spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits; all else in it is for the operator",
 				path, doc.Line, kind, cluster.Name))
 		}
 	}
@@ -188,6 +189,14 @@ func (d *Documents) Quorum() int {
 		return 0
 	}
 	return int(*d.Cluster.Spec.Replicas)
+}
+
+// RealmLimit returns what the WampCluster allows a realm.
+func (d *Documents) RealmLimit(realm string) v1alpha1.RealmLimit {
+	if d.Cluster == nil {
+		return v1alpha1.RealmLimit{}
+	}
+	return d.Cluster.Spec.LimitOfRealm(realm)
 }
 
 // Egress returns where routers may send HTTP requests. Nil allows no host.

@@ -54,6 +54,18 @@ func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wam
 	return s.ID
 }
 
+// listedID returns an id for a list. A list of what one session has, which is member, has the ids of that session.
+// idOf returns the id for a session on this replica.
+func (m *Meta) listedID(a *arguments, member, public wamp.ID, idOf func(session wamp.ID) wamp.ID) wamp.ID {
+	if member == 0 {
+		return idOf(a.caller.ID)
+	}
+	if _, _, _, here := m.connected.Session(member); here || !a.caller.OwnIDs {
+		return idOf(member)
+	}
+	return session.ExchangeID(public, member)
+}
+
 // eachPublicID calls found with the public ids that an id in an argument can stand for, the likely ones first,
 // until found reports true.
 func (m *Meta) eachPublicID(a *arguments, id wamp.ID, found func(public wamp.ID) bool) {

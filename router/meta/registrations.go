@@ -41,7 +41,7 @@ func (m *Meta) registrationList(a *arguments) (result, error) {
 	list := newByMatch()
 	for p := range m.realm.Procedures {
 		if callee == 0 || slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) {
-			list.add(p.Match, m.registrationID(a.caller.ID, &p))
+			list.add(p.Match, m.listedID(a, callee, p.PublicID, func(of wamp.ID) wamp.ID { return m.registrationID(of, &p) }))
 		}
 	}
 	return single(list.sorted()), nil

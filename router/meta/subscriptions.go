@@ -21,7 +21,7 @@ func (m *Meta) subscriptionList(a *arguments) (result, error) {
 	list := newByMatch()
 	for s := range m.realm.Subscriptions {
 		if subscriber == 0 || slices.Contains(s.Sessions, subscriber) {
-			list.add(s.Match, m.subscriptionID(a.caller.ID, &s))
+			list.add(s.Match, m.listedID(a, subscriber, s.ID, func(of wamp.ID) wamp.ID { return m.subscriptionID(of, &s) }))
 		}
 	}
 	return single(list.sorted()), nil

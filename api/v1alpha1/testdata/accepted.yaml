@@ -156,6 +156,16 @@ spec: {replicas: 5, partitionPolicy: Majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: with-realm-limits}
+spec: {realmLimits: [{realm: "*", sessions: 1000, memory: 16Mi}, {realm: shop, memory: 268435456}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: ids-per-session}
+spec: {clusterRef: {name: demo}, realm: realm1, ids: PerSession}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: none-for-now}
 spec: {replicas: 0, partitionPolicy: Available}
 ---

@@ -224,6 +224,11 @@ spec: {clusterRef: {name: demo}, realm: realm1, dialect: Thruway}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
+metadata: {name: bad-ids, annotations: {says: "spec.ids"}}
+spec: {clusterRef: {name: demo}, realm: realm1, ids: Random}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
 metadata: {name: bad-realm-uri, annotations: {says: "spec.realm|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1.}
 ---
@@ -451,6 +456,21 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: bad-partition-policy, annotations: {says: "spec.partitionPolicy|\"Available\", \"Majority\"", validate: "must be one of Available, Majority"}}
 spec: {partitionPolicy: majority}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: tiny-realm-memory, annotations: {says: "spec.realmLimits[0].memory|must be between 1Mi and 1Ti"}}
+spec: {realmLimits: [{realm: shop, memory: 64Ki}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: no-realm-sessions, annotations: {says: "spec.realmLimits[0].sessions|1"}}
+spec: {realmLimits: [{realm: shop, sessions: 0}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: realm-limited-twice, annotations: {says: "spec.realmLimits[1]|Duplicate", validate: "must not have two entries"}}
+spec: {realmLimits: [{realm: shop, sessions: 1}, {realm: shop, sessions: 2}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster

@@ -426,6 +426,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: urlSecretRef
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.IDScope
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InstanceStatus
   map:
     fields:
@@ -774,6 +776,18 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: atomic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmLimit
+  map:
+    fields:
+    - name: memory
+      type:
+        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+    - name: realm
+      type:
+        scalar: string
+    - name: sessions
+      type:
+        scalar: numeric
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Role
   map:
     fields:
@@ -1109,6 +1123,14 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: pod
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PodShape
+    - name: realmLimits
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmLimit
+          elementRelationship: associative
+          keys:
+          - realm
     - name: replicas
       type:
         scalar: numeric
@@ -1347,6 +1369,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: http
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HTTPAccess
+    - name: ids
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.IDScope
     - name: principals
       type:
         list:

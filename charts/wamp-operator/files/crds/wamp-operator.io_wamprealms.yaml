@@ -280,6 +280,16 @@ spec:
                   http, if set (even to {}), serves /REALM/call, /REALM/publish and /REALM/events on the listener's port, with the
                   authentication and permissions of this realm.
                 type: object
+              ids:
+                description: |-
+                  ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
+                  when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
+                  one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+                  PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
+                enum:
+                - Shared
+                - PerSession
+                type: string
               principals:
                 description: |-
                   principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.

@@ -106,8 +106,8 @@ func TestSingleIsGrantedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		again, err := second.Register(suite.URI, map[string]any{"invoke": "single"}, func(m *wamptest.Message) { second.Yield(m, suite.Name(1)) })
-		if err != nil || again != id {
-			t.Errorf("after UNREGISTER: id %d, %v; want id %d", again, err, id)
+		if err != nil || again == id {
+			t.Errorf("after UNREGISTER: id %d, %v; want another id than %d", again, err, id)
 		}
 		if got := suite.Who(t, first); got != suite.Name(1) {
 			t.Errorf("the call went to %s", got)

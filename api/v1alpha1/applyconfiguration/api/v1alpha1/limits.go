@@ -64,7 +64,7 @@ type LimitsApplyConfiguration struct {
 	// no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
 	SessionsPerPrincipal *int32 `json:"sessionsPerPrincipal,omitempty"`
 	// memory limits what a router buffers for all clients together, 16Mi to 1Ti: partly received large messages,
-	// waiting calls, outbound queues, retained events, and the URIs of registrations and subscriptions. Defaults to
+	// waiting calls, outbound queues, retained events, and the cluster's registrations and subscriptions. Defaults to
 	// 45% of the container's memory limit, or without one to half of the node's memory. Requests beyond it wait or are
 	// refused.
 	Memory *resource.Quantity `json:"memory,omitempty"`

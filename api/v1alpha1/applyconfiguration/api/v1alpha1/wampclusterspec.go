@@ -33,6 +33,9 @@ type WampClusterSpecApplyConfiguration struct {
 	// limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
 	// time.
 	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
+	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
+	// of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+	RealmLimits []RealmLimitApplyConfiguration `json:"realmLimits,omitempty"`
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	AllowedNamespaces *AllowedNamespacesApplyConfiguration `json:"allowedNamespaces,omitempty"`
 	// drainTimeout is how long a terminating router waits for calls in flight, 0s to 1h.
@@ -127,6 +130,19 @@ func (b *WampClusterSpecApplyConfiguration) WithListener(value *ListenerApplyCon
 // If called multiple times, the Limits field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithLimits(value *LimitsApplyConfiguration) *WampClusterSpecApplyConfiguration {
 	b.Limits = value
+	return b
+}
+
+// WithRealmLimits adds the given value to the RealmLimits field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the RealmLimits field.
+func (b *WampClusterSpecApplyConfiguration) WithRealmLimits(values ...*RealmLimitApplyConfiguration) *WampClusterSpecApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithRealmLimits")
+		}
+		b.RealmLimits = append(b.RealmLimits, *values[i])
+	}
 	return b
 }
 

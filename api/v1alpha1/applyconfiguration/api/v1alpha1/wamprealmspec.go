@@ -20,6 +20,11 @@ type WampRealmSpecApplyConfiguration struct {
 	// refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
 	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	Dialect *apiv1alpha1.Dialect `json:"dialect,omitempty"`
+	// ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
+	// when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
+	// one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
+	IDs *apiv1alpha1.IDScope `json:"ids,omitempty"`
 	// anonymous, if set, admits unauthenticated clients.
 	Anonymous *AnonymousAccessApplyConfiguration `json:"anonymous,omitempty"`
 	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
@@ -75,6 +80,14 @@ func (b *WampRealmSpecApplyConfiguration) WithRealm(value string) *WampRealmSpec
 // If called multiple times, the Dialect field is set to the value of the last call.
 func (b *WampRealmSpecApplyConfiguration) WithDialect(value apiv1alpha1.Dialect) *WampRealmSpecApplyConfiguration {
 	b.Dialect = &value
+	return b
+}
+
+// WithIDs sets the IDs field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the IDs field is set to the value of the last call.
+func (b *WampRealmSpecApplyConfiguration) WithIDs(value apiv1alpha1.IDScope) *WampRealmSpecApplyConfiguration {
+	b.IDs = &value
 	return b
 }
 

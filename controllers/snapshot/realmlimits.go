@@ -1,0 +1,46 @@
+package snapshot
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// supportsRealmLimits reports whether all running routers know spec.realmLimits. One that does not would refuse
+// the whole snapshot.
+func supportsRealmLimits(info ClusterInfo) bool {
+	return !slices.ContainsFunc(info.Unsupported, func(u Unsupported) bool { return u.unknown && u.path == "realmLimits" })
+}
+
+// noteRealmLimits tells the owner of each accepted realm what the WampCluster allows it.
+func (s *Snapshot) noteRealmLimits(info ClusterInfo) {
+	for _, o := range s.items {
+		if o.key.Kind != v1alpha1.KindWampRealm {
+			continue
+		}
+		limit := info.Cluster.Spec.LimitOfRealm(o.realm)
+		if limit.Sessions == nil && limit.Memory == nil {
+			continue
+		}
+		entry := s.Entries[o.key]
+		if supportsRealmLimits(info) {
+			entry.Accepted.Message += " The WampCluster limits the realm to " + describeLimit(limit) + "."
+		} else {
+			entry.Accepted.Message += " spec.realmLimits of the WampCluster has no effect until all routers are upgraded."
+		}
+		s.Entries[o.key] = entry
+	}
+}
+
+func describeLimit(limit v1alpha1.RealmLimit) string {
+	var parts []string
+	if limit.Sessions != nil {
+		parts = append(parts, fmt.Sprintf("%d sessions", *limit.Sessions))
+	}
+	if limit.Memory != nil {
+		parts = append(parts, limit.Memory.String()+" of memory on each router")
+	}
+	return strings.Join(parts, " and ")
+}

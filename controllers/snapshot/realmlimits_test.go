@@ -1,0 +1,39 @@
+package snapshot
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestRealmLimitsReachTheRouters(t *testing.T) {
+	t.Parallel()
+	in := sharedCluster()
+	in.Cluster.Spec.RealmLimits = []v1alpha1.RealmLimit{
+		{Realm: v1alpha1.AnyRealm, Sessions: new(int32(100)), Memory: new(resource.MustParse("8Mi"))},
+	}
+	realms := []v1alpha1.WampRealm{tenant(t, "shop", "http: {}")}
+
+	s := compile(new(Compiler), in, realms, nil)
+	if limit := load(t, s).RealmLimit("shop"); limit.Sessions == nil || *limit.Sessions != 100 || limit.Memory.Value() != 8<<20 {
+		t.Errorf("routers read the limit %+v", limit)
+	}
+	for key := range s.Entries {
+		expect(t, s, key, ReasonAccepted, "100 sessions and 8Mi of memory")
+	}
+
+	// A router of 0.3.0 refuses a snapshot with the field, and must still get the realms.
+	state := v1alpha1.RouterDocumentsState{Error: "/etc/wamp/snapshot.yaml:3: spec.realmLimits: unknown field; known here: replicas"}
+	in.Unsupported = NewStore().AppendUnsupported(nil, client.ObjectKeyFromObject(in.Cluster), state)
+	s = compile(new(Compiler), in, realms, nil)
+	if strings.Contains(string(s.Content), "realmLimits") {
+		t.Errorf("the snapshot has the field:\n%s", s.Content)
+	}
+	for key := range s.Entries {
+		expect(t, s, key, ReasonAccepted, "no effect until all routers are upgraded")
+	}
+}

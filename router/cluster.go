@@ -18,6 +18,7 @@ import (
 func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	c.AwaitDeclarations = true
+	c.CountMemory = r.realms.CountList
 	if r.cfg.Fabric == (fabric.Sockets{}) { // tests in virtual time must not depend on the machine
 		r.cpu = cpulimit.NewMonitor(os.DirFS("/"))
 		c.Throttled = r.cpu.Throttled

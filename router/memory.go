@@ -14,8 +14,8 @@ import (
 )
 
 // memoryLimit returns how many bytes the router may use for all its clients together: the
-// configured limit, or half of the available memory. The other half is for the lists, for the state
-// of connections, and for garbage.
+// configured limit, or half of the available memory. The other half is for the state of
+// connections, for the shares of realms beyond that limit, and for garbage.
 func memoryLimit(c *v1alpha1.RouterConfiguration) int64 {
 	if c.Limits.Memory != nil {
 		return c.Limits.Memory.Value()
@@ -66,6 +66,7 @@ func (r *Router) releaseMemory() {
 		}
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // that of a pod may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
+		r.realms.Limits.Realms.Resize()
 		n := r.node.ProcedureCount()
 		switch {
 		case chosen:

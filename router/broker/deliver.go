@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -8,6 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/turns"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -40,6 +43,7 @@ type delivery struct {
 // encodedEvent is an event in one serialization.
 type encodedEvent struct {
 	tried   bool
+	limit   int // at which the conversion was stopped, or 0
 	err     error
 	payload wamp.Payload
 	details wamp.Dict
@@ -133,7 +137,7 @@ func (d *delivery) to(t *topic) {
 // write sends the event to one subscriber. An event for several subscribers with one id is encoded only once.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
-	said := d.encodedIn(to.Format())
+	said := d.encodedFor(to)
 	err := said.err
 	d.m.ID = s.id
 	s.mu.Lock()
@@ -179,14 +183,24 @@ func (d *delivery) checkRoom(s *subscription) {
 	}
 }
 
-// encodedIn returns the event in a serialization. It is transcoded once.
-func (d *delivery) encodedIn(f wamp.Format) *encodedEvent {
+// encodedFor returns the event in the serialization of a subscriber. It is transcoded once, unless that was stopped
+// at the limit of a subscriber that takes less than this one.
+func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
+	f := to.Format()
 	s := &d.encoded[f]
-	if !s.tried {
-		s.tried = true
-		if s.payload, s.err = d.event.Payload.In(f); s.err == nil {
-			s.details, s.err = d.event.Details.In(f)
-		}
+	if s.tried && (s.limit == 0 || to.SendLimit() <= s.limit) {
+		return s
+	}
+	s.tried = true
+	s.limit = 0
+	limit := to.SendLimit()
+	s.payload, s.err = d.event.Payload.InWithin(f, limit)
+	if s.err == nil {
+		s.details, s.err = d.event.Details.InWithin(f, limit)
+	}
+	if errors.Is(s.err, wamp.ErrTooLarge) {
+		s.limit = limit
+		s.err = transport.ErrTooLarge
 	}
 	return s
 }

@@ -91,7 +91,7 @@ func (b *Broker) writeEarly(s *subscription) {
 // write sends a stored event. Details adds to EVENT.Details. Called with s.mu held.
 func (s *subscription) write(e *cluster.Event, details func(*wamp.DictWriter)) error {
 	f := s.client.session.Format()
-	payload, err := e.Payload.In(f)
+	payload, err := s.client.session.Convert(e.Payload)
 	if err != nil {
 		return err
 	}

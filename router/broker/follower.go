@@ -123,7 +123,7 @@ func (d *delivery) writeToFollower(s *subscription) {
 		f.gap = !d.keepEarly(s) || f.gap
 		return
 	}
-	if in := d.encodedIn(s.client.session.Format()); in.err == nil {
+	if in := d.encodedFor(s.client.session); in.err == nil {
 		e.Payload = in.payload
 	}
 	d.broker.sendWithPosition(s, &e)

@@ -49,7 +49,7 @@ type topicHistory struct {
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
 func (b *Broker) SetHistory(rules []HistoryRule) {
 	defer b.MembersChanged()
-	defer b.limits.Store.makeRoom()
+	defer b.limits.Store.makeRoom(b)
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	b.historyIDs.Store(newHistoryIDs(b.name, rules))

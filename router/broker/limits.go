@@ -25,6 +25,8 @@ type Limits struct {
 	// Lasting is the part of the router's memory for the URIs of subscriptions and for testaments.
 	// If it is nil, they are not limited.
 	Lasting *budget.Share
+	// Cap is the memory of the realm, of which stored events may use a quarter. It may be nil.
+	Cap *budget.Budget
 	// Store bounds the events that all realms of a router store together. By default the realm has
 	// its own.
 	Store *Store

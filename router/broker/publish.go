@@ -167,7 +167,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) p
 	if !o.retain && !o.recorded {
 		return b.deliver(e, o, except)
 	}
-	defer b.limits.Store.makeRoom()
+	defer b.limits.Store.makeRoom(b)
 	e.Everywhere = true
 	var newest uint64
 	if o.retain {

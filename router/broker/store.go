@@ -30,7 +30,7 @@ func (s *Store) join(b *Broker) *budget.Budget {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.realms = append(s.realms, b)
-	return budget.New(0, s.bytes)
+	return budget.NewCapped(s.bytes, b.limits.Cap)
 }
 
 // full reports whether the stored events exceed their part of the memory.
@@ -39,9 +39,16 @@ func (s *Store) full() bool {
 	return limit > 0 && (s.bytes.Used() > limit/storeShare || s.router.Used() > limit)
 }
 
-// makeRoom drops events of the realm that stores most, until the others fit. It is called after an
-// event was stored, without any lock.
-func (s *Store) makeRoom() {
+// makeRoom drops events of the realm that stores most, until the others fit, and first those beyond the cap
+// of the realm that has just stored one. It is called without any lock.
+func (s *Store) makeRoom(stored *Broker) {
+	for most := stored.limits.Cap.Limit() / storeShare; most > 0 && stored.memory.Used() > most; {
+		before := stored.memory.Used()
+		stored.forgetOldest()
+		if stored.memory.Used() == before {
+			break // others store as fast, and make room themselves
+		}
+	}
 	if !s.full() {
 		return
 	}

@@ -68,7 +68,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 	if err != nil {
 		return
 	}
-	defer b.limits.Store.makeRoom()
+	defer b.limits.Store.makeRoom(b)
 	if o.retain {
 		b.retained.mu.Lock()
 		if b.served() {

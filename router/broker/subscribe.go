@@ -47,6 +47,9 @@ type subscription struct {
 	follower             *follower // nil unless it gets positions
 }
 
+// subscriptionSize is what a subscription takes in the broker, besides its URI.
+const subscriptionSize = 300
+
 // request is a SUBSCRIBE without an answer.
 type request struct {
 	id       wamp.ID
@@ -132,7 +135,7 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 		if most == math.MaxInt { // no limit
 			most = 0
 		}
-		c.uris = budget.NewURIs(most, limits.Lasting, "subscriptions", "limits.subscriptions")
+		c.uris = budget.NewURIs(most, limits.Lasting, "subscriptions", "limits.subscriptions").WithItemSize(subscriptionSize)
 	}
 	if err := c.uris.Take(uri); err != nil {
 		return nil, err

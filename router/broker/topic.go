@@ -19,6 +19,9 @@ type topic struct {
 	gone        int // how many of them have ended; guarded by Broker.mu
 }
 
+// topicSize is what a topic takes in the broker. It shares its URI with a subscription.
+const topicSize = 220
+
 // fewSubscribers is the length up to which a list is copied whenever a subscriber leaves. Longer
 // lists are copied when half of their subscribers have left, so that the cost of many departures
 // stays linear.
@@ -38,6 +41,7 @@ func (b *Broker) addSubscriber(s *subscription) {
 	t := b.topic(s.name())
 	if t == nil {
 		t = &topic{uri: s.uri, match: s.match, id: s.publicID}
+		b.limits.Lasting.Force(topicSize)
 		if s.match == wamp.Exact {
 			b.topics.Store(t.uri, t)
 		} else {
@@ -63,6 +67,7 @@ func (b *Broker) removeSubscriber(s *subscription) {
 	list := t.list()
 	switch t.gone++; {
 	case t.gone == len(list):
+		b.limits.Lasting.Give(topicSize)
 		if t.match == wamp.Exact {
 			b.topics.Delete(t.uri)
 		} else {

@@ -22,6 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	loglines "github.com/wamp-operator/wamp-operator/router/internal/lines"
 )
 
 // tickInterval is the interval between ticks of the machine.
@@ -42,6 +43,9 @@ type Config struct {
 	// CallHeld is called, if it is not nil, when a call begins to wait for a callee and no other call of
 	// its URI waits here. It must not block, nor call the node.
 	CallHeld func()
+	// CountMemory is called, if it is not nil, with each change in the bytes that the lists of a realm take. It
+	// must not block, nor call the node.
+	CountMemory func(realm string, bytes int)
 	// AwaitDeclarations keeps the replica from joining the owners of procedures until SetDeclared is called.
 	AwaitDeclarations bool
 	// Throttled reports, if it is not nil, whether a CPU limit holds the process back. Other replicas then wait
@@ -127,10 +131,11 @@ func Start(c Config) (*Node, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	n := &Node{
 		host: c.Host, logger: c.Logger, self: self, table: t, calls: newCalls(self, t, wallClock{}, c.Host.Pending),
-		ctx: ctx, stop: stop, m: control.New(self, t, c.Logger, randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
+		ctx: ctx, stop: stop, m: control.New(self, t, loglines.LimitWarnings(c.Logger), randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
 	}
 	n.m.Now, n.calls.memory, n.calls.rooms.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
 	n.starting.AwaitsDeclarations = c.AwaitDeclarations
+	n.m.CountMemory = c.CountMemory
 	n.m.Resume = n.step
 	n.events.Memory = c.Memory
 	n.events.Go = n.wg.Go

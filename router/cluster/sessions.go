@@ -117,3 +117,6 @@ func (r *Realm) Refresh(ctx context.Context) {
 	case <-ctx.Done():
 	}
 }
+
+// SessionsElsewhere returns the number of sessions that the realm has on other replicas.
+func (r *Realm) SessionsElsewhere() int { return r.node.table.Principals.Remote(r.name) }

@@ -29,7 +29,7 @@ func (cl *Client) Deliver(d *cluster.Delivery) error {
 	if cl.session.Full() {
 		return cluster.ErrBusy
 	}
-	payload, err := d.Payload.In(cl.session.Format())
+	payload, err := cl.session.Convert(d.Payload)
 	if err != nil {
 		cl.refuseDelivery(d.Caller, err)
 		return nil

@@ -74,6 +74,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		return
 	}
 	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
+	cl.keepGrant(c, m.URI)
 	if c.figures != nil {
 		c.since = s.Via().Now()
 	}
@@ -158,6 +159,7 @@ type call struct {
 	client  *Client
 	request wamp.ID
 	rules   *auth.Realm // that allowed it
+	grant   *callGrant  // nil unless an authorizer allowed it
 	extras  *callExtras
 	figures *Figures // nil if the procedure is not declared
 	since   backlog.Moment
@@ -239,7 +241,7 @@ func (c *call) send(via *backlog.Via, m wamp.Message, payload wamp.Payload) (err
 		}
 		m.Dict, payload = wamp.Dict{}, wamp.Payload{} // the client can only use the error URI
 	}
-	if m.Payload, err = payload.In(s.Format()); err != nil {
+	if m.Payload, err = s.Convert(payload); err != nil {
 		return err
 	}
 	return send(s, via, m)

@@ -135,6 +135,7 @@ type Client struct {
 	measured     *declaredFigures
 	measuredLast *Figures
 
+	grants        atomic.Pointer[callGrants] // nil before an authorizer has allowed a call
 	callsOpen     atomic.Int64
 	awaitsMemory  atomic.Bool   // see Ready
 	awaitsCallEnd atomic.Bool   // the reading goroutine waits for a call to end,

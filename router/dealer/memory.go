@@ -178,6 +178,9 @@ const awaitAnswers = "wait for answers before calling again"
 
 // noMemoryText returns which budget had no memory for a call.
 func (cl *Client) noMemoryText(room *budget.Room) string {
+	if room.OfCap() {
+		return "the memory of this realm (realmLimits of the WampCluster) is used up"
+	}
 	if !room.Of(cl.memory) {
 		return "the router's memory for clients (limits.memory) is used up"
 	}

@@ -59,7 +59,7 @@ func isPassthruAttribute(key string) bool {
 
 // isCustom reports whether an option of CALL is forwarded to the callee as it is. Names that begin with
 // an underscore are left to implementations (WAMP basic profile, "Extensibility"). Those of the W3C
-// trace context have that form, or their own.
+// trace context have that form, or their own. The term is the router's, since callees trust it.
 func isCustom(key string) bool {
-	return len(key) > 3 && key[0] == '_' || key == "traceparent" || key == "tracestate"
+	return len(key) > 3 && key[0] == '_' && key != termDetail || key == "traceparent" || key == "tracestate"
 }

@@ -20,7 +20,7 @@ func (c *call) Role() []byte { return c.client.role }
 // Refusal implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {
 	s := c.client.session
-	if access.CallContinues(c.rules.Role(s.Identity.Role.Name), s.Role(), procedure) {
+	if access.CallContinues(c.rules.Role(s.Identity.Role.Name), s.Role(), procedure) && !c.revoked() {
 		return nil
 	}
 	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}

@@ -172,7 +172,7 @@ func (cl *Client) deliverPiece(d *cluster.Delivery) (found bool, err error) {
 	if cl.session.Full() {
 		return true, cluster.ErrBusy
 	}
-	payload, err := d.Payload.In(cl.session.Format())
+	payload, err := cl.session.Convert(d.Payload)
 	cl.mu.Lock()
 	if reg, at := cl.findQueued(d.Caller); reg != nil {
 		if err != nil { // the callee would not get all of it

@@ -48,6 +48,9 @@ type registration struct {
 	queuedBytes    int
 }
 
+// registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.
+const registrationSize = 340
+
 // Register handles REGISTER.
 func (cl *Client) Register(m *wamp.Message) {
 	s, request := cl.session, m.Request
@@ -118,7 +121,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 		}
 		if cl.registrations == nil {
 			cl.registrations = make(map[wamp.ID]*registration)
-			cl.uris = budget.NewURIs(cl.dealer.limits.Registrations, cl.dealer.limits.Lasting, "registrations", "limits.registrations")
+			cl.uris = budget.NewURIs(cl.dealer.limits.Registrations, cl.dealer.limits.Lasting, "registrations", "limits.registrations").WithItemSize(registrationSize)
 		}
 		if err := cl.uris.Take(uri); err != nil {
 			if errors.Is(err, budget.ErrFull) {

@@ -29,9 +29,12 @@ func (m *message) clone() message {
 	return message{strings.Clone(m.uri), m.details.Clone(), m.payload.Clone()}
 }
 
+// maxConverted bounds the arguments in JSON, which can take six times their size. The largest message fits in base64.
+const maxConverted = 24 << 20
+
 // encode returns the message as a JSON object, with its URI in the field uriField.
 func (m *message) encode(uriField string) ([]byte, error) {
-	payload, err := m.payload.In(wamp.JSON)
+	payload, err := m.payload.InWithin(wamp.JSON, maxConverted)
 	if err != nil {
 		return nil, err
 	}

@@ -45,6 +45,10 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 	return access.Decide(s.currentRole(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
 }
 
+// LastAnswer returns the authorizer's part in the last decision, or nil. Only for the goroutine that reads the
+// connection.
+func (s *Session) LastAnswer() *access.Answer { return s.lastAnswer }
+
 // Outdated reports whether an authorizer has to decide again on an earlier request: the rules have
 // changed, or its answers were cleared. It may be called from any goroutine.
 func (s *Session) Outdated(r access.Request, last *access.Answer) bool {

@@ -38,11 +38,11 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 func (p *conn) sendForeign(via *backlog.Via, m *wamp.Message) error {
 	own := *m
 	var err error
-	if own.Dict, err = m.Dict.In(p.format); err != nil {
-		return fmt.Errorf("sending %s: %w", m.Type, err)
+	if own.Dict, err = m.Dict.InWithin(p.format, p.SendLimit()); err != nil {
+		return fmt.Errorf("sending %s: %w", m.Type, asTooLarge(err))
 	}
-	if own.Payload, err = m.Payload.In(p.format); err != nil {
-		return fmt.Errorf("sending %s: %w", m.Type, err)
+	if own.Payload, err = m.Payload.InWithin(p.format, p.SendLimit()); err != nil {
+		return fmt.Errorf("sending %s: %w", m.Type, asTooLarge(err))
 	}
 	return p.SendVia(via, &own)
 }

@@ -71,7 +71,7 @@ func (c *converter) fromCheckedJSON() {
 				in.keys.repeat = in.keys.repeat || key
 			}
 			if key {
-				c.entries = append(c.entries, entry{start: start, keyEnd: len(dst)})
+				c.entries = append(c.entries, entry{start: uint32(start), keyEnd: uint32(len(dst))})
 			}
 		case 't':
 			i, dst = i+len("true"), append(dst, forms.yes)

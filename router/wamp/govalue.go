@@ -98,7 +98,7 @@ func (r *goReader) key(i, depth int) (key string, next int, why string) {
 			return strings.Clone(key), next, why
 		}
 	}
-	c := converter{in: r.syntax, out: JSON.syntax(), from: r.format, to: JSON, b: r.b}
+	c := converter{in: r.syntax, out: JSON.syntax(), from: r.format, to: JSON, b: r.b, limit: math.MaxInt}
 	if next, why = c.key(i, depth); why != "" {
 		return "", next, why
 	}

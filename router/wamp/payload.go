@@ -2,6 +2,7 @@ package wamp
 
 import (
 	"fmt"
+	"math"
 	"sync"
 )
 
@@ -79,25 +80,7 @@ func (p Payload) Clone() Payload {
 // In returns the payload in f: itself when it is in f already, else transcoded by the rules of docs/wamp.md,
 // "Values between serializations". Every value has a form; the error, which wraps [ErrUnrepresentable], is for
 // bytes that are not well-formed.
-func (p Payload) In(f Format) (Payload, error) {
-	if p.Format == f || p.Empty() {
-		p.Format = f
-		return p, nil
-	}
-	q := Payload{Format: f}
-	var err error
-	if p.Args != nil {
-		if q.Args, err = transcode(f, p.Format, p.Args); err != nil {
-			return Payload{}, fmt.Errorf("arguments: %w", err)
-		}
-	}
-	if p.Kwargs != nil {
-		if q.Kwargs, err = transcode(f, p.Format, p.Kwargs); err != nil {
-			return Payload{}, fmt.Errorf("keyword arguments: %w", err)
-		}
-	}
-	return q, nil
-}
+func (p Payload) In(f Format) (Payload, error) { return p.InWithin(f, math.MaxInt) }
 
 // rawIn is In for Append: what cannot be said in f is absent.
 func (p Payload) rawIn(f Format) (args, kwargs []byte) {

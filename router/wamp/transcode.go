@@ -3,6 +3,7 @@ package wamp
 import (
 	"bytes"
 	"fmt"
+	"math"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/scan"
 	"github.com/wamp-operator/wamp-operator/router/internal/turns"
@@ -13,18 +14,30 @@ var transcodings turns.Turns
 
 // transcode writes the value raw, which is in from, in to.
 func transcode(to, from Format, raw []byte) ([]byte, error) {
+	return transcodeWithin(to, from, raw, math.MaxInt)
+}
+
+// transcodeWithin is transcode with a limit on the size of the result.
+func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 	defer transcodings.Take(len(raw))()
 	c := newConverter(to, from, raw)
 	if c == nil {
 		return nil, fmt.Errorf("%w: no serialization %d or %d", ErrUnrepresentable, from, to)
 	}
+	c.limit = limit
 	if from == JSON && to != JSON && len(raw) > 0 && (raw[0] == '[' || raw[0] == '{') && scan.JSON(raw, 0) == len(raw) {
-		c.fromCheckedJSON()
+		c.fromCheckedJSON() // the result is at most 2.25 times as large
+		if len(c.dst) > limit {
+			return nil, ErrTooLarge
+		}
 		return c.dst, nil
 	}
 	next, why := c.value(jsonStart(from, raw), MaxDepth)
 	if why == "" && c.in.end(raw, next) != len(raw) {
 		why = whyMore
+	}
+	if why == whyBeyondLimit || len(c.dst) > limit {
+		return nil, ErrTooLarge
 	}
 	if why != "" {
 		return nil, fmt.Errorf("%w: %s to %s: at byte %d: %s", ErrUnrepresentable, from, to, next, why)
@@ -40,6 +53,7 @@ type converter struct {
 	in, out      syntax
 	from, to     Format
 	b, dst       []byte
+	limit        int     // of len(dst)
 	entries      []entry // of the maps that are being written, the innermost last
 	it           item
 	scratch      [9]byte // for the head of a list or map
@@ -48,10 +62,10 @@ type converter struct {
 }
 
 // entry is where an entry of a map stands in dst.
-type entry struct{ start, keyEnd int }
+type entry struct{ start, keyEnd uint32 }
 
 func newConverter(to, from Format, b []byte) *converter {
-	c := &converter{in: from.syntax(), out: to.syntax(), from: from, to: to, b: b}
+	c := &converter{in: from.syntax(), out: to.syntax(), from: from, to: to, b: b, limit: math.MaxInt}
 	if c.in == nil || c.out == nil {
 		return nil
 	}
@@ -61,6 +75,9 @@ func newConverter(to, from Format, b []byte) *converter {
 }
 
 func (c *converter) value(i, depth int) (next int, why string) {
+	if len(c.dst) > c.limit {
+		return i, whyBeyondLimit
+	}
 	switch c.in.kindAt(c.b, i) {
 	case kindArray:
 		return c.list(i, depth)
@@ -81,6 +98,8 @@ func (c *converter) value(i, depth int) (next int, why string) {
 		return c.value(next, depth-1)
 	case c.from == c.to && !c.it.mended:
 		c.dst = append(c.dst, c.b[i:next]...)
+	case c.exceeds(c.it.s):
+		return i, whyBeyondLimit
 	default:
 		c.dst = c.out.appendItem(c.dst, &c.it)
 	}
@@ -114,11 +133,16 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 	i, state, why := c.in.enter(c.b, i, kindMap)
 	start, body := c.begin(kindMap, state)
 	first := len(c.entries)
+	weedAt := manyEntries
 	for n := 0; why == ""; n++ {
 		var more bool
 		if i, state, more, why = c.in.step(c.b, i, state); !more || why != "" {
 			c.end(kindMap, start, body, n-c.dropRepeated(first))
 			break
+		}
+		if n == weedAt {
+			n -= c.dropRepeated(first)
+			weedAt = max(manyEntries, 2*n)
 		}
 		if n > 0 && c.to == JSON {
 			c.dst = append(c.dst, ',')
@@ -127,7 +151,7 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 		if i, why = c.key(i, depth); why != "" {
 			break
 		}
-		c.entries = append(c.entries, entry{start: at, keyEnd: len(c.dst)})
+		c.entries = append(c.entries, entry{start: uint32(at), keyEnd: uint32(len(c.dst))})
 		if c.to == JSON {
 			c.dst = append(c.dst, ':')
 		}
@@ -164,6 +188,9 @@ func (c *converter) key(i, depth int) (next int, why string) {
 		}
 		return c.key(next, depth-1)
 	}
+	if why == "" && c.exceeds(c.it.s) {
+		return i, whyBeyondLimit
+	}
 	if why == "" {
 		c.dst = c.out.appendString(c.dst, c.it.key())
 	}
@@ -173,7 +200,7 @@ func (c *converter) key(i, depth int) (next int, why string) {
 // compositeKey writes a list or map that is a key as the text that it is in JSON. One inside such a key is
 // binary data, since each level would double what the level below has to escape.
 func (c *converter) compositeKey(i, depth int) (next int, why string) {
-	k := converter{in: c.in, out: JSON.syntax(), from: c.from, to: JSON, b: c.b, inKey: true}
+	k := converter{in: c.in, out: JSON.syntax(), from: c.from, to: JSON, b: c.b, limit: c.limit - len(c.dst), inKey: true}
 	if c.inKey {
 		k.out, k.to = c.in, c.from
 	}
@@ -242,36 +269,30 @@ func (c *converter) dropRepeated(first int) (dropped int) {
 			}
 		}
 	} else {
-		last := make(map[string]int, len(all))
-		for i, e := range all {
-			key := alias(c.keyOf(e))
-			if before, ok := last[key]; ok {
-				all[before].keyEnd = 0
-				dropped++
-			}
-			last[key] = i
-		}
+		dropped = c.markRepeated(all)
 	}
 	if dropped > 0 {
 		c.compact(all)
+		c.entries = c.entries[:len(c.entries)-dropped]
 	}
 	return dropped
 }
 
 func (c *converter) keyOf(e entry) []byte { return c.dst[e.start:e.keyEnd] }
 
-// compact closes the gaps of the entries whose keyEnd is 0.
+// compact closes the gaps of the entries whose keyEnd is 0, in dst and in all.
 func (c *converter) compact(all []entry) {
 	comma := 0
 	if c.to == JSON {
 		comma = 1
 	}
-	begin := all[0].start
+	begin := int(all[0].start)
 	to := begin
+	kept := 0
 	for i, e := range all {
 		end := len(c.dst)
 		if i+1 < len(all) {
-			end = all[i+1].start - comma
+			end = int(all[i+1].start) - comma
 		}
 		if e.keyEnd == 0 {
 			continue
@@ -280,6 +301,8 @@ func (c *converter) compact(all []entry) {
 			c.dst[to] = ','
 			to++
 		}
+		all[kept] = entry{start: uint32(to), keyEnd: uint32(to) + e.keyEnd - e.start}
+		kept++
 		to += copy(c.dst[to:], c.dst[e.start:end])
 	}
 	c.dst = c.dst[:to]

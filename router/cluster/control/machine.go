@@ -44,6 +44,9 @@ const (
 // It does no I/O, starts no goroutine and never blocks. So a test can run a whole cluster of
 // machines on its own clock. It must be used by one goroutine at a time.
 type Machine struct {
+	// CountMemory is called, if it is not nil, with each change in the bytes that the lists of a realm take.
+	CountMemory func(realm string, bytes int)
+
 	Self   *registry.Member
 	Table  *registry.Table
 	logger *slog.Logger

@@ -33,6 +33,7 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 // addRecord adds a record of a member's list to the table, where calls, publications and lookups
 // see it.
 func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) {
+	m.count(e.Key.Realm, m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
@@ -43,6 +44,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		m.maxStamp = max(m.maxStamp, e.Stamp)
 		first := len(p.Callees().Entries) == 0
 		if first {
+			m.count(e.Key.Realm, sizeOfName(&e.Key))
 			m.restoreRotation(p) // before a call can be dealt
 		}
 		entry := registry.Entry{
@@ -71,6 +73,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	case registry.SubscriptionRecord:
 		t := m.Table.Topics.AddRecord(e)
 		if t.Add(registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who}, who != m.Self) {
+			m.count(e.Key.Realm, sizeOfName(&e.Key))
 			m.emitTopic(SubscriptionCreated, t, e)
 		}
 		m.emitTopic(SubscriptionSubscribed, t, e)
@@ -83,6 +86,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		if old, ok := m.Table.Sessions.Get(e.Key.Session); ok { // two members used the same session id
 			m.Table.Principals.Remove(old)
 		}
+		info.Remote = who != m.Self
 		m.Table.Sessions.Set(e.Key.Session, info)
 		m.Table.Principals.Add(info)
 		m.noteSession(&info.SessionInfo, true)
@@ -126,6 +130,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 
 // removeRecord removes a record from the table. lost means that the member is gone.
 func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bool) {
+	m.count(e.Key.Realm, -m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p, ok := m.Table.Find(e.Key.Procedure())
@@ -151,6 +156,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 			m.emitProcedure(RegistrationUnregistered, p, e)
 		}
 		if len(p.Callees().Entries) == 0 {
+			m.count(e.Key.Realm, -sizeOfName(&e.Key))
 			m.saveRotation(p)
 			m.emitProcedure(RegistrationDeleted, p, e)
 		}
@@ -159,6 +165,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		last := m.Table.Topics.Remove(t, who, e.Key.Session)
 		m.emitTopic(SubscriptionUnsubscribed, t, e)
 		if last {
+			m.count(e.Key.Realm, -sizeOfName(&e.Key))
 			m.emitTopic(SubscriptionDeleted, t, e)
 		}
 	case registry.SessionRecord:

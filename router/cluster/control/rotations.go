@@ -21,7 +21,7 @@ func (m *Machine) saveRotation(p *registry.Procedure) {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	if p.Rotation != nil {
-		m.savedRotations[procedureRef{name: p.Key}] = savedRotation{*p.Rotation, m.Now}
+		m.keepRotation(procedureRef{name: p.Key}, savedRotation{*p.Rotation, m.Now})
 	}
 }
 
@@ -32,7 +32,7 @@ func (m *Machine) restoreRotation(p *registry.Procedure) {
 		if !ok {
 			continue
 		}
-		delete(m.savedRotations, id)
+		m.forgetRotation(id)
 		p.RotationMu.Lock()
 		if id.named() || p.Rotation == nil || r.Last().After(p.Rotation.Last()) {
 			p.Rotation = new(r.Rotation)
@@ -49,7 +49,7 @@ func (m *Machine) expireRotations() {
 	m.nextRotationExpiry = m.Now.Add(time.Second)
 	for id, r := range m.savedRotations {
 		if m.Now.Sub(r.since) > keepRotationFor {
-			delete(m.savedRotations, id)
+			m.forgetRotation(id)
 		}
 	}
 }
@@ -61,5 +61,17 @@ func (m *Machine) saveTurn(id procedureRef, t registry.Turn) {
 		r.since = m.Now
 	}
 	r.Dealt = t
+	m.keepRotation(id, r)
+}
+
+func (m *Machine) keepRotation(id procedureRef, r savedRotation) {
+	if _, known := m.savedRotations[id]; !known {
+		m.count(id.name.Realm, rotationSize+len(id.name.URI))
+	}
 	m.savedRotations[id] = r
+}
+
+func (m *Machine) forgetRotation(id procedureRef) {
+	delete(m.savedRotations, id)
+	m.count(id.name.Realm, -rotationSize-len(id.name.URI))
 }

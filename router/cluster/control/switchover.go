@@ -217,9 +217,9 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 
 // sameInstance reports whether two callees have the same instance and principal, or are both unnamed.
 func (m *Machine) sameInstance(a, b *registry.Entry) bool {
-	_, _, x := m.Table.InstanceOf(a.Session)
-	_, _, y := m.Table.InstanceOf(b.Session)
-	return x == y
+	x, _, _ := m.Table.InstanceOf(a.Session)
+	y, _, _ := m.Table.InstanceOf(b.Session)
+	return x == y && m.Table.PrincipalOf(a.Session) == m.Table.PrincipalOf(b.Session)
 }
 
 // addToSwitchover adds an active callee to a switchover. Without failover it becomes a holder by that.

@@ -6,6 +6,8 @@ import "sync"
 type Session struct {
 	SessionInfo
 	previous, next *Session
+	// Remote reports that the session is connected to another replica. It is set before Add.
+	Remote bool
 }
 
 // principals finds the sessions of a principal. Each login counts them, so this must be fast when
@@ -13,6 +15,8 @@ type Session struct {
 type principals struct {
 	mu    sync.RWMutex
 	first map[Principal]*Session
+	// remote is the number of sessions on other replicas, by realm.
+	remote map[string]int
 }
 
 // Principal is an authid in a realm.
@@ -29,6 +33,9 @@ func (l *principals) Add(s *Session) {
 		s.next.previous = s
 	}
 	l.first[of] = s
+	if s.Remote {
+		l.remote[s.Realm]++
+	}
 }
 
 // Remove removes a session.
@@ -46,6 +53,16 @@ func (l *principals) Remove(s *Session) {
 	if s.next != nil {
 		s.next.previous = s.previous
 	}
+	if s.Remote {
+		l.remote[s.Realm]--
+	}
+}
+
+// Remote returns the number of sessions that a realm has on other replicas.
+func (l *principals) Remote(realm string) int {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.remote[realm]
 }
 
 // Each calls f for each session of a principal, in no order, until f returns false. f must not call

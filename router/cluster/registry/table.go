@@ -71,7 +71,7 @@ type Slot struct {
 
 // New returns an empty table.
 func New() *Table {
-	t := &Table{declared: map[ProcedureKey]*Declaration{}, realms: map[string]string{}, Principals: principals{first: map[Principal]*Session{}}}
+	t := &Table{declared: map[ProcedureKey]*Declaration{}, realms: map[string]string{}, Principals: principals{first: map[Principal]*Session{}, remote: map[string]int{}}}
 	for i := range t.Slots {
 		t.Slots[i].ID = SlotID(i)
 	}

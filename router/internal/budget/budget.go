@@ -4,6 +4,7 @@ package budget
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,10 @@ type Budget struct {
 	parent  *Budget
 	reserve bool // for small amounts, see NewWithReserve
 	used    atomic.Int64
+	// floor is how much the budget gets even when its parents are used up, and realmCap a further budget that it
+	// takes from; see realms.go.
+	floor    atomic.Int64
+	realmCap *Budget
 
 	waiting atomic.Int32
 	mu      sync.Mutex
@@ -64,11 +69,15 @@ func (b *Budget) SetLimit(limit int64) {
 func (b *Budget) Take(bytes int) *Room {
 	n := int64(bytes)
 	for at := b; at != nil; at = at.parent {
-		if !at.take(n) {
+		if room := at.takeWithCap(n); room != nil {
 			for done := b; done != at; done = done.parent {
 				done.give(n)
 			}
-			return &Room{at, n}
+			return room
+		}
+		if floor := at.floor.Load(); floor > 0 && at.used.Load() <= floor {
+			at.parent.Force(bytes)
+			return nil
 		}
 	}
 	return nil
@@ -78,12 +87,17 @@ func (b *Budget) Take(bytes int) *Room {
 func (b *Budget) Force(bytes int) {
 	for at := b; at != nil; at = at.parent {
 		at.used.Add(int64(bytes))
+		at.realmCap.Force(bytes)
 	}
 }
 
-// Spare reports whether the outermost budget has room for bytes, with an eighth of its limit left over.
+// Spare reports whether the outermost budget has room for bytes, with an eighth of its limit left over. So
+// must the cap of a realm.
 func (b *Budget) Spare(bytes int) bool {
 	for b.parent != nil {
+		if b.realmCap != nil && !b.realmCap.Spare(bytes) {
+			return false
+		}
 		b = b.parent
 	}
 	return b.fits(b.Used()+b.Limit()/8, int64(bytes))
@@ -128,12 +142,35 @@ func (b *Budget) Limit() int64 {
 	return b.limit.Load()
 }
 
+// ConversionLimit returns how large a message may become when it is converted to another serialization: a quarter
+// of the budget, but enough for the largest message in base64. Conversions are not counted; package turns bounds
+// their number.
+func (b *Budget) ConversionLimit() int {
+	const least = 24 << 20
+	if b.Limit() == 0 {
+		return math.MaxInt
+	}
+	return int(min(max(b.Limit()/4, least), math.MaxInt32))
+}
+
 func (b *Budget) fits(used, n int64) bool {
 	limit := b.limit.Load()
 	if b.reserve && n <= Small {
 		used -= limit / reservePart
 	}
 	return limit == 0 || used <= 0 || used+n <= limit
+}
+
+// takeWithCap takes n bytes from the budget and from its realm's cap, or from neither.
+func (b *Budget) takeWithCap(n int64) *Room {
+	if b.realmCap != nil && !b.realmCap.take(n) {
+		return &Room{budget: b.realmCap, bytes: n, ofCap: true}
+	}
+	if b.take(n) {
+		return nil
+	}
+	b.realmCap.Give(int(n))
+	return &Room{budget: b, bytes: n, ofCap: b.realmCap != nil}
 }
 
 func (b *Budget) take(n int64) bool {
@@ -150,6 +187,7 @@ func (b *Budget) take(n int64) bool {
 
 func (b *Budget) give(n int64) {
 	b.used.Add(-n)
+	b.realmCap.Give(int(n))
 	if b.waiting.Load() > 0 {
 		b.wake()
 	}
@@ -181,6 +219,7 @@ func (b *Budget) wake() {
 type Room struct {
 	budget *Budget
 	bytes  int64
+	ofCap  bool
 }
 
 // Of reports whether b itself has too few bytes left, and not a parent.

@@ -42,6 +42,9 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	case !rules.StillAdmits(identity): // the credentials were replaced in the meantime
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
+	if refused := r.checkSessionCap(in); refused != nil {
+		return nil, refused
+	}
 	who := principalKey{in.Name, identity.AuthID}
 	if most > 0 && counted && r.perPrincipal[who]+elsewhere >= most {
 		r.refusedSessions++
@@ -53,6 +56,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.OwnIDs = in.Access.Load().OwnIDs()
 	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s)}
 	r.handlers[s.ID] = h
+	in.sessions++
 	if counted {
 		r.perPrincipal[who]++
 	}
@@ -86,6 +90,7 @@ func (r *Set) leave(h *handler) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.handlers, h.session.ID)
+	h.realm.sessions--
 	if who := h.session.Identity; who.Method != auth.Anonymous {
 		key := principalKey{h.realm.Name, who.AuthID}
 		if r.perPrincipal[key]--; r.perPrincipal[key] == 0 {

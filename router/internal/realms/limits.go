@@ -12,6 +12,8 @@ import (
 
 // Limits are those of sessions; the transport has its own.
 type Limits struct {
+	// Realms has the memory of each realm, which replaces that in Dealer and Broker.
+	Realms               *budget.Realms
 	URIs                 wamp.URILimits
 	Dealer               dealer.Limits
 	Broker               broker.Limits
@@ -20,15 +22,16 @@ type Limits struct {
 
 // NewLimits returns the configured limits, or their defaults.
 func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
-	lasting := budget.NewShare(memory)
+	calls := budget.NewWithReserve(CallsLimit(memory), memory)
 	return Limits{
-		URIs: uriLimits(l),
+		Realms: budget.NewRealms(memory, calls),
+		URIs:   uriLimits(l),
 		Dealer: dealer.Limits{
 			CallsInFlight: given(l.CallsInFlight, 65_536), Registrations: given(l.Registrations, 10_000),
-			CallMemory: l.CallMemory.Value(), Calls: budget.NewWithReserve(CallsLimit(memory), memory), Lasting: lasting, MessageSize: l.MessageSize.Value(),
+			CallMemory: l.CallMemory.Value(), Calls: calls, MessageSize: l.MessageSize.Value(),
 		},
 		Broker: broker.Limits{
-			Subscriptions: unlimited(l.Subscriptions, 10_000), Lasting: lasting, Store: broker.NewStore(memory),
+			Subscriptions: unlimited(l.Subscriptions, 10_000), Store: broker.NewStore(memory),
 		},
 		SessionsPerPrincipal: given(l.SessionsPerPrincipal, 0),
 	}

@@ -27,6 +27,9 @@ import (
 // Realm is one realm on this replica. When its WampRealm is removed, it remains without access, so
 // that a realm that is declared again continues with its subscriptions.
 type Realm struct {
+	// sessions is the number of its sessions on this replica. Set.mu guards it.
+	sessions int
+
 	Name    string
 	Cluster *cluster.Realm
 	Dealer  *dealer.Dealer
@@ -74,10 +77,11 @@ type Set struct {
 	mu           sync.Mutex
 	handlers     map[wamp.ID]*handler
 	perPrincipal map[principalKey]int // number of sessions on this replica; anonymous ones do not count
+	sessionCaps  map[string]int       // by realm; see applyCaps
 	past         counts               // of sessions that ended
 	// closing is the number of sessions that have ended while their connections are still open.
 	closing atomic.Int64
-	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal.
+	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
 }
 

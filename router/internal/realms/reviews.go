@@ -125,6 +125,7 @@ func (r *Set) review(in *Realm) bool {
 		if h.realm == in && h.session.Role().HasAuthorizer() {
 			reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 			reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+			reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
 		}
 	}
 	questions.Wait()

@@ -27,6 +27,7 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
 	}
 	procedures := effectiveProcedures(docs)
+	r.applyCaps(docs)
 	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measured(procedures))
 	r.watchAuthorizers(rules)
 	r.describeProcedures(proceduresOf(procedures))
@@ -40,10 +41,10 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 		if found == nil {
 			handle := r.Node.Realm(name)
 			found = &Realm{Name: name, Cluster: handle}
-			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.Limits.Broker, Logger: r.Log.Logger})
+			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.brokerLimits(name), Logger: r.Log.Logger})
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
 			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members})
-			found.Dealer = dealer.New(name, handle, found.meta, r.Limits.Dealer)
+			found.Dealer = dealer.New(name, handle, found.meta, r.dealerLimits(name))
 			found.Dealer.SetTracer(r.Tracer)
 			found.Dealer.SetLogger(r.Log.Logger)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}

@@ -1,0 +1,73 @@
+package dealer
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+)
+
+// A call can wait for a long time. If an authorizer allowed it and clears its answers meanwhile, the router asks
+// again, as for subscriptions. The new answer applies when the call would leave its line.
+
+// callGrant is an authorizer's answer for an open call.
+type callGrant struct {
+	call    *call
+	request access.Request
+	answer  atomic.Pointer[access.Answer]
+}
+
+// callGrants are those of a session. Grants of calls that have ended are removed when the list has doubled.
+type callGrants struct {
+	mu      sync.Mutex
+	all     []*callGrant
+	pruneAt int
+}
+
+// keepGrant remembers the answer by which an authorizer has allowed a call, if one did.
+func (cl *Client) keepGrant(c *call, uri string) {
+	const fewGrants = 16
+	answer := cl.session.LastAnswer()
+	if answer == nil {
+		return
+	}
+	c.grant = &callGrant{call: c, request: access.Request{Action: auth.Call, URI: strings.Clone(uri)}}
+	c.grant.answer.Store(answer)
+	if cl.grants.Load() == nil {
+		cl.grants.Store(&callGrants{})
+	}
+	g := cl.grants.Load()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.all) >= g.pruneAt {
+		g.all = slices.DeleteFunc(g.all, func(grant *callGrant) bool { return !grant.call.Open() })
+		g.pruneAt = max(fewGrants, 2*len(g.all))
+	}
+	g.all = append(g.all, c.grant)
+}
+
+// CallGrants returns the open calls of the session that an authorizer has allowed, except for those that a callee on
+// this replica has. It may be called from any goroutine.
+func (cl *Client) CallGrants() []access.Grant {
+	g := cl.grants.Load()
+	if g == nil {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var grants []access.Grant
+	for _, grant := range g.all {
+		if grant.call.Open() && grant.call.invocation.Load() == 0 {
+			grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
+		}
+	}
+	return grants
+}
+
+// revoked reports whether the authorizer that allowed the call has refused it since.
+func (c *call) revoked() bool {
+	return c.grant != nil && access.Decide(c.client.session.Role(), c.grant.request, c.grant.answer.Load()).Refuses(auth.Call)
+}

@@ -1,0 +1,94 @@
+package budget
+
+import "sync"
+
+// A realm can use all the memory that is free. What it has taken cannot be taken back, so the share of each
+// other realm is a floor: below it, a realm gets memory even when the router's budget is used up. The floors of
+// all realms add up to a quarter of that budget for each kind, for which the container has room. A cap is a
+// second budget of one realm, from which every kind takes too.
+
+// floorsPart is the fraction of the router's memory that the floors of one kind add up to.
+const floorsPart = 4
+
+// Realms divides the memory of a router among realms. It is safe for concurrent use.
+type Realms struct {
+	router  *Budget
+	calls   *Budget // of all realms
+	lasting *Budget // of all realms
+
+	mu     sync.Mutex
+	byName map[string]*Realm
+	served int
+}
+
+// Realm is the memory of one realm on a router.
+type Realm struct {
+	// Cap counts all that is kept for the realm. Its limit is the memory in realmLimits, or 0.
+	Cap *Budget
+	// Calls is for calls that wait or may be sent again.
+	Calls *Budget
+	// Lasting is for registrations, subscriptions and testaments.
+	Lasting *Share
+}
+
+// NewRealms returns the division of a router's budget, of which calls is the part for calls.
+func NewRealms(router, calls *Budget) *Realms {
+	return &Realms{router: router, calls: calls, lasting: New(0, router), byName: map[string]*Realm{}}
+}
+
+// Get returns the memory of a realm, which need not be served.
+func (r *Realms) Get(name string) *Realm {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	realm := r.byName[name]
+	if realm == nil {
+		realm = &Realm{Cap: New(0, nil)}
+		realm.Calls = NewCapped(r.calls, realm.Cap)
+		realm.Lasting = &Share{of: r.router, all: r.lasting, bytes: NewCapped(r.lasting, realm.Cap)}
+		r.byName[name] = realm
+		r.resize(realm)
+	}
+	return realm
+}
+
+// Serve sets the realms that are served, with their caps in bytes. A cap of 0 is none.
+func (r *Realms) Serve(caps map[string]int64) {
+	for name, limit := range caps {
+		r.Get(name).Cap.SetLimit(limit)
+	}
+	r.mu.Lock()
+	r.served = len(caps)
+	r.mu.Unlock()
+	r.Resize()
+}
+
+// Resize adapts the shares to the limit of the router's budget.
+func (r *Realms) Resize() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, realm := range r.byName {
+		r.resize(realm)
+	}
+}
+
+// resize sets the floors of a realm, and the part of its cap that calls may use. Called with mu held.
+func (r *Realms) resize(realm *Realm) {
+	floor := r.router.Limit() / floorsPart / int64(max(r.served, 2))
+	realm.Lasting.bytes.floor.Store(floor)
+	if r.served < 2 {
+		floor = 0 // the realm's own messages are all that its calls wait for
+	}
+	realm.Calls.floor.Store(floor)
+	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3) // the rest is for the callee that they wait for
+}
+
+// NewCapped returns a budget of a realm. It has no limit of its own, and takes memory from parent and from the
+// realm's cap. Both may be nil.
+func NewCapped(parent, realmCap *Budget) *Budget {
+	b := New(0, parent)
+	b.realmCap = realmCap
+	return b
+}
+
+// OfCap reports whether the cap of a realm is what has too few bytes left.
+func (r *Room) OfCap() bool { return r.ofCap }

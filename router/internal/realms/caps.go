@@ -1,0 +1,64 @@
+package realms
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// applyCaps applies realmLimits of the WampCluster, and divides the memory among the realms of the documents.
+func (r *Set) applyCaps(docs *config.Documents) {
+	memory := make(map[string]int64, len(docs.Realms))
+	sessions := map[string]int{}
+	for _, realm := range docs.Realms {
+		name := realm.Spec.Realm
+		limit := docs.RealmLimit(name)
+		memory[name] = 0
+		if limit.Memory != nil {
+			memory[name] = limit.Memory.Value()
+		}
+		if limit.Sessions != nil {
+			sessions[name] = int(*limit.Sessions)
+		}
+	}
+	r.Limits.Realms.Serve(memory)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sessionCaps = sessions
+}
+
+// dealerLimits returns the limits of the dealer of a realm.
+func (r *Set) dealerLimits(realm string) dealer.Limits {
+	limits := r.Limits.Dealer
+	memory := r.Limits.Realms.Get(realm)
+	limits.Calls = memory.Calls
+	limits.Lasting = memory.Lasting
+	return limits
+}
+
+// brokerLimits returns the limits of the broker of a realm.
+func (r *Set) brokerLimits(realm string) broker.Limits {
+	limits := r.Limits.Broker
+	memory := r.Limits.Realms.Get(realm)
+	limits.Cap = memory.Cap
+	limits.Lasting = memory.Lasting
+	return limits
+}
+
+// CountList counts a change in the memory that the cluster's lists of a realm take on this replica.
+func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.Get(realm).Lasting.Force(bytes) }
+
+// checkSessionCap refuses a session beyond the cap of its realm. Called with mu held.
+func (r *Set) checkSessionCap(in *Realm) *session.Refusal {
+	most := r.sessionCaps[in.Name]
+	if most == 0 || in.sessions+in.Cluster.SessionsElsewhere() < most {
+		return nil
+	}
+	r.refusedSessions++
+	return &session.Refusal{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+		"the realm has %d sessions, the maximum (realmLimits of the WampCluster): try again later", most)}
+}

@@ -1,0 +1,31 @@
+package session
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// SendLimit returns the size of the largest message that is converted to another serialization for the client.
+func (s *Session) SendLimit() int {
+	if conn, ok := s.conn.(interface{ SendLimit() int }); ok {
+		return conn.SendLimit()
+	}
+	return s.cfg.Memory.ConversionLimit()
+}
+
+// Convert returns a payload in the serialization of the client. The error is a transport.ErrTooLarge if the result
+// would exceed SendLimit.
+func (s *Session) Convert(p wamp.Payload) (wamp.Payload, error) {
+	f := s.Format()
+	if p.Format == f {
+		return p, nil
+	}
+	converted, err := p.InWithin(f, s.SendLimit())
+	if errors.Is(err, wamp.ErrTooLarge) {
+		err = fmt.Errorf("%w: %w", transport.ErrTooLarge, err)
+	}
+	return converted, err
+}

@@ -1,0 +1,21 @@
+package transport
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// SendLimit returns the size of the largest message that is converted to another serialization for the peer.
+func (p *conn) SendLimit() int {
+	return min(p.framing.maxPayload(), p.cfg.HardLimit, p.cfg.Memory.ConversionLimit())
+}
+
+// asTooLarge makes the error of a conversion that has reached its limit an ErrTooLarge.
+func asTooLarge(err error) error {
+	if errors.Is(err, wamp.ErrTooLarge) {
+		return fmt.Errorf("%w: %w", ErrTooLarge, err)
+	}
+	return err
+}

@@ -1,0 +1,96 @@
+package wamp
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"math/bits"
+)
+
+// ErrTooLarge is wrapped by the error of a conversion whose result would exceed its limit.
+var ErrTooLarge = errors.New("the converted value is larger than its receiver accepts")
+
+const whyBeyondLimit = "the result exceeds the limit"
+
+// InWithin is [Payload.In] with a limit on the size of the result. A value can grow to six times its size, so the
+// conversion stops at the limit, with an error that wraps [ErrTooLarge]. A payload that is in f already is
+// returned whatever its size.
+func (p Payload) InWithin(f Format, limit int) (Payload, error) {
+	if p.Format == f || p.Empty() {
+		p.Format = f
+		return p, nil
+	}
+	q := Payload{Format: f}
+	var err error
+	if p.Args != nil {
+		if q.Args, err = transcodeWithin(f, p.Format, p.Args, limit); err != nil {
+			return Payload{}, fmt.Errorf("arguments: %w", err)
+		}
+	}
+	if p.Kwargs != nil {
+		if q.Kwargs, err = transcodeWithin(f, p.Format, p.Kwargs, limit-len(q.Args)); err != nil {
+			return Payload{}, fmt.Errorf("keyword arguments: %w", err)
+		}
+	}
+	return q, nil
+}
+
+// InWithin is [Dict.In] with a limit on the size of the result; see [Payload.InWithin].
+func (d Dict) InWithin(f Format, limit int) (Dict, error) {
+	if d.Format == f || len(d.Raw) == 0 {
+		return d.In(f)
+	}
+	raw, err := transcodeWithin(f, d.Format, d.Raw, limit)
+	if err != nil {
+		return Dict{}, fmt.Errorf("details: %w", err)
+	}
+	return Dict{Format: f, Raw: raw}, nil
+}
+
+// longText is the length from which on a string is measured before it is written.
+const longText = 1 << 10
+
+// exceeds reports whether a string would take the result beyond its limit. Only JSON has escapes.
+func (c *converter) exceeds(text string) bool {
+	if len(text) < longText {
+		return false
+	}
+	size := len(c.dst) + len(text)
+	if c.to == JSON && c.it.kind != itemBytes && len(text) > (c.limit-len(c.dst))/len(`\u0000`) {
+		for i := range len(text) {
+			switch b := text[i]; {
+			case b == '"' || b == '\\' || b == '\n' || b == '\r' || b == '\t':
+				size++
+			case b < ' ':
+				size += len(`\u0000`) - 1
+			}
+		}
+	}
+	return size > c.limit
+}
+
+// manyEntries is the number of entries of a map at which repeated keys are removed before its end, so that they
+// take no memory. That is done again whenever the number has doubled.
+const manyEntries = 1 << 12
+
+// markRepeated sets keyEnd to 0 in the entries whose key comes again, and returns how many these are. It uses a
+// table of indexes, since a Go map of millions of short keys takes many times the size of the message.
+func (c *converter) markRepeated(all []entry) (repeated int) {
+	seed := maphash.MakeSeed()
+	table := make([]uint32, 1<<bits.Len(uint(len(all)+len(all)/4))) // the index of an entry plus one
+	mask := uint64(len(table) - 1)
+	for i, e := range all {
+		key := c.keyOf(e)
+		at := maphash.Bytes(seed, key) & mask
+		for table[at] != 0 && !bytes.Equal(c.keyOf(all[table[at]-1]), key) {
+			at = (at + 1) & mask
+		}
+		if table[at] != 0 {
+			all[table[at]-1].keyEnd = 0
+			repeated++
+		}
+		table[at] = uint32(i + 1)
+	}
+	return repeated
+}

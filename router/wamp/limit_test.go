@@ -1,0 +1,61 @@
+package wamp
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"runtime"
+	"testing"
+)
+
+// The test measures allocations, so it is not parallel.
+func TestConversionTakesLittleMoreThanItsLimit(t *testing.T) {
+	const n, limit = 2 << 20, 3 << 20
+	large := func(head byte, count int, fill byte) []byte {
+		return append(binary.BigEndian.AppendUint32([]byte{0x91, head}, uint32(count)), bytes.Repeat([]byte{fill}, n)...)
+	}
+	for name, c := range map[string]struct {
+		args []byte
+		want string // empty if it is too large
+	}{
+		"booleans":           {args: large(0xdd, n, 0xc2)},
+		"control characters": {args: large(0xdb, n, 1)},
+		"a repeated key":     {args: large(0xdf, n/2, 1), want: `[{"1":1}]`},
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		got, err := Payload{Format: MessagePack, Args: c.args}.InWithin(JSON, limit)
+		runtime.ReadMemStats(&after)
+		if string(got.Args) != c.want || errors.Is(err, ErrTooLarge) != (c.want == "") {
+			t.Errorf("%s: got %.40q, %v", name, got.Args, err)
+		}
+		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 4*limit {
+			t.Errorf("%s: %d bytes were allocated", name, allocated)
+		}
+	}
+}
+
+func TestRepeatedKeysOfALargeMap(t *testing.T) {
+	t.Parallel()
+	const keys, rounds = 3000, 5
+	raw := binary.BigEndian.AppendUint32([]byte{0xdf}, keys*rounds)
+	for i := range keys * rounds {
+		raw = append(binary.BigEndian.AppendUint16(append(raw, 0xcd), uint16(i%keys)), byte(i/keys))
+	}
+	for _, f := range []Format{JSON, CBOR} {
+		d, err := Dict{Format: MessagePack, Raw: raw}.In(f)
+		entries := 0
+		for key := range d.All() {
+			entries++
+			if entries%500 != 0 {
+				continue
+			}
+			if value, _ := d.Uint(key); value != rounds-1 {
+				t.Errorf("%v: %s has the value %d, want the last one", f, key, value)
+			}
+		}
+		if err != nil || entries != keys {
+			t.Errorf("%v: %d entries, %v", f, entries, err)
+		}
+	}
+}

@@ -19,6 +19,10 @@ func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
 		"/v1/problems":     func(url.Values) (any, error) { return problems.NewList(r.problems.Find()), nil },
 		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
+		"/v1/calls": func(query url.Values) (any, error) {
+			return report.Calls(r.realms, query.Get("realm"), query.Get("procedure")), nil
+		},
+		"/v1/deliveries": func(query url.Values) (any, error) { return report.Deliveries(r.realms, query["call"]), nil },
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -102,5 +103,29 @@ func calleesCommand(p *chooser) *cobra.Command {
 	}
 	pattern.Flag(cmd)
 	output.Flag(cmd)
+	return cmd
+}
+
+func callsCommand(p *chooser) *cobra.Command {
+	var calls inspect.Calls
+	cmd := &cobra.Command{
+		Use:               "calls [TEXT]",
+		Example:           "  wamp calls\n  wamp calls com.billing. --realm shop",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			all, err := p.routers(cmd)
+			if err != nil {
+				return err
+			}
+			defer all.Close()
+			_, readers, err := all.Outline(cmd.Context())
+			if err != nil {
+				return &verbs.UnreachableError{Err: err}
+			}
+			return calls.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""))
+		},
+	}
+	calls.Describe(cmd)
 	return cmd
 }

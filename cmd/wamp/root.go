@@ -41,7 +41,7 @@ Exit codes: 1 a callee or the router answered with an error, 2 invalid command o
 	p := &chooser{}
 	p.flags(root)
 	verbs.Add(root, "wamp", p.connect, p.watchCalls)
-	root.AddCommand(statusCommand(p), calleesCommand(p), uiCommand(p))
+	root.AddCommand(statusCommand(p), calleesCommand(p), callsCommand(p), uiCommand(p))
 	root.AddCommand(contextCommand(p), &cobra.Command{
 		Use: "version", Short: "Print the version of this program", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

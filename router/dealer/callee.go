@@ -97,7 +97,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 			return waiting.ErrPaused
 		}
 	}
-	if reg.served != nil {
+	if reg.served != nil || d.Timeout > 0 {
 		inv.since = d.Via.Now()
 	}
 	if d.Flags&cluster.Progress != 0 || cl.session.Has(session.CalleeReroute) {
@@ -347,6 +347,9 @@ func (cl *Client) GoodbyeSent() {
 func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 	for _, inv := range cl.invocations.All() {
 		lost = append(lost, inv.caller)
+		if inv.caller.Open() {
+			inv.countForEntry(inv.age(), true)
+		}
 		inv.registration.open--
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)

@@ -75,9 +75,7 @@ func (cl *Client) Call(m *wamp.Message) {
 	}
 	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
 	cl.keepGrant(c, m.URI)
-	if c.figures != nil {
-		c.since = s.Via().Now()
-	}
+	c.since = s.Via().Now()
 	cl.call = cluster.Call{Via: s.Via(), URI: m.URI, Caller: c, Payload: m.Payload, Describe: describe, Order: &cl.order}
 	cl.discloseAsDeclared(may)
 	if hasEntries(m.Dict) && !cl.callOptions(m, may) {
@@ -95,11 +93,13 @@ func (cl *Client) Call(m *wamp.Message) {
 	if cl.dealer.tracer != nil {
 		cl.trace(c, m)
 	}
+	cl.mu.Lock()
 	if cl.calls.Long() && cl.callsOpen.Load() == 0 {
 		cl.calls = ring.Ring[wamp.ID, *call]{Forget: over} // after a burst
 	}
 	cl.callsOpen.Add(1)
 	cl.calls.Put(c.request, c)
+	cl.mu.Unlock()
 	if c.extras != nil {
 		if c.startTimer(); cl.call.Timeout > 0 && s.Waited() > 0 {
 			cl.call.Timeout = c.TimeoutLeft()
@@ -279,7 +279,9 @@ func (cl *Client) leaveCalls() {
 			c.interrupt(cl.dealer.realm, &i)
 		}
 	}
+	cl.mu.Lock()
 	cl.calls = ring.Ring[wamp.ID, *call]{}
+	cl.mu.Unlock()
 }
 
 // endSilently ends a call without an answer, because the session of its caller has ended.

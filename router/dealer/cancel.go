@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -16,7 +17,7 @@ func (cl *Client) Cancel(m *wamp.Message) {
 		cl.session.Refuse(wamp.Cancel, m.Request, wamp.ErrInvalidArgument, err.Error())
 		return
 	}
-	found := cl.calls.Get(m.Request)
+	found := cl.findCall(m.Request)
 	if found == nil || !(*found).Open() {
 		return
 	}
@@ -39,6 +40,9 @@ func (cl *Client) Cancel(m *wamp.Message) {
 // Sent implements cluster.Caller. A killed call that is sent again was not accepted by the callee
 // that the cancellation went to, so it ends here.
 func (c *call) Sent(number uint64) {
+	if c.extras != nil {
+		c.extras.sent.Store(int64(backlog.Now()))
+	}
 	c.callState.Sent(number)
 	if c.killed.Load() {
 		c.Answer(failure(wamp.ErrCanceled, "the call was canceled before it was delivered"))
@@ -83,6 +87,10 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	caller := inv.caller
 	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
 	cl.recordInterrupt(id, inv, i, tell)
+	if i.Reason == wamp.ErrTimeout && !inv.overdue {
+		cl.logInvocationTimeout(inv)
+		inv.countTimeoutForEntry()
+	}
 	var unsent []failedDelivery
 	switch {
 	case !tell:

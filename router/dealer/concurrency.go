@@ -93,6 +93,7 @@ func (cl *Client) applyDeclaration(reg *registration) {
 	reg.declaredAs = cl.dealer.declaredID(reg)
 	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
 	reg.measure(cl.dealer, reg.declaredAs)
+	reg.entry = cl.entryCounts(reg.declaredAs)
 }
 
 // busy reports whether the concurrency limit is reached.

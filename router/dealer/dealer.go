@@ -46,10 +46,11 @@ type Dealer struct {
 	hasTimeouts atomic.Bool // see SetHasTimeouts
 	// concurrency is what is declared, by registration id; see SetConcurrency.
 	concurrency atomic.Pointer[map[wamp.ID]int]
-	blocked     tally[string]                   // calls that wait for memory, by URI
-	finishing   tally[wamp.ID]                  // see Finishing
-	figures     atomic.Pointer[declaredFigures] // see SetDeclared
-	tracer      *tracing.Tracer                 // nil without traces
+	blocked     tally[string]                               // calls that wait for memory, by URI
+	finishing   tally[wamp.ID]                              // see Finishing
+	figures     atomic.Pointer[declaredFigures]             // see SetDeclared
+	tracer      *tracing.Tracer                             // nil without traces
+	traffic     atomic.Pointer[map[wamp.ID]*trafficFigures] // see SetTraffic
 	log         callLog
 }
 
@@ -114,7 +115,7 @@ type Client struct {
 	answer         cluster.Answer
 	dict           []byte
 	identity       identity
-	calls          ring.Ring[wamp.ID, *call] // by request; those that are over are forgotten
+	calls          ring.Ring[wamp.ID, *call] // by request; those that are over are forgotten; changed with mu held, for EachOpenCall
 	pacing         *pacing                   // nil before its first progressive result
 	throttle       session.Throttle
 	skipCallWait   bool // the last wait for a call to end timed out

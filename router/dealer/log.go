@@ -12,9 +12,10 @@ import (
 
 // callLog writes the log lines that calls cause.
 type callLog struct {
-	logger  *slog.Logger // nil if nothing is logged
-	givenUp lines.Limit
-	ignored sync.Map // the names of the ignored options that were logged
+	logger   *slog.Logger // nil if nothing is logged
+	givenUp  lines.Limit
+	timeouts lines.Limit
+	ignored  sync.Map // the names of the ignored options that were logged
 }
 
 // SetLogger sets the logger for calls that are given up and for options that are ignored. Call it before the

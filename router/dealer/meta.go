@@ -69,7 +69,9 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 		cl.callsOpen.Add(-1)
 	} else if cancel != nil {
 		c.extras.setWake(func() { go cancel() })
+		cl.mu.Lock()
 		cl.calls.Put(c.request, c)
+		cl.mu.Unlock()
 	}
 	return started
 }

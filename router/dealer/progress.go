@@ -95,7 +95,7 @@ const statePoll = 5 * time.Millisecond
 // Call Invocations"). It is sent to the callee of the first one, and dropped when the call has
 // ended.
 func (cl *Client) continueCall(m *wamp.Message) {
-	found := cl.calls.Get(m.Request)
+	found := cl.findCall(m.Request)
 	if found == nil || !(*found).Open() {
 		return
 	}

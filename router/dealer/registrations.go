@@ -44,6 +44,7 @@ type registration struct {
 	watched        bool                  // see cluster.Delivery.Watched
 	health         *cluster.CalleeHealth // nil until a call failed
 	served         *ServedCounts         // nil if the procedure is not declared
+	entry          *ServedCounts         // of its entry of spec.traffic; nil without that field
 	queue          []*queuedCall
 	queuedBytes    int
 }

@@ -33,6 +33,13 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 	if i.since == 0 || i.registration.served == nil {
 		return 0
 	}
+	d := i.observe(via, failed)
+	i.countForEntry(d, failed)
+	return d
+}
+
+// observe counts a call for its callee, and returns how long the callee had it.
+func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 	d := max(1, time.Duration(via.Now()-i.since))
 	i.registration.served.Times.Observe(d)
 	if failed {
@@ -43,7 +50,11 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 
 // interrupted counts a call that ends without an answer. Called with mu held.
 func (i *invocation) interrupted(reason string) {
-	if i.answered(nil, false) > 0 && reason == wamp.ErrTimeout {
+	if i.since == 0 || i.registration.served == nil {
+		return
+	}
+	i.observe(nil, false)
+	if reason == wamp.ErrTimeout {
 		i.registration.served.TimedOut.Add(1)
 	}
 }

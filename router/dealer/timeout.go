@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -24,6 +25,7 @@ type callExtras struct {
 	declared bool          // the timeout is the declared one, and not that of CALL.Options
 	timer    *time.Timer
 	started  backlog.Moment // of the timer
+	sent     atomic.Int64   // the backlog.Moment of the last Sent
 	backlog  *pieceBacklog  // nil while no piece waits
 	stopped  bool
 	span     *tracing.Span      // nil if the call is not sampled
@@ -79,6 +81,10 @@ func (c *call) TimeoutLeft() uint32 {
 
 // expire ends a call whose timeout is over, and interrupts its callee.
 func (c *call) expire() {
+	if !c.Open() {
+		return
+	}
+	explanation := c.explainTimeout() // it takes the lock of the callee, so it precedes that of the call
 	c.extras.mu.Lock()
 	ended := c.end()
 	if ended {
@@ -87,7 +93,7 @@ func (c *call) expire() {
 		if c.extras.declared {
 			text += ", the declared timeout of the procedure"
 		}
-		c.finishAs(c.client.session.TimeoutURI(), failure(wamp.ErrTimeout, text))
+		c.finishAs(c.client.session.TimeoutURI(), failure(wamp.ErrTimeout, text+": "+explanation))
 		c.client.callEnded()
 	}
 	c.extras.mu.Unlock()

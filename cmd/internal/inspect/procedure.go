@@ -3,6 +3,8 @@ package inspect
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,5 +51,13 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 
 // Callees asks the routers about one procedure.
 func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *report.Callees {
-	return report.NewCallees(c, key, readers.Callees(ctx, c, key), now)
+	callees := report.NewCallees(c, key, readers.Callees(ctx, c, key), now)
+	if shares := report.TrafficOf(c, key); len(shares) > 0 {
+		figures, trouble := readers.Figures(ctx, &key)
+		callees.Traffic = report.NewTraffic(shares, figures)
+		for _, router := range slices.Sorted(maps.Keys(trouble)) {
+			callees.Notes = append(callees.Notes, fmt.Sprintf("The calls at %s are missing: %s.", router, trouble[router]))
+		}
+	}
+	return callees
 }

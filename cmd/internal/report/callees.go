@@ -31,7 +31,9 @@ type Callees struct {
 	// heard.
 	Dealer string   `json:"dealer,omitempty"`
 	Items  []Callee `json:"items"`
-	Notes  []string `json:"notes,omitempty"`
+	// Traffic is empty without spec.traffic.
+	Traffic []TrafficEntry `json:"traffic,omitempty"`
+	Notes   []string       `json:"notes,omitempty"`
 
 	now time.Time
 }
@@ -227,6 +229,9 @@ func (c *Callees) Write(w io.Writer) error {
 		if err := table(w, []string{"PLACE", "ROUTER", "SESSION", "AUTHID", "ROLE", "REGISTERED", "CALLS", "INSTANCE"}, rows); err != nil {
 			return err
 		}
+	}
+	if err := writeTraffic(w, c.Traffic); err != nil {
+		return err
 	}
 	for i, note := range c.Notes {
 		if i == 0 {

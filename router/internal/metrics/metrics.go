@@ -81,7 +81,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK, descLoopStalls,
-	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descOutgoing)...) {
+	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descTraffic, descOutgoing)...) {
 		out <- d
 	}
 }
@@ -125,6 +125,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectOutgoing(out)
 	r.collectProcedures(out)
 	r.collectProblems(out)
+	r.collectTraffic(out)
 	for name, n := range r.perRealm() {
 		out.gauge(descSessions, float64(n.sessions), name)
 		out.gauge(descRegistrations, float64(n.procedures), name)

@@ -29,6 +29,7 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	procedures := effectiveProcedures(docs)
 	r.applyCaps(docs)
 	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measured(procedures))
+	r.countTraffic(procedures)
 	r.watchAuthorizers(rules)
 	r.describeProcedures(proceduresOf(procedures))
 }

@@ -2,12 +2,15 @@ package report
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
+	durations "github.com/wamp-operator/wamp-operator/router/admin/times"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,8 +19,9 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
 	load := r.Load().Procedures
 	if of != nil {
+		declared := r.realms.Node.DeclaredAs(clusterKey(*of)) // a pattern of a service counts for its procedures
 		load = slices.DeleteFunc(load, func(p v1alpha1.RouterProcedureLoad) bool {
-			return admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI} != *of
+			return clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}) != declared
 		})
 	}
 	for _, p := range load {
@@ -27,10 +31,11 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 			if f := realm.Dealer.FiguresOf(id); f != nil {
 				c := f.Counts()
 				figures.Outcomes, figures.Times = outcomes(&c), times(&c.Answered)
+				figures.Traffic = trafficFigures(realm.Dealer, id)
 			}
 		}
 		if of != nil {
-			figures.Sessions = r.calleeFigures(of, id)
+			figures.Sessions = r.calleeFigures(of, r.realms.Node.ProcedureID(clusterKey(*of)))
 		}
 		out.Procedures = append(out.Procedures, figures)
 	}
@@ -48,6 +53,7 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 		for _, id := range ids {
 			f := in.Dealer.FiguresOf(id)
 			if f == nil {
+				out.Procedures = append(out.Procedures, r.coveredFigures(in, id, callees)...)
 				continue
 			}
 			c := f.Counts()
@@ -56,6 +62,7 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 				Outcomes:            outcomes(&c), Times: times(&c.Answered),
 			}
 			if callees {
+				one.Traffic = trafficFigures(in.Dealer, id)
 				one.Sessions = r.calleeFigures(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
 			}
 			out.Procedures = append(out.Procedures, one)
@@ -108,5 +115,46 @@ func (r *Reporter) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1al
 		}
 		all = append(all, one)
 	}
+	return all
+}
+
+// coveredFigures returns the figures of a procedure that a pattern of a service selects, and nothing for others.
+// Callers' routers count by the pattern, so these are the sums of the callees here.
+func (r *Reporter) coveredFigures(in *realms.Realm, id wamp.ID, callees bool) []v1alpha1.RouterProcedureFigures {
+	info, registered := in.Cluster.Registration(id)
+	if !registered {
+		return nil
+	}
+	declared := r.realms.Node.DeclaredAs(info.ProcedureKey)
+	if declared == info.ProcedureKey {
+		return nil
+	}
+	key := admin.ProcedureKey{Realm: in.Name, Match: v1alpha1.MatchPolicy(info.Match.String()), URI: info.URI}
+	sum := v1alpha1.RouterProcedureFigures{
+		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: key.Match},
+		Outcomes:            map[string]uint64{},
+	}
+	sessions := r.calleeFigures(&key, id)
+	for _, callee := range sessions {
+		sum.Times = durations.Sum(sum.Times, callee.Times)
+		sum.Outcomes[dealer.Failed.String()] += callee.Errors
+		sum.Outcomes[dealer.TimedOut.String()] += callee.Timeouts
+		sum.Outcomes[dealer.OK.String()] += callee.Times.Count - min(callee.Times.Count, callee.Errors+callee.Timeouts)
+	}
+	if callees {
+		sum.Sessions = sessions
+		sum.Traffic = trafficFigures(in.Dealer, r.realms.Node.ProcedureID(declared))
+	}
+	return []v1alpha1.RouterProcedureFigures{sum}
+}
+
+func trafficFigures(d *dealer.Dealer, id wamp.ID) []v1alpha1.RouterTrafficFigures {
+	var all []v1alpha1.RouterTrafficFigures
+	for instances, counts := range d.TrafficCounts(id) {
+		var took latency.Counts
+		counts.Times.AddTo(&took)
+		all = append(all, v1alpha1.RouterTrafficFigures{Instances: instances, Errors: counts.Failed.Load(), Timeouts: counts.TimedOut.Load(), Times: times(&took)})
+	}
+	slices.SortFunc(all, func(a, b v1alpha1.RouterTrafficFigures) int { return strings.Compare(a.Instances, b.Instances) })
 	return all
 }

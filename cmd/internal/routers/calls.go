@@ -1,0 +1,89 @@
+package routers
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+)
+
+// OpenCall is a call that runs or waits.
+type OpenCall struct {
+	Realm string `json:"realm"`
+	// Procedure is empty for a call that waits and has no declaration.
+	Procedure  string  `json:"procedure"`
+	Running    bool    `json:"running"`
+	AgeSeconds float64 `json:"ageSeconds"`
+	Caller     string  `json:"caller"`
+	Session    uint64  `json:"session"`
+	// Router is that of the caller. Instance and CalleeRouter are empty while no callee is chosen.
+	Router       string `json:"router"`
+	Instance     string `json:"instance,omitempty"`
+	CalleeRouter string `json:"calleeRouter,omitempty"`
+
+	at inspection.Call
+}
+
+// OpenCalls returns at most limit calls whose procedure contains text, the oldest first, the number of further
+// ones, and the routers that did not answer. An empty realm selects all.
+func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int) (calls []OpenCall, omitted int, trouble map[string]string) {
+	list := func() (map[string]*inspection.Calls, map[string]string) {
+		return ask(all, func(r *Reader) (*inspection.Calls, error) {
+			answer := &inspection.Calls{}
+			return answer, r.get(ctx, "/v1/calls", url.Values{"realm": {realm}, "procedure": {text}}, answer)
+		})
+	}
+	answers, trouble := list()
+	for router, answer := range answers {
+		omitted += answer.Omitted
+		for _, c := range answer.Calls {
+			calls = append(calls, OpenCall{Realm: c.Realm, Procedure: c.Declared, AgeSeconds: c.AgeSeconds, Caller: c.Caller, Session: c.Session, Router: router, at: c})
+		}
+	}
+	slices.SortFunc(calls, func(a, b OpenCall) int { return cmp.Compare(b.AgeSeconds, a.AgeSeconds) })
+	omitted += max(0, len(calls)-inspection.MaxCalls)
+	calls = calls[:min(len(calls), inspection.MaxCalls)]
+	all.findCallees(ctx, calls)
+
+	// No callee has a call that has ended meanwhile either, so only those that are still open count as waiting.
+	answers, _ = list()
+	open := map[string]bool{}
+	for _, answer := range answers {
+		for _, c := range answer.Calls {
+			open[c.Here] = true
+		}
+	}
+	calls = slices.DeleteFunc(calls, func(c OpenCall) bool {
+		ended := c.CalleeRouter == "" && !open[c.at.Here]
+		return ended || c.CalleeRouter != "" && !strings.Contains(c.Procedure, text)
+	})
+	omitted += max(0, len(calls)-limit)
+	return calls[:min(len(calls), limit)], omitted, trouble
+}
+
+// findCallees asks all routers which of the calls their callees have.
+func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
+	query := url.Values{}
+	for i := range calls {
+		query["call"] = append(query["call"], calls[i].at.Here, calls[i].at.Elsewhere)
+	}
+	answers, _ := ask(all, func(r *Reader) (*inspection.Deliveries, error) {
+		answer := &inspection.Deliveries{}
+		return answer, r.get(ctx, "/v1/deliveries", query, answer)
+	})
+	for router, deliveries := range answers {
+		for i := range calls {
+			call := &calls[i]
+			delivery := cmp.Or((*deliveries)[call.at.Here], (*deliveries)[call.at.Elsewhere])
+			if delivery != (inspection.Delivery{}) {
+				call.Procedure = delivery.Procedure
+				call.Running = delivery.Running
+				call.Instance = delivery.Instance
+				call.CalleeRouter = router
+			}
+		}
+	}
+}

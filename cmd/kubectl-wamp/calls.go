@@ -1,0 +1,35 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+)
+
+func callsCommand(p *plugin) *cobra.Command {
+	var calls inspect.Calls
+	var realm string
+	cmd := &cobra.Command{
+		Use:               "calls CLUSTER [TEXT]",
+		Example:           "  kubectl wamp calls demo\n  kubectl wamp calls demo com.billing. --realm shop",
+		Args:              cobra.RangeArgs(1, 2),
+		ValidArgsFunction: p.completeURIs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, c, err := p.heard(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			readers, err := s.Readers(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			defer readers.Close()
+			return calls.Print(cmd, readers, realm, strings.Join(args[1:], ""))
+		},
+	}
+	p.realmFlag(cmd, &realm, "show only this realm")
+	calls.Describe(cmd)
+	return cmd
+}

@@ -1,0 +1,40 @@
+package inspection
+
+// MaxCalls is how many calls an answer has at most.
+const MaxCalls = 200
+
+// Calls is what GET /v1/calls answers: the open calls of this router's callers, the oldest first. The parameters
+// realm and procedure select those of a realm, and those whose declared URI contains a text or that have no
+// declaration.
+type Calls struct {
+	Calls []Call `json:"calls"`
+	// Omitted is the number of younger calls beyond MaxCalls.
+	Omitted int `json:"omitted,omitempty"`
+}
+
+// Call is an open call, without its payload.
+type Call struct {
+	Realm string `json:"realm"`
+	// Declared is the URI or pattern of the declaration that counts the call; empty without one.
+	Declared string `json:"declared,omitempty"`
+	Session  uint64 `json:"session"`
+	// Caller is the instance of the caller, else its authid.
+	Caller     string  `json:"caller"`
+	AgeSeconds float64 `json:"ageSeconds"`
+	// Here names the call at a callee of this router, and Elsewhere at a callee of another one.
+	Here      string `json:"here"`
+	Elsewhere string `json:"elsewhere,omitempty"`
+}
+
+// Deliveries is what GET /v1/deliveries?call=NAME&call=… answers: those of the named calls that a callee of this
+// router has, by name. The router of a caller does not know which callee another router has chosen.
+type Deliveries map[string]Delivery
+
+// Delivery is a call at its callee.
+type Delivery struct {
+	Procedure string `json:"procedure"`
+	// Instance is the instance of the callee, else its authid.
+	Instance string `json:"instance"`
+	// Running is false while the call is queued for the callee.
+	Running bool `json:"running"`
+}

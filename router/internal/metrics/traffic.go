@@ -1,0 +1,45 @@
+package metrics
+
+import (
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+)
+
+var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}
+
+var (
+	descEntryCalls = describe("traffic_calls_total", "Calls at the callees on this router by entry of traffic, and by outcome: ok, "+
+		"error (by the callee, or lost with it) or timeout. instances is empty for the callees that match no entry.", slices.Concat(ofEntry, []string{"outcome"})...)
+	descEntryTime = describe("traffic_call_duration_seconds", "Time from INVOCATION to the answer or the timeout, by entry of traffic.", ofEntry...)
+)
+
+var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}
+
+// collectTraffic reports each entry from the start, so that the first error of a canary is an increase.
+func (r *Collector) collectTraffic(out sink) {
+	for realm := range r.Realms.All {
+		for f := range realm.Dealer.Figures {
+			key := cluster.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}
+			for instances, counts := range realm.Dealer.TrafficCounts(r.Realms.Node.ProcedureID(key)) {
+				service := ""
+				if declared := r.Realms.Node.Declaration(key); declared != nil {
+					service = declared.Service
+				}
+				labels := []string{realm.Name, service, f.URI, f.Match.String(), instances}
+				failed := counts.Failed.Load()
+				timedOut := counts.TimedOut.Load()
+				var took latency.Counts
+				counts.Times.AddTo(&took) // last, so that it includes the failures
+				out.counter(descEntryCalls, took.Count-failed-timedOut, append(labels, dealer.OK.String())...)
+				out.counter(descEntryCalls, failed, append(labels, dealer.Failed.String())...)
+				out.counter(descEntryCalls, timedOut, append(labels, dealer.TimedOut.String())...)
+				out <- newHistogram(descEntryTime, f, &took, answeredBounds, labels)
+			}
+		}
+	}
+}

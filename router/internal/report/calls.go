@@ -1,0 +1,81 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/session"
+)
+
+func callName(ref dealer.CallRef) string {
+	if ref.Replica != "" {
+		return fmt.Sprintf("%s/%d", ref.Replica, ref.Number)
+	}
+	return fmt.Sprintf("%d.%d", ref.Caller, ref.Request)
+}
+
+// Calls returns the oldest open calls; see inspection.Calls.
+func Calls(in *realms.Set, ofRealm, text string) *inspection.Calls {
+	type found struct {
+		dealer.OpenCall
+		realm  string
+		caller *session.Session
+	}
+	var oldest []found
+	total := 0
+	trim := func() {
+		slices.SortFunc(oldest, func(a, b found) int { return cmp.Compare(b.Age, a.Age) })
+		oldest = oldest[:min(len(oldest), inspection.MaxCalls)]
+	}
+	in.EachSession(func(realm string, s *session.Session, client *dealer.Client) {
+		if ofRealm != "" && realm != ofRealm {
+			return
+		}
+		client.EachOpenCall(func(call dealer.OpenCall) {
+			if call.Declared != "" && !strings.Contains(call.Declared, text) && !strings.HasPrefix(text, call.Declared) {
+				return
+			}
+			total++
+			oldest = append(oldest, found{call, realm, s})
+			if len(oldest) >= 8*inspection.MaxCalls {
+				trim()
+			}
+		})
+	})
+	trim()
+	out := &inspection.Calls{Omitted: total - len(oldest)}
+	for _, call := range oldest {
+		one := inspection.Call{
+			Realm: call.realm, Declared: call.Declared, AgeSeconds: call.Age.Seconds(),
+			Session: uint64(call.caller.ID), Caller: cmp.Or(call.caller.Identity.Instance, call.caller.Identity.AuthID),
+			Here: callName(dealer.CallRef{Caller: call.caller.ID, Request: call.Request}),
+		}
+		if call.Number != 0 {
+			one.Elsewhere = callName(dealer.CallRef{Replica: in.Replica, Number: call.Number})
+		}
+		out.Calls = append(out.Calls, one)
+	}
+	return out
+}
+
+// Deliveries returns those of the named calls that callees here have.
+func Deliveries(in *realms.Set, names []string) inspection.Deliveries {
+	wanted := map[string]bool{}
+	for _, name := range names {
+		wanted[name] = true
+	}
+	out := inspection.Deliveries{}
+	in.EachSession(func(_ string, s *session.Session, client *dealer.Client) {
+		client.EachDelivery(func(call dealer.CallRef, procedure string, running bool) {
+			if name := callName(call); wanted[name] {
+				out[name] = inspection.Delivery{Procedure: procedure, Instance: cmp.Or(s.Identity.Instance, s.Identity.AuthID), Running: running}
+			}
+		})
+	})
+	return out
+}

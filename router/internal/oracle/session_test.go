@@ -91,6 +91,9 @@ func (s *session) receive(kind uint32, frame []byte) bool {
 		s.socket.send(framePong, append(make([]byte, 4), frame...))
 		return true
 	case framePong:
+		if len(frame) == 0 { // a heartbeat of the router; the answer to a ping has its payload
+			return true
+		}
 		s.pings[s.pongs].to = s.run.now()
 		s.pongs++
 		return true

@@ -24,6 +24,7 @@ type simFailover struct {
 	services    []*simService
 	last        map[string]simActivation // by URI
 	activations int
+	leases      int
 	switchovers map[*simNode]int // without an answer
 }
 
@@ -39,6 +40,8 @@ type simService struct {
 	instance  string
 	closed    bool
 	busyUntil time.Time
+	// leasedUntil is when its background job stops.
+	leasedUntil time.Time
 }
 
 func (*simService) WaitRoom(context.Context) error { return nil }
@@ -76,6 +79,7 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 			Exclusive: p.exclusive, Prefer: p.prefer, ReturnWithin: 500 * time.Millisecond, FailbackAfter: 300 * time.Millisecond, FinishWithin: time.Second,
 		}}
 	}
+	declareServices(s.declare)
 	for range w.size {
 		w.start()
 	}
@@ -87,6 +91,7 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	}
 	w.every(300*time.Millisecond, w.end, w.someChange)
 	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeExclusive)
+	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeServices)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
 	if s.flaw != registry.FlawNone { // these show during the faults
@@ -114,8 +119,14 @@ func (w *simFailover) connect(instance string) {
 		for _, p := range simStandbys {
 			m.Register(registry.RecordKey{Realm: "realm1", URI: p.uri, Session: c.session}, p.invoke, 0, c, func(wamp.ID, error) {})
 		}
+		for _, uri := range w.serviceURIs() {
+			m.Register(registry.RecordKey{Realm: "realm1", URI: uri, Session: c.session}, registry.First, 0, c, func(wamp.ID, error) {})
+		}
 		m.EndStep()
 	})
+	if c.session%2 == 0 {
+		w.keepLease(c)
+	}
 }
 
 func (c *simService) repeat(f func(*control.Machine, wamp.ID) bool) {
@@ -200,6 +211,7 @@ func (w *simFailover) judgeQuiet() {
 		if open := w.switchovers[n]; open != 0 {
 			w.net.fail("%d switchovers at %s have no answer", open, n.id)
 		}
+		w.judgeQuietServices(n)
 		for _, p := range simStandbys {
 			v, all := n.view(p.uri), w.admitted(p.uri)
 			if len(v.Entries) == 0 {
@@ -219,20 +231,22 @@ func (w *simFailover) judgeQuiet() {
 func TestSimulationOfFailover(t *testing.T) {
 	t.Parallel()
 	seeds, activations := *simSeeds, 0
+	leases := 0
 	if seeds == simDefaultSeeds {
 		seeds = min(seeds, 12)
 	}
 	for seed := *simFirst; seed < *simFirst+uint64(seeds) && (*simGoOn || !t.Failed()); seed++ {
 		w := playFailover(seed)
 		activations += w.activations
+		leases += w.leases
 		if w.net.failed != nil {
 			trace := playFailover(seed, func(w *simWorld) { w.net.tracing = true }).net.trace
 			t.Errorf("%s\n%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"), seed)
 		}
 	}
-	t.Logf("%d activations of exclusive procedures", activations)
-	if seeds > 1 && activations < seeds {
-		t.Error("too few activations")
+	t.Logf("%d activations of exclusive procedures, %d renewals of leases", activations, leases)
+	if seeds > 1 && min(activations, leases) < seeds {
+		t.Error("too few activations or leases")
 	}
 }
 

@@ -119,8 +119,8 @@ FLOODTIME ?= 2m
 FLOODSEED ?= $(shell date +%s)
 
 .PHONY: flood
-flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7)
-	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED)
+flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7; as root in a real cgroup: FLOODCGROUP=/sys/fs/cgroup)
+	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED) -flood.cgroup=$(FLOODCGROUP)
 
 .PHONY: lint
 lint: $(GOLANGCI_LINT) ## Run the linters

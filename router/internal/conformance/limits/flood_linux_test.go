@@ -74,6 +74,11 @@ spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodHeld + `, invoke: r
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
+metadata: {name: devices}
+spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodDevices + `, match: prefix, invoke: single, hold: 2s}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
 metadata: {name: deaf}
 spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodDeaf + `, invoke: roundrobin, idempotent: true}
 ---
@@ -89,6 +94,7 @@ func TestFlood(t *testing.T) {
 	t.Setenv(floodChild, "yes")
 	t.Setenv("GOMEMLIMIT", strconv.Itoa(floodMemory/10*9)) // as wamp-router serve sets it
 	r := floodedRouter(t)
+	confine(t, r)
 	caller := pair(t, r)
 	before := resident(t, r)
 

@@ -16,11 +16,12 @@ import (
 // The procedures of floods. Nobody registers held; deaf has a callee among those who flood, which answers
 // nothing.
 const (
-	floodPrefix = "com.example.flood."
-	floodHeld   = floodPrefix + "held"
-	floodDeaf   = floodPrefix + "deaf"
-	floodTopic  = floodPrefix + "topic"
-	floodWill   = "wamp.session.add_testament"
+	floodPrefix  = "com.example.flood."
+	floodHeld    = floodPrefix + "held"
+	floodDevices = floodPrefix + "devices." // calls of all URIs below it are held
+	floodDeaf    = floodPrefix + "deaf"
+	floodTopic   = floodPrefix + "topic"
+	floodWill    = "wamp.session.add_testament"
 )
 
 // floodStay is how long clients stay that want the router to keep something.
@@ -48,6 +49,7 @@ type step struct {
 	more    int // bytes of one more option
 	args    int // bytes of arguments
 	values  bool
+	grows   bool // the arguments take six times their size in JSON
 }
 
 func (p plan) String() string {
@@ -90,6 +92,15 @@ var known = []plan{
 		{kind: wamp.Publish, count: 4, uri: floodTopic, same: true, args: 4 << 20, options: map[string]any{"exclude_me": false}},
 	}},
 	{steps: []step{{kind: wamp.Call, count: 4, uri: floodWill, same: true, args: 8 << 20}}, stays: floodStay},
+	{stays: floodStay, steps: []step{
+		{kind: wamp.Subscribe, count: 2000, uri: floodPrefix},
+		{kind: wamp.Register, count: 2000, uri: floodPrefix},
+	}},
+	{steps: []step{{kind: wamp.Call, count: 4000, uri: floodDevices}}, stays: floodStay},
+	{steps: []step{
+		{kind: wamp.Subscribe, count: 1, uri: floodTopic, same: true},
+		{kind: wamp.Publish, count: 1, uri: floodTopic, same: true, args: 15_000_000, grows: true},
+	}},
 }
 
 // floodEdges are sizes at which something changes.
@@ -184,6 +195,9 @@ func (p *plan) encode(f wamp.Format) bodies {
 		switch {
 		case s.uri == floodWill:
 			b.args = wamp.MustPayload(f, []any{floodTopic, []any{strings.Repeat("x", s.args)}, map[string]any{}}, nil).Args
+		case s.grows && f != wamp.JSON:
+			no := wamp.MustPayload(f, []any{false}, nil).Args[1:]
+			b.args = append(appendHead(nil, f, array, s.args), bytes.Repeat(no, s.args)...)
 		case s.values:
 			b.args = many(f, s.args)
 		case s.args > 0:

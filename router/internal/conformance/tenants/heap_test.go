@@ -45,6 +45,7 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 		{"registrations", wamp.Register, "com.item", nil, false, 1},
 		{"registrations with copies", wamp.Register, "com.item", map[string]any{"match": "prefix"}, false, 3},
 		{"shared registrations", wamp.Register, "com.item", map[string]any{"invoke": "roundrobin"}, true, 3},
+		{"held calls", wamp.Call, "com.held", nil, false, 1},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: kind.replicas, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

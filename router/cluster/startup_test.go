@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+)
+
+func TestReplicaOwnsNothingBeforeItHasDeclarations(t *testing.T) {
+	t.Parallel()
+	first := startNodes(t, 1)[0]
+	late, err := Start(Config{
+		Cluster: wamptest.Cluster(t), Replica: "late", Logger: testLogger(), Host: silentHost{}, AwaitDeclarations: true,
+		Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{first.GossipAddress()}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = late.Close() }()
+	eventually(t, func() error {
+		if why := late.Waiting(); !strings.Contains(why, "documents") || len(late.Members()) != 2 {
+			return fmt.Errorf("the replica has the members %v and waits for %q", late.Members(), why)
+		}
+		return nil
+	})
+	for i := range first.table.Slots {
+		if first.table.Slots[i].Owner.Load() != first.self {
+			t.Fatalf("slot %d has another owner", i)
+		}
+	}
+
+	late.SetDeclared(nil)
+	eventually(t, func() error {
+		if !late.Joined() {
+			return errors.New(late.Waiting())
+		}
+		return nil
+	})
+}

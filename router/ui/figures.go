@@ -29,6 +29,7 @@ type reading struct {
 	calls, errors uint64
 	times         v1alpha1.RouterTimes
 	callees       []v1alpha1.RouterCalleeFigures
+	entries       []v1alpha1.RouterTrafficFigures
 	detailed      bool // the callees were asked for
 }
 
@@ -89,6 +90,8 @@ type procedureFigures struct {
 	Known bool `json:"known"`
 	// Callees are those of a procedure that a page shows alone.
 	Callees []calleeFigures `json:"callees,omitempty"`
+	// Traffic are its entries of spec.traffic.
+	Traffic []entryFigures `json:"traffic,omitempty"`
 }
 
 type calleeFigures struct {
@@ -175,7 +178,7 @@ func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures,
 	}
 	maps.DeleteFunc(p.figures, func(_ Key, r readings) bool { return now.Sub(r[len(r)-1].at) > figuresOver }) // on no screen
 	for _, f := range all {
-		one := reading{at: now, times: f.Times, callees: f.Sessions, detailed: callees}
+		one := reading{at: now, times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
 		for how, n := range f.Outcomes {
 			if one.calls += n; how != "ok" {
 				one.errors += n
@@ -207,6 +210,7 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 			sum.add(last.calls-first.calls, last.errors-min(first.errors, last.errors), times.Since(last.times, first.times), seconds)
 			if callees {
 				sum.Callees = append(sum.Callees, r.byCallee()...)
+				sum.Traffic = r.addEntries(sum.Traffic)
 			}
 		}
 		if sum.Known || sum.Running+sum.Waiting > 0 {

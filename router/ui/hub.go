@@ -40,16 +40,17 @@ type hub struct {
 	peers   map[string]*peer
 	speaker *peer // whose lists the pages show
 	// registered are the procedures with callees, declared those with a declaration.
-	registered map[Key]v1alpha1.RouterProcedureState
-	declared   map[Key]Declaration
-	complete   bool           // a speaker was there once: changes are events from then on
-	listed     chan struct{}  // closed with complete
-	callees    map[string]int // by replica
-	rotations  map[uint64]*rotation
-	reported   problems.List  // the problems of procedures and services, from all routers
-	notes      map[Key]string // the summary of the most severe problem of each procedure
-	journal    journal
-	pages      map[string]*page
+	registered   map[Key]v1alpha1.RouterProcedureState
+	declared     map[Key]Declaration
+	complete     bool           // a speaker was there once: changes are events from then on
+	listed       chan struct{}  // closed with complete
+	callees      map[string]int // by replica
+	rotations    map[uint64]*rotation
+	reported     problems.List     // the problems of procedures and services, from all routers
+	notes        map[Key]string    // the summary of the most severe problem of each procedure
+	serviceNotes map[string]string // the same for each service
+	journal      journal
+	pages        map[string]*page
 }
 
 func newHub(source Source) *hub {
@@ -67,6 +68,7 @@ func (h *hub) reset() {
 	h.registered = map[Key]v1alpha1.RouterProcedureState{}
 	h.reported = problems.List{}
 	h.notes = nil
+	h.serviceNotes = nil
 }
 
 // join adds a page and follows the routers from then on.
@@ -325,7 +327,7 @@ func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 // apply shows a procedure as the speaker has it.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 	last := h.registered[key]
-	if last.Invoke == next.Invoke && last.Active == next.Active && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
+	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
 		return
 	}
 	for _, c := range last.Callees {

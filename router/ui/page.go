@@ -88,6 +88,8 @@ type procedureView struct {
 	Declared     string                       `json:"declared,omitempty"`
 	Note         string                       `json:"note,omitempty"`
 	Rule         string                       `json:"rule,omitempty"`
+	// Service is the WampService.ID of the service that the procedure belongs to.
+	Service string `json:"service,omitempty"`
 	// Active is the stamp of the callee that gets all calls, or 0.
 	Active uint64 `json:"active,omitempty"`
 }
@@ -166,6 +168,10 @@ func (h *hub) procedure(key Key) procedureView {
 		out.Active = c.Stamp
 	}
 	switch {
+	case state.Service != "":
+		out.Service = state.Service
+		out.Declared = "service " + state.Service
+		out.Note = cmp.Or(h.notes[key], h.serviceNotes[state.Service], out.Note)
 	case len(state.Callees) == 0:
 		out.Invoke = declared.Invoke
 	case declared.Name != "" && declared.Invoke != state.Invoke:

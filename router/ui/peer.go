@@ -38,6 +38,7 @@ type peer struct {
 	full       bool // it reports all procedures
 	state      *v1alpha1.RouterReplicaState
 	procedures map[Key]v1alpha1.RouterProcedureState
+	services   map[string]serviceView // by WampService.ID
 	links      []v1alpha1.RouterLinkState
 	reported   *problems.List // nil until the router has answered
 	activity   activity
@@ -157,6 +158,7 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 	if line.Complete {
 		p.procedures = make(map[Key]v1alpha1.RouterProcedureState, len(line.Procedures))
 	}
+	p.takeServices(line)
 	changed := make([]Key, 0, len(line.Procedures))
 	for _, next := range line.Procedures {
 		key := Key{Realm: next.Realm, Match: next.Match, URI: next.URI}

@@ -3,6 +3,7 @@ package ui
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 
@@ -33,12 +34,24 @@ func (h *hub) mergeProblems() {
 	}
 	h.reported = *problems.Merge(answers)
 	notes := map[Key]string{}
+	serviceNotes := map[string]string{}
 	for _, problem := range h.reported.Problems {
 		key := Key{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}
 		if problem.IsProcedure() && notes[key] == "" {
 			notes[key] = problem.Summary
 		}
+		if problem.Service != "" && serviceNotes[problem.Service] == "" {
+			serviceNotes[problem.Service] = problem.Summary
+		}
 	}
+	if !maps.Equal(serviceNotes, h.serviceNotes) {
+		for key, state := range h.registered {
+			if serviceNotes[state.Service] != h.serviceNotes[state.Service] {
+				h.changed(key)
+			}
+		}
+	}
+	h.serviceNotes = serviceNotes
 	for key, note := range h.notes {
 		if notes[key] != note {
 			h.changed(key)
@@ -81,7 +94,8 @@ func shown(all []problems.Problem) []Problem {
 	out := make([]Problem, 0, len(all))
 	for _, p := range all {
 		one := Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}
-		if p.IsProcedure() {
+		// The pattern of a service is no registered procedure, so its problem is shown with the service.
+		if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
 			one.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}
 		}
 		out = append(out, one)

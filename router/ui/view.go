@@ -6,10 +6,11 @@ import (
 
 // clusterView is the cluster without its procedures.
 type clusterView struct {
-	Name     string       `json:"name"`
-	Replicas int          `json:"replicas"`
-	Problems []Problem    `json:"problems"`
-	Routers  []routerView `json:"routers"`
+	Name     string        `json:"name"`
+	Replicas int           `json:"replicas"`
+	Problems []Problem     `json:"problems"`
+	Routers  []routerView  `json:"routers"`
+	Services []serviceView `json:"services,omitempty"`
 	// Known reports whether the declared procedures are known.
 	Known bool `json:"known"`
 	// Loaded reports whether a router has reported its procedures.
@@ -37,7 +38,7 @@ type linkView struct {
 
 // view returns what pages show of the cluster.
 func (h *hub) view() *clusterView {
-	out := &clusterView{Problems: []Problem{}, Routers: []routerView{}, Loaded: h.complete}
+	out := &clusterView{Problems: []Problem{}, Routers: []routerView{}, Services: h.services(), Loaded: h.complete}
 	if h.trouble != "" {
 		out.Problems = append(out.Problems, Problem{Title: "The cluster cannot be read", Text: h.trouble})
 	}

@@ -73,3 +73,35 @@ func TestOutage(t *testing.T) {
 		picture("procedure")
 	}
 }
+
+func TestServiceWithCanary(t *testing.T) {
+	s := start(t, `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing}
+spec:
+  clusterRef: {name: demo}
+  realm: shop
+  invoke: roundrobin
+  procedures: [{uri: com.billing., match: prefix}]
+  traffic: [{instances: billing-canary-*, percent: 20}]
+`)
+	s.register(s.joinAs(0, "billing-7d9f8-x2k4q"), "com.billing.pay", "roundrobin")
+	failing := func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("broken") }
+	if _, err := s.joinAs(1, "billing-canary-m8z7w").Register(t.Context(), "com.billing.pay", failing); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.load(s.join(2, "erik"), "com.billing.pay", 50))
+	for _, width := range []int64{1280, 390} {
+		b := open(t, width, 844)
+		b.do(chromedp.Navigate(s.page()))
+		b.await(time.Now(), "the service", text(".services th", "billing")+" && "+onScreen(".services td"))
+		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".services a").click()`))
+		b.await(time.Now(), "its procedures", text(".tools", "1 of 4 procedures")+" && "+text(".row .note", "calls fail"))
+		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".rows .row").click()`))
+		b.await(time.Now(), "the errors of the canary", text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+onScreen(".traffic td"))
+		if *pictures != "" {
+			b.picture(filepath.Join(*pictures, fmt.Sprintf("canary-%d.png", width)))
+		}
+	}
+}

@@ -28,7 +28,8 @@ type site struct {
 	dev *router.Dev
 }
 
-func start(t *testing.T) *site {
+// start starts a cluster that also serves these documents.
+func start(t *testing.T, documents ...string) *site {
 	t.Helper()
 	var text strings.Builder
 	text.WriteString(`apiVersion: wamp-operator.io/v1alpha1
@@ -56,6 +57,7 @@ spec:
 		fmt.Fprintf(&text, "---\napiVersion: wamp-operator.io/v1alpha1\nkind: WampProcedure\nmetadata: {name: %s}\n"+
 			"spec: {clusterRef: {name: demo}, realm: shop, uri: com.shop.%s, invoke: %s}\n", name, name, invoke)
 	}
+	text.WriteString(strings.Join(documents, "\n"))
 	path := filepath.Join(t.TempDir(), "shop.yaml")
 	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
 		t.Fatal(err)

@@ -1,7 +1,7 @@
 // The cluster: what needs attention, the replicas with their links, and the latest events.
 import { ago, el, plural, rate, setText, svg } from "./dom.js";
 import { list } from "./events.js";
-import { cards } from "./problems.js";
+import { cards, serviceAddress } from "./problems.js";
 import { store } from "./store.js";
 
 const drawable = 12; // more replicas are only in the table
@@ -14,6 +14,11 @@ export function clusterView() {
   const map = el("div", { class: "map" });
   const rows = el("tbody");
   const events = el("div");
+  const serviceRows = el("tbody");
+  const serviceHeads = [["Service"], ["Active instance"], ["Policy"], ["Instances", "number"], ["Procedures", "number"]].map(([text, kind]) => el("th", { class: kind }, text));
+  const services = el("section", { hidden: true }, el("h2", null, "Services"),
+    el("div", { class: "scroll" }, el("table", { class: "services stacked" }, el("thead", null, el("tr", null, serviceHeads)), serviceRows)));
+  let listed = ""; // what the table of services shows
   const node = el("div", { class: "cluster" },
     problems,
     el("div", { class: "split" },
@@ -25,6 +30,7 @@ export function clusterView() {
             el("th", { class: "number" }, "Sessions"), el("th", { class: "number" }, "Callees"),
             el("th", { class: "wide" }, "Last minute"))),
           rows))),
+    services,
     el("section", null, el("h2", null, "Events"), events));
   const cells = new Map(); // by replica
   let sampled = 0;
@@ -54,6 +60,10 @@ export function clusterView() {
       setText(to.sessions, r.heard ? r.sessions : "–");
       setText(to.callees, r.callees);
     }
+    const all = c.services ?? [];
+    if (JSON.stringify(all) !== listed) serviceRows.replaceChildren(...all.map(serviceRow));
+    listed = JSON.stringify(all);
+    services.hidden = !all.length;
     map.hidden = c.routers.length > drawable || !c.routers.length;
     if (!map.hidden) map.replaceChildren(drawing(c.routers));
   }
@@ -94,6 +104,16 @@ export function clusterView() {
       if (changed.events) events.replaceChildren(list(store.events.slice(-30).reverse(), true));
     },
   };
+}
+
+function serviceRow(s) {
+  const shared = s.invoke === "roundrobin" || s.invoke === "random";
+  return el("tr", null,
+    el("th", { scope: "row" }, el("a", { href: serviceAddress(s.service) }, s.service)),
+    el("td", null, s.active ? "▶ " + s.active : shared ? "all" : "none"),
+    el("td", null, s.invoke),
+    el("td", { class: "number", "data-label": "instances" }, String(s.instances)),
+    el("td", { class: "number", "data-label": "procedures" }, String(s.procedures)));
 }
 
 const tone = (r) => (r.state === "ready" ? "good" : ["draining", "starting", "connecting"].includes(r.state) ? "wait" : "bad");

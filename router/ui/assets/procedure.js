@@ -34,10 +34,13 @@ export function procedureView([realm, match, uri]) {
   const figures = el("p", { class: "figures" }, speed, count);
   const table = el("div", { class: "scroll" }, el("table", { class: "callees stacked" },
     el("thead", null, el("tr", null, el("th", { class: "number" }, "Place"), el("th", null, "Callee"), el("th", null, "State"), ...figureHeads, el("th", null, "Router"))), rows), more);
+  const entryRows = el("tbody");
+  const entryHeads = [el("th", null, "Entry of traffic"), ...["Share", "Calls/s", "Errors", "p99"].map((t) => el("th", { class: "number" }, t))];
+  const traffic = el("div", { class: "scroll traffic", hidden: true }, el("table", { class: "stacked" }, el("thead", null, el("tr", null, entryHeads)), entryRows));
   const node = el("div", { class: "procedure" },
     el("p", { class: "back" }, el("a", { href: "#/procedures" }, "← Procedures")),
     el("h2", { class: "uri" }, uri || "(all URIs)"), about, problems,
-    el("div", { class: "split" }, el("div", { class: "stage" }, circle.node, figures), el("div", null, explained, banner, table)),
+    el("div", { class: "split" }, el("div", { class: "stage" }, circle.node, figures), el("div", null, explained, banner, traffic, table)),
     el("section", null, el("h2", null, "Events"), events));
 
   let p = { realm, match, uri, callees: [] };
@@ -99,6 +102,7 @@ export function procedureView([realm, match, uri]) {
       const texts = callCells(c);
       for (const [i, cell] of (counted.get(c.session) ?? []).entries()) setText(cell, texts[i]);
     }
+    showTraffic(all?.traffic ?? []);
     if (now === next) return;
     if (calls[next]) {
       setText(calls[next], "in turn");
@@ -110,6 +114,18 @@ export function procedureView([realm, match, uri]) {
     }
     if (now >= 0) circle.point(p.callees[now].session, turns.rate);
     next = now;
+  }
+
+  // showTraffic lists the calls of each entry of spec.traffic, so that a canary can be compared with the others.
+  function showTraffic(entries) {
+    traffic.hidden = !entries.length;
+    const total = entries.reduce((sum, e) => sum + e.calls, 0);
+    const sorted = entries.toSorted((a, b) => !a.instances - !b.instances || a.instances.localeCompare(b.instances));
+    entryRows.replaceChildren(...sorted.map((e) => {
+      const share = total ? Math.round((100 * e.calls) / total) + "%" : "";
+      const cells = callCells(e).slice(0, 3).map((text, i) => el("td", { class: "number", "data-label": figureLabels[i] }, text));
+      return el("tr", null, el("th", { scope: "row" }, e.instances || "others"), el("td", { class: "number" }, share), cells);
+    }));
   }
 
   // details asks for the names of the callees, and for earlier events, when the callees have changed.

@@ -12,7 +12,8 @@ const spare = 4; // rows above and below the window
 // What was chosen last is there again when the view is opened again.
 const chosen = { text: "", realm: "", problems: false, at: 0 };
 
-export function proceduresView() {
+export function proceduresView([service]) {
+  if (service) chosen.text = service;
   const search = el("input", { type: "search", placeholder: "Search procedures", "aria-label": "Search procedures", autocomplete: "off", spellcheck: "false", oninput: filter });
   const realm = el("select", { "aria-label": "Realm", onchange: filter });
   const problems = el("input", { type: "checkbox", onchange: filter });
@@ -46,7 +47,7 @@ export function proceduresView() {
   function filter() {
     Object.assign(chosen, { text: search.value, realm: realm.value, problems: problems.checked });
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);
-    found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => p.uri.toLowerCase().includes(w)));
+    found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => `${p.uri} ${p.service ?? ""}`.toLowerCase().includes(w)));
     chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
     uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;

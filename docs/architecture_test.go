@@ -19,7 +19,7 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 	var files []string
 	contents := map[string]string{}
 	var source strings.Builder
-	for _, dir := range []string{"../api", "../cmd", "../controllers", "../router", "../hack", "../test"} {
+	for _, dir := range []string{"../api", "../cmd", "../controllers", "../router", "../hack", "../internal", "../test"} {
 		if err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 			if err != nil || e.IsDir() || !strings.HasSuffix(path, ".go") {
 				return err

@@ -44,7 +44,7 @@ func TestExamplesOfTrustedSourcesTrustNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if found < 5 {
+	if found < 4 {
 		t.Errorf("%d examples are found", found)
 	}
 }

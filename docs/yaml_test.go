@@ -53,6 +53,8 @@ func checkDocument(t *testing.T, page string, block int, document []byte) {
 	case kind.Kind == v1alpha1.KindWampProcedure:
 		// Its realm is declared elsewhere.
 		err = yaml.UnmarshalStrict(document, &v1alpha1.WampProcedure{})
+	case kind.Kind == v1alpha1.KindWampService:
+		err = yaml.UnmarshalStrict(document, &v1alpha1.WampService{})
 	case kind.Kind == v1alpha1.KindRouterConfiguration:
 		file := filepath.Join(t.TempDir(), "router.yaml")
 		if err = os.WriteFile(file, document, 0o600); err == nil {

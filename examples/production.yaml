@@ -1,0 +1,49 @@
+# A complete setup for production; docs/production.md explains it and creates the two Secrets.
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: example}
+spec:
+  replicas: 3
+  partitionPolicy: Majority # one active instance also in a network split; needs three nodes
+  listener:
+    tls: {secretName: example-tls}
+  pod:
+    resources:
+      requests: {cpu: 500m, memory: 256Mi}
+      limits: {memory: 1Gi} # no CPU limit: a throttled router slows down all its clients
+  limits:
+    connections: 7000
+    messageSize: 1Mi
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: example}
+spec:
+  clusterRef: {name: example}
+  realm: realm1
+  principals:
+  - {authid: greeter, role: service, ticket: {secretRef: {name: example-tickets, key: greeter}}}
+  - {authid: web, role: caller, ticket: {secretRef: {name: example-tickets, key: web}}}
+  roles:
+  - name: service
+    permissions:
+    - {uri: com.example., match: prefix, allow: [register, publish]}
+    - {uri: wamp.service.on_active, allow: [subscribe]}
+  - name: caller
+    permissions:
+    - {uri: com.example., match: prefix, allow: [call, subscribe]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: greeter}
+spec:
+  clusterRef: {name: example}
+  realm: realm1
+  invoke: first
+  timeout: 30s
+  outlierDetection: {} # replaces an instance whose handlers hang
+  procedures:
+  - {uri: com.example., match: prefix}
+  - {uri: com.example.greet, idempotent: true}
+  failover:
+    unresponsiveAfter: 5s # replaces a frozen instance; longer than any handler blocks

@@ -22,12 +22,12 @@ IMAGE_REGISTRY ?=
 DEMO_FLAGS = -repo '$(CURDIR)' -kube $(KUBE) -images $(IMAGE_DIR) -kubeconfig '$(GIVEN_KUBECONFIG)' -image-registry '$(IMAGE_REGISTRY)'
 
 .PHONY: demo
-demo: ## Show one dealer from three replicas, then from three pods where it can (KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
+demo: ## Show one dealer from three replicas, then from three pods where it can (PODS=no to skip them; KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
 	@mkdir -p bin
 	@[ -e bin/demo ] || echo "Compiling the demonstration"
 	@$(MAKE) --no-print-directory kube-tool
 	@said=$$(cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/demo' ./cmd/demo 2>&1) || { echo "$$said"; exit 1; }
-	@bin/demo $(DEMO_FLAGS)
+	@bin/demo $(DEMO_FLAGS) $(if $(filter no,$(PODS)),-pods=false)
 
 # Unlike demo and e2e, deploy uses kubectl's current context, as helm does.
 NAMESPACE ?= wamp-system

@@ -10,6 +10,7 @@ func (d *Demo) Welcome() {
 	fmt.Fprintln(d.out, d.paint(bold, "One dealer from three routers"))
 	if d.Cluster.Local() {
 		d.Say("Shows three routers that act as one WAMP dealer: first in this process, then, as root on Linux,\nas pods of a Kubernetes on this machine.")
+		d.Say("The first run builds that Kubernetes, which takes about 15 minutes and installs Debian packages.\nTo skip the pods, run: make demo PODS=no")
 		return
 	}
 	d.Say("Installs the operator into the cluster of %s\nand shows three routers that act as one WAMP dealer. It needs:", d.Cluster.Kubeconfig)

@@ -223,7 +223,13 @@ func TestCalleeOfTheREADME(t *testing.T) {
 	if !strings.Contains(code, "ws://localhost:8080/ws") {
 		t.Fatalf("the README's callee does not connect to make dev:\n%s", code)
 	}
-	routers := startExampleProcess(t, []string{program, "dev", "--listen", "127.0.0.1:0", "-f", "../../examples/wamp.yaml"})
+	_, declaration, _ := strings.Cut(string(page), "```yaml\n")
+	declaration, _, _ = strings.Cut(declaration, "```")
+	file := filepath.Join(t.TempDir(), "greet.yaml")
+	if err := os.WriteFile(file, []byte(declaration), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	routers := startExampleProcess(t, []string{program, "dev", "--listen", "127.0.0.1:0", "-f", file})
 	routers.prints("ws://")
 	url := "ws://" + routers.prints(" ")
 	interpreter := exampleCommands(t, "python")["service"][0]

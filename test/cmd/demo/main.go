@@ -23,6 +23,7 @@ func main() {
 	flag.StringVar(&cluster.Kubeconfig, "kubeconfig", "", "use this cluster in place of the local one")
 	flag.StringVar(&images.Dir, "images", "", "directory for image archives (required)")
 	flag.StringVar(&images.Repository, "image-registry", "", "prefix of the image names, to which the images are pushed; only with -kubeconfig")
+	pods := flag.Bool("pods", true, "go on to pods on a local Kubernetes, as root on Linux")
 	flag.Parse()
 	if cluster.Tool == "" || images.Dir == "" {
 		flag.Usage()
@@ -31,7 +32,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	d := &demo.Demo{Screen: demo.NewScreen(os.Stdout), Cluster: &cluster, Images: &images}
-	if err := run(ctx, d); err != nil && ctx.Err() != nil {
+	if err := run(ctx, d, *pods); err != nil && ctx.Err() != nil {
 		fmt.Fprintln(os.Stderr, "\ndemo: "+interrupted(&cluster))
 		os.Exit(130)
 	} else if err != nil {
@@ -54,11 +55,14 @@ func interrupted(cluster *demo.Cluster) string {
 	return "interrupted; what is installed in the cluster stays, and the next run goes on from there. To remove it:\n" + demo.RemoveCommands
 }
 
-func run(ctx context.Context, d *demo.Demo) error {
+func run(ctx context.Context, d *demo.Demo, pods bool) error {
 	d.Welcome()
 	if d.Cluster.Local() {
 		if err := d.Preview(ctx); err != nil {
 			return err
+		}
+		if !pods {
+			return nil
 		}
 	}
 	if err := d.Prepare(ctx); errors.Is(err, demo.ErrNoKubernetes) {

@@ -209,6 +209,7 @@ func TestEndOfASessionPassesItsWaitingRequests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			routertest.Everywhere(t, partlyAuthorized, func(t *testing.T, c *routertest.Cluster) {
 				provideAuthorizer(t, c, trueAfter(2*time.Second))
+				ofAuthorizer := c.Metrics().Sum("client_memory_bytes")
 				user, other := c.Join(1), c.Join(2)
 				events := subscribeInto(t, other, "asked.topic")
 				suite.Provide(t, user, "free.slow", trueAfter(time.Minute))
@@ -222,7 +223,7 @@ func TestEndOfASessionPassesItsWaitingRequests(t *testing.T) {
 				other.Kill()
 				c.Eventually("only the authorizer is left", func() bool {
 					m := c.Metrics()
-					return m.Sum("sessions") == 1 && m.Sum("client_memory_bytes") < 100
+					return m.Sum("sessions") == 1 && m.Sum("client_memory_bytes") == ofAuthorizer
 				})
 			})
 		})

@@ -102,7 +102,12 @@ func TestHTTPServiceAnswers(t *testing.T) {
 			return wamptest.URI(err) == wamp.ErrTimeout
 		})
 		rewrite("")
-		suite.Eventually(t, "the memory returned", func() bool { return suite.ClientMemory(t, dev.Routers[0]) == 0 })
+		// The router keeps the position of the rotation for a minute after the last callee, and counts it.
+		const savedRotation = 200 + len(suite.URI)
+		suite.Eventually(t, "the memory returned", func() bool {
+			used := int(suite.ClientMemory(t, dev.Routers[0]))
+			return used == 0 || used == savedRotation
+		})
 	})
 }
 

@@ -113,7 +113,7 @@ type Client struct {
 	// publisher is nil before the first publication.
 	publisher *fanout.Publisher
 
-	testaments    testaments
+	testaments    *testaments // nil before the first
 	hasTestaments atomic.Bool // for other goroutines
 
 	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets

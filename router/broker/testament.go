@@ -67,7 +67,11 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	c.describe(&e, &o, given)
 	own := cloneEvent(&e)
 	own.Everywhere = false
-	t, limits := &c.testaments, &c.broker.limits
+	if c.testaments == nil {
+		c.testaments = &testaments{}
+	}
+	t := c.testaments
+	limits := &c.broker.limits
 	size := eventSize(own)
 	if len(t.list) >= limits.Testaments || t.bytes+size > limits.TestamentBytes {
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
@@ -91,6 +95,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 
 // LastTestament returns the publication id of the newest testament, or 0.
 func (c *Client) LastTestament() wamp.ID {
+	if c.testaments == nil {
+		return 0
+	}
 	if list := c.testaments.list; len(list) > 0 {
 		return list[len(list)-1].event.Publication
 	}
@@ -99,7 +106,10 @@ func (c *Client) LastTestament() wamp.ID {
 
 // FlushTestaments removes the testaments of a scope, and returns how many there were.
 func (c *Client) FlushTestaments(scope Scope) int {
-	t := &c.testaments
+	t := c.testaments
+	if t == nil {
+		return 0
+	}
 	before := len(t.list)
 	t.list = slices.DeleteFunc(t.list, func(x testament) bool {
 		if x.scope != scope {
@@ -119,6 +129,9 @@ func (c *Client) HasTestaments() bool { return c.hasTestaments.Load() }
 
 // publishTestaments publishes the testaments of the session.
 func (c *Client) publishTestaments() {
+	if c.testaments == nil {
+		return
+	}
 	reachable := true // the authorizer
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.list {
@@ -138,7 +151,7 @@ func (c *Client) publishTestaments() {
 		}
 	}
 	c.broker.limits.Lasting.Give(c.testaments.bytes)
-	c.testaments = testaments{}
+	c.testaments = nil
 }
 
 // Testament delivers the testament of a session whose replica has failed to the subscribers on this

@@ -122,12 +122,8 @@ type Client struct {
 	skipMemoryWait bool // the last wait for memory timed out
 	asksReady      bool // the session asks Ready before each call
 	overdrawn      bool // a call was kept beyond limits.callMemory
-	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
-	lacked backlog.Moment
-	// scarceFrom is what its calls took when the router's memory for calls ran out, or any less since
-	// then. scarceAt is when a call last found it so. See mayUseSpare.
-	scarceFrom int64
-	scarceAt   backlog.Moment
+	// shortage is nil until a call has found no memory.
+	shortage *shortage
 	// memory is the budget for copies of calls. Above memoryLimit the next call waits.
 	memory      *budget.Budget
 	memoryLimit int64

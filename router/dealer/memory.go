@@ -32,6 +32,24 @@ const (
 	awaitedWait = 20 * time.Millisecond
 )
 
+// shortage is the state of a session whose calls have found no memory. It belongs to the reading goroutine.
+type shortage struct {
+	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
+	lacked backlog.Moment
+	// scarceFrom is what the calls took when the router's memory for calls ran out, or any less since
+	// then. scarceAt is when a call last found it so. See mayUseSpare.
+	scarceFrom int64
+	scarceAt   backlog.Moment
+}
+
+// ensureShortage returns the shortage of the session, and creates it at the first use.
+func (cl *Client) ensureShortage() *shortage {
+	if cl.shortage == nil {
+		cl.shortage = &shortage{}
+	}
+	return cl.shortage
+}
+
 // reservation is the memory that a copy has taken from a budget.
 type reservation struct {
 	budget *budget.Budget
@@ -149,14 +167,15 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 		}
 		return true
 	}
-	if !room.Of(cl.memory) && (cl.lacked == 0 || time.Duration(backlog.Now()-cl.lacked) > callEndWait) {
+	s := cl.ensureShortage()
+	if !room.Of(cl.memory) && (s.lacked == 0 || time.Duration(backlog.Now()-s.lacked) > callEndWait) {
 		short, cancel := context.WithTimeout(ctx, awaitedWait)
 		defer cancel()
 		if room.WaitRoom(short) == nil {
 			return true
 		}
 	}
-	cl.lacked = backlog.Now()
+	s.lacked = backlog.Now()
 	cl.dealer.counts.refusedMemory.Add(1)
 	c.Answer(failure(wamp.ErrUnavailable, cl.noMemoryText(room)+": "+awaitAnswers))
 	return false
@@ -166,12 +185,13 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 // session gets spareBytes, or one call, from the rest of the router's memory. So only sessions that go on
 // calling are slowed down, and the others are still read.
 func (cl *Client) mayUseSpare(size int) bool {
+	s := cl.ensureShortage()
 	used, now := cl.memory.Used(), backlog.Now()
-	if cl.scarceAt == 0 || time.Duration(now-cl.scarceAt) > calleeWait || used < cl.scarceFrom {
-		cl.scarceFrom = used
+	if s.scarceAt == 0 || time.Duration(now-s.scarceAt) > calleeWait || used < s.scarceFrom {
+		s.scarceFrom = used
 	}
-	cl.scarceAt = now
-	return cl.asksReady && (used == cl.scarceFrom || used+int64(size) <= cl.scarceFrom+spareBytes) && cl.memory.Spare(size)
+	s.scarceAt = now
+	return cl.asksReady && (used == s.scarceFrom || used+int64(size) <= s.scarceFrom+spareBytes) && cl.memory.Spare(size)
 }
 
 const awaitAnswers = "wait for answers before calling again"

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -77,7 +78,7 @@ type joining struct {
 }
 
 func (s *Session) join(router Router, hello Hello) (Handler, *Refusal) {
-	ctx, cancel := context.WithDeadline(s.ctx, s.deadline)
+	ctx, cancel := context.WithTimeout(s.ctx, time.Duration(s.deadline-backlog.Now()))
 	defer cancel()
 	s.joining = &joining{ctx: ctx}
 	defer func() { s.joining = nil }()
@@ -196,7 +197,7 @@ func (s *Session) firstMessageTimeout() time.Duration {
 
 // restartHandshake returns a client that opens another session the time of a new connection.
 func (s *Session) restartHandshake() {
-	s.deadline = time.Now().Add(s.cfg.HandshakeTimeout)
+	s.deadline = backlog.Now() + backlog.Moment(s.cfg.HandshakeTimeout)
 	s.handshake.Reset(s.cfg.HandshakeTimeout)
 }
 

@@ -124,8 +124,6 @@ type Session struct {
 	ID       wamp.ID
 	Realm    string
 	Identity auth.Identity
-	// OwnIDs reports that the session gets registration and subscription ids that no other session has.
-	OwnIDs bool
 	// Access is the current rules of the realm. It is replaced when they are reloaded.
 	Access *atomic.Pointer[auth.Realm]
 	// Authorize replaces Config.Authorizers when it is set. It may take some seconds.
@@ -141,6 +139,9 @@ type Session struct {
 	inquiries atomic.Int32                  // open calls of authorizers
 	woken     atomic.Pointer[chan struct{}] // nil while the connection is read
 	welcomeMu sync.Mutex                    // held while WELCOME is sent, so that the session ends either before or after it
+	// OwnIDs reports that the session gets registration and subscription ids that no other session has.
+	// It stands beside the other small fields to avoid padding.
+	OwnIDs bool
 	// stopsAtGoodbye: see GoAway. Guarded by welcomeMu.
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
@@ -149,7 +150,7 @@ type Session struct {
 	attributes []Attribute // does not change once the client has joined
 
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
-	deadline  time.Time
+	deadline  backlog.Moment      // of the handshake; 0 before Run
 	handshake *time.Timer         // nil after WELCOME
 	joining   *joining            // nil outside of Router.Join
 	handler   Handler             // nil before the client is admitted
@@ -189,8 +190,8 @@ func newSession(ctx context.Context, cfg Config, conn Conn, again bool) *Session
 // suspends reading instead of waiting. Then Run returns, and the loop calls it again.
 func (s *Session) Run(router Router) {
 	for ; ; s = s.nextSession() {
-		if s.deadline.IsZero() {
-			s.deadline = time.Now().Add(s.firstMessageTimeout())
+		if s.deadline == 0 {
+			s.deadline = backlog.Now() + backlog.Moment(s.firstMessageTimeout())
 			s.handshake = time.AfterFunc(s.firstMessageTimeout(), s.handshakeExpired)
 		}
 		farewell, suspended := s.serve(router)

@@ -222,8 +222,9 @@ func TestCallsWaitForMemory(t *testing.T) {
 			if uri == "x.again" {
 				register()
 			}
+			// Three calls fit, for x.held together with their queue.
 			for range 12 {
-				caller.todo <- func() { caller.start(uri, map[string]int{"x.held": 1500, "x.again": 2000}[uri], nil) }
+				caller.todo <- func() { caller.start(uri, map[string]int{"x.held": 1200, "x.again": 2000}[uri], nil) }
 			}
 			time.Sleep(time.Second)
 			if open, _ := caller.OpenCalls(); open != 4 || caller.memory.Used() > 8<<10 {
@@ -322,7 +323,7 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 0)
 		c, began := w.join(), time.Now()
-		first := c.start("x.long", 7000, nil)
+		first := c.start("x.long", 5700, nil) // with its queue, it nearly fills the limit
 		for _, test := range []struct {
 			options map[string]any
 			uri     string

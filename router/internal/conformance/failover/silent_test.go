@@ -75,13 +75,22 @@ func TestSilentCalleeStaysEjected(t *testing.T) {
 	})
 }
 
-// The call ends each callee that gets it, and the next one registers only afterwards.
+// Each callee that gets the call ends, and the next one registers only afterwards. A call whose callees end at
+// once is suspected of crashing them, and is given up sooner.
 func TestMaxAttempts(t *testing.T) {
 	t.Parallel()
 	for _, one := range []struct {
 		match, failover string
+		endsAfter       time.Duration
 		want            int32
-	}{{"exact", "maxAttempts: 1", 1}, {"exact", "maxAttempts: 3", 3}, {"prefix", "maxAttempts: 2", 2}, {"exact", "", 16}} {
+	}{
+		{"exact", "maxAttempts: 1", 0, 1},
+		{"exact", "maxAttempts: 3", 0, 3},
+		{"prefix", "maxAttempts: 2", 0, 2},
+		{"exact", "", 0, 3},
+		{"exact", "maxAttempts: 5", 1100 * time.Millisecond, 5},
+		{"exact", "", 1100 * time.Millisecond, 16},
+	} {
 		declared := routertest.Procedure(suite.URI, "invoke: first, hold: 9s, idempotent: true, match: "+one.match+", failover: {"+one.failover+"}")
 		routertest.Everywhere(t, routertest.Config{Documents: routertest.OpenRealm + declared}, func(t *testing.T, c *routertest.Cluster) {
 			var runs atomic.Int32
@@ -91,9 +100,9 @@ func TestMaxAttempts(t *testing.T) {
 				callee := c.Join(i)
 				callee.StartRegister(suite.URI, map[string]any{"invoke": "first", "match": one.match}, func(*wamptest.Message) {
 					runs.Add(1)
-					go callee.Kill()
+					time.AfterFunc(one.endsAfter, callee.Kill)
 				})
-				time.Sleep(300 * time.Millisecond)
+				time.Sleep(one.endsAfter + 300*time.Millisecond)
 			}
 			if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrCanceled || runs.Load() != one.want {
 				t.Errorf("%+v: %d executions, then %v", one, runs.Load(), err)

@@ -118,9 +118,9 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 	dev.Routers[0].Close()
 	for {
 		for _, e := range next().Events {
-			// The duration is known when another router has reported it.
-			if e.Kind == "takeover" && e.Milliseconds > 0 {
-				if e.Replica != "dev-1" {
+			if e.Kind == "takeover" {
+				// Routers cannot tell how long the procedure was without service, so the event has no duration.
+				if e.Replica != "dev-1" || e.Milliseconds != 0 {
 					t.Errorf("%+v", e)
 				}
 				return

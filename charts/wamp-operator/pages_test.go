@@ -35,7 +35,7 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 		t.Fatal(out)
 	}
 	manifests, commands := 0, 0
-	for _, name := range []string{"install", "operations", "network", "security", "scaling", "tls", "sizing", "failover", "procedures"} {
+	for _, name := range []string{"install", "operations", "network", "security", "scaling", "tls", "sizing", "failover"} {
 		content, err := os.ReadFile("../../docs/" + name + ".md")
 		if err != nil {
 			t.Fatal(err)

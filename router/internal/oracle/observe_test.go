@@ -9,7 +9,7 @@ import (
 
 var (
 	callGauges    = []string{"calls_in_flight", "calls_queued", "calls_held", "procedure_calls_in_flight", "procedure_calls_waiting"}
-	sessionGauges = []string{"sessions", "connections", "callees", "procedures", "topics", "client_memory_bytes"}
+	sessionGauges = []string{"sessions", "connections", "callees", "procedures", "topics"}
 )
 
 // drainPause is how long a callee that is about to be sent away may get no calls.
@@ -162,5 +162,35 @@ func (r *run) checkGauges(names ...string) {
 			r.do(func() { r.failf("gauges", "%s stays at %v", names[at], metrics.Sum(names[at])) })
 			return
 		}
+	}
+}
+
+// A router keeps the rotation of a procedure for a minute after its last callee has left, and counts it.
+const (
+	savedRotationSize = 200 // besides the URI
+	savedRotationFor  = time.Minute + 2*time.Second
+)
+
+// checkMemoryReturned checks that routers without sessions keep no more than saved rotations, and nothing once
+// these have expired.
+func (r *run) checkMemoryReturned() {
+	most := 0
+	for _, p := range r.procedures {
+		most += r.cluster.Size() * (savedRotationSize + len(p.uri))
+	}
+	used := int(r.cluster.Metrics().Sum("client_memory_bytes"))
+	for wait := slack; used > most && wait <= 3*recovery; wait *= 3 {
+		time.Sleep(wait)
+		used = int(r.cluster.Metrics().Sum("client_memory_bytes"))
+	}
+	if used > most {
+		r.do(func() {
+			r.failf("gauges", "client_memory_bytes stays at %d, saved rotations take at most %d", used, most)
+		})
+		return
+	}
+	if used != 0 {
+		time.Sleep(savedRotationFor)
+		r.checkGauges("client_memory_bytes")
 	}
 }

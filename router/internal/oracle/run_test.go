@@ -83,6 +83,7 @@ func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
 			}
 		})
 		r.checkGauges(slices.Concat(callGauges, sessionGauges)...)
+		r.checkMemoryReturned()
 	})
 	return r
 }

@@ -69,7 +69,9 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 			r.Close()
 		}
 		stop()
-		<-ended // the error of a port that was closed is expected
+		if err := <-ended; err != nil { // expected for a port that was closed
+			r.log.Debug("router ended with an error", "error", err)
+		}
 		r.log.Warn("router stopped on request", "down", request.down)
 		select {
 		case <-ctx.Done():

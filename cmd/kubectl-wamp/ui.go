@@ -128,7 +128,7 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 		if pod.Status.Phase == corev1.PodRunning && token != "" {
 			g := last[pod.Name]
 			if g.id != r.ID {
-				g = getter{r.ID, s.Reader(pod.Namespace, pod.Name, token).Request} //nolint:bodyclose // the caller of the function closes it
+				g = getter{r.ID, s.Reader(pod.Namespace, pod.Name, token).Request}
 			}
 			s.getters[pod.Name], r.Get = g, g.get
 		}

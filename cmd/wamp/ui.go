@@ -72,7 +72,7 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	out := s.served
 	out.Replicas = int(c.Replicas())
 	for name, address := range c.Addresses {
-		out.Routers = append(out.Routers, ui.Router{Name: name, ID: address, Place: address, Get: readers[name].Request}) //nolint:bodyclose // the page closes it
+		out.Routers = append(out.Routers, ui.Router{Name: name, ID: address, Place: address, Get: readers[name].Request})
 	}
 	return &out, nil
 }

@@ -62,7 +62,7 @@ type frameLink struct {
 }
 
 func (l frameLink) send(f *frame) bool {
-	f.setNameFor(l.table, int(l.Version()))
+	f.setNameFor(l.table, l.Version())
 	return l.SendFrame(f.via, frameSize(f), func(dst []byte) ([]byte, error) { return appendFrame(dst, f), nil })
 }
 

@@ -59,15 +59,15 @@ documents: [%s]
 	return routers
 }
 
-// Programs that use the reconnect of their library survive a rollout and a kill of their router. With the dialect
-// Crossbar, they also do while another session keeps their procedures and their topic alive.
+// Programs that use the reconnect of their library survive a rollout and a kill of their router. With ids for
+// each session, they also do while another session keeps their procedures and their topic alive.
 func TestOwnReconnectOfAutobahn(t *testing.T) {
 	t.Parallel()
 	interpreter, err := python()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, setting := range map[string]string{"default": "", "Crossbar": "dialect: Crossbar"} {
+	for name, setting := range map[string]string{"default": "", "Crossbar": "dialect: Crossbar", "PerSession": "ids: PerSession"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			routers := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, setting))

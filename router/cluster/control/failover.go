@@ -89,6 +89,8 @@ type watch struct {
 	resumeAt uint64
 	// largestTerm is the largest term in which a callee is known to have been active.
 	largestTerm uint64
+	// compareAt is when the standbys of a service are next compared with its holder, or zero; see incomplete.go.
+	compareAt time.Time
 	observed
 }
 
@@ -262,6 +264,7 @@ func (m *Machine) reconcileFailover() {
 func (m *Machine) reconcile(w *watch, working workCache) {
 	v := registry.NoCallees
 	if p, ok := m.Table.Procedures.Get(w.id); ok {
+		m.compareStandbys(w, p)
 		v = p.Callees()
 		w.publicID = p.PublicID()
 		for _, stamp := range m.dueCallees(w, v) {

@@ -84,6 +84,9 @@ type leaseSeat struct {
 	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
 	endsAt time.Time
 	recall recall
+	// formerLease is the lease that formerService had when the callee left it, or nil. Renewals do not change it.
+	formerLease   *lease
+	formerService registry.ProcedureKey
 }
 
 // recall is a request to the holder to release its lease. The zero value means that there is none.
@@ -231,6 +234,17 @@ func (m *Machine) ownLease(c *callee) *lease {
 func (m *Machine) leasedToOther(c *callee) bool {
 	l := m.failover.leases.byElection[c.p.Key]
 	return l.lasts(m.Now) && l.exclusive && l.session != c.entry.Session && !m.Table.Flaw.Is(registry.FlawIgnoredLease)
+}
+
+// awaitsFormerLease reports whether another callee still has the lease of the service that a callee has left. A lost
+// holder cannot carry its lease into the next election, for example when the service is renamed.
+func (m *Machine) awaitsFormerLease(c *callee) bool {
+	former := c.formerLease
+	if !former.lasts(m.Now) || !former.exclusive || former.session == c.entry.Session {
+		return false
+	}
+	latest := m.failover.leases.byElection[c.formerService]
+	return latest.lasts(m.Now) && latest.session == former.session
 }
 
 // recallLease asks a holder to release its lease for a change, and reports whether the change must wait for that. It

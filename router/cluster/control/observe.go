@@ -169,7 +169,9 @@ func activeEvent(w *watch, now Activation) MetaEvent {
 // published, so that it has its term before its first INVOCATION.
 func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
-	event.Elected = w.key.IsService() || m.declaredFailover(w.key) != nil || now.Term != 0
+	// A procedure of a service can lose its last callee while the service keeps its active instance.
+	ownElection := m.declaredFailover(w.key) != nil && m.declaredService(w.key) == ""
+	event.Elected = w.key.IsService() || ownElection || now.Term != 0
 	if e != nil && e.Handle != nil && now.Term != 0 && m.Resume != nil {
 		key := w.key
 		event.Announcement = &Announcement{func() {

@@ -57,6 +57,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		entry.SetStanding(e.Detail, nil)
 		w.noteChange(&entry)
+		m.noteServiceRecord(p, &entry)
 		if who == m.Self {
 			m.noteOwnChange(p, nil, &entry)
 		}
@@ -112,6 +113,8 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	next.EjectedUntil = e.EjectedUntil
 	next.SetStanding(e.Detail, votes)
 	w.noteChange(&next)
+	m.noteServiceRecord(p, old)
+	m.noteServiceRecord(p, &next)
 	if who == m.Self {
 		m.noteOwnChange(p, old, &next)
 		if m.awaitsAnnouncement(&next, announced) {
@@ -146,6 +149,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 			w.noteChange(entry)
 			w.forget(entry)
 		}
+		m.noteServiceRecord(p, entry)
 		if who == m.Self {
 			m.noteOwnChange(p, entry, nil)
 		}

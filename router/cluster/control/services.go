@@ -168,6 +168,8 @@ func (m *Machine) leaveService(c *callee) {
 	s := &c.next
 	key := serviceKey(c.p, s)
 	s.Service = ""
+	c.formerService = key
+	c.formerLease = m.failover.leases.byElection[key]
 	p, e := m.candidacy(key, c.entry.Session)
 	_, follows := c.list.Follows()
 	if !follows || e == nil || p.Callees().Holder() != e {

@@ -80,6 +80,9 @@ type switchover struct {
 	canceled bool
 }
 
+// refused reports whether the successor was found unfit before any call had to wait. Nothing moves then.
+func (o *switchover) refused() bool { return o.refusal != "" && !o.pauses }
+
 // switchoverOrigin identifies the request that started a switchover. peer is nil for one that was made here.
 type switchoverOrigin struct {
 	peer   *Peer
@@ -161,20 +164,40 @@ func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer 
 	}
 	o := &switchover{from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome, answer: answer, origin: origin}
 	m.addToSwitchover(o, p, from)
-	for other, e := range m.ownCallees(o.from) {
-		v := other.Callees()
-		if other == p || v.Active() != e || v.Best(func(e *registry.Entry) bool { return e.Session == o.to }) == nil {
-			continue
-		}
-		if _, follows := v.Follows(); follows {
-			o.outcome.Procedures = append(o.outcome.Procedures, other.Key.URI)
-		} else {
-			m.addToSwitchover(o, other, e)
-		}
+	if !p.Key.IsService() {
+		m.addOtherElections(o, p)
+	}
+	for _, c := range o.callees {
+		m.listFollowers(o, c.p.Key)
 	}
 	slices.Sort(o.outcome.Procedures)
 	o.deadline = m.Now.Add(cmp.Or(s.Timeout, m.finishWithin(p)))
 	m.failover.switchovers = append(m.failover.switchovers, o)
+}
+
+// addOtherElections adds to the switchover of a procedure all else that its callee is active for and that the
+// successor has registered. A service moves only as a whole.
+func (m *Machine) addOtherElections(o *switchover, asked *registry.Procedure) {
+	for p, e := range m.ownCallees(o.from) {
+		v := p.Callees()
+		if _, follows := v.Follows(); follows || p == asked || v.Active() != e {
+			continue
+		}
+		to := v.Best(func(e *registry.Entry) bool { return e.Session == o.to })
+		if to != nil && (o.force || m.lacking(m.wake(p, e), to) == "") {
+			m.addToSwitchover(o, p, e)
+		}
+	}
+}
+
+// listFollowers adds the procedures that move with a service to the outcome of a switchover.
+func (m *Machine) listFollowers(o *switchover, service registry.ProcedureKey) {
+	for _, p := range m.Table.Followers(service) {
+		v := p.Callees()
+		if v.Active() != nil && v.Best(func(e *registry.Entry) bool { return e.Session == o.to }) != nil {
+			o.outcome.Procedures = append(o.outcome.Procedures, p.Key.URI)
+		}
+	}
 }
 
 // planSwitchover returns the active callee here and the one with the given name, or an outcome with an error.
@@ -241,7 +264,7 @@ func (m *Machine) addToSwitchover(o *switchover, p *registry.Procedure, e *regis
 // proved alive and they have released their leases.
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.failover.switchovers {
-		if o.pauses {
+		if o.pauses || o.refused() {
 			continue
 		}
 		callees := m.calleesOf(o)

@@ -133,7 +133,7 @@ type change struct {
 func (m *Machine) successor(c *callee, allowed func(*registry.Entry) bool) change {
 	s, v := &c.next, c.list
 	if o := c.switchover; o != nil {
-		if e := v.Best(func(e *registry.Entry) bool { return e.Session == o.to && allowed(e) }); e != nil {
+		if e := v.Best(func(e *registry.Entry) bool { return e.Session == o.to && allowed(e) }); e != nil && !o.refused() {
 			if handicap, _ := e.Handicap(); handicap == 0 {
 				return change{to: e, cause: standing.Switchover, planned: !s.Left}
 			}

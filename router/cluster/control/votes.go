@@ -92,7 +92,7 @@ func (m *Machine) requestVotes(c *callee) (missing bool) {
 // countVotes activates a callee whose claim has the votes.
 func (m *Machine) countVotes(c *callee) {
 	m.again(c)
-	if m.leasedToOther(c) {
+	if m.leasedToOther(c) || m.awaitsFormerLease(c) {
 		c.phaseSince = m.Now // the wait for votes begins when the lease has ended
 		return
 	}

@@ -140,12 +140,15 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// compareCandidates orders callees by health, then by preference, then by the policy.
+// compareCandidates orders callees by health, then by completeness, then by preference, then by the policy.
 func (v *CalleeList) compareCandidates(a, b *Entry) int {
 	x, _ := a.Handicap()
 	y, _ := b.Handicap()
 	if x != y {
 		return cmp.Compare(x, y)
+	}
+	if a.Standing().Incomplete != b.Standing().Incomplete {
+		return trueFirst(!a.Standing().Incomplete, !b.Standing().Incomplete)
 	}
 	if a.Standing().Rank != b.Standing().Rank {
 		return cmp.Compare(b.Standing().Rank, a.Standing().Rank)

@@ -73,6 +73,8 @@ type Standing struct {
 	// spec.traffic gives the instance no calls. Both are set only while all replicas know these fields.
 	Service string `cbor:"23,keyasint,omitempty"`
 	Drained bool   `cbor:"24,keyasint,omitempty"`
+	// Incomplete reports that a standby of a service lacks a procedure that the last active instance had.
+	Incomplete bool `cbor:"25,keyasint,omitempty"`
 
 	Tenure
 }

@@ -25,9 +25,16 @@ func work(ctx context.Context, routers app.Routers, uri string) error {
 	for _, router := range routers.Names {
 		addresses = append(addresses, routers.URL(router))
 	}
-	c, err := client.Dial(ctx, client.Config{Addresses: addresses, Realm: routers.Realm, OnError: func(err error) {
-		fmt.Fprintln(os.Stderr, "wamp-demo:", err)
-	}})
+	c, err := client.Dial(ctx, client.Config{
+		Addresses: addresses,
+		Realm:     routers.Realm,
+		// Like most WAMP libraries, this callee keeps its session through a short outage. Tests rely on that
+		// to see whether the router keeps the callee's place.
+		SilenceTimeout: -1,
+		OnError: func(err error) {
+			fmt.Fprintln(os.Stderr, "wamp-demo:", err)
+		},
+	})
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func documents(t *testing.T, data []byte, visit func([]byte)) {
 // may cost, by that version's own code.
 func TestDefinitions(t *testing.T) {
 	files, err := filepath.Glob("../../config/crd/wamp-operator.io_*.yaml")
-	if err != nil || len(files) != 3 {
+	if err != nil || len(files) != 4 {
 		t.Fatalf("%v, %v", files, err)
 	}
 	for _, file := range files {

@@ -59,7 +59,7 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="must be between 4Ki and 4Gi"
 	OutboundHard *resource.Quantity `json:"outboundHard,omitempty"`
 	// writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-	// 10s.
+	// 10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

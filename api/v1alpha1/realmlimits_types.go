@@ -23,11 +23,11 @@ type RealmLimit struct {
 	// +kubebuilder:validation:Maximum=10000000
 	Sessions *int32 `json:"sessions,omitempty"`
 	// memory is how much of limits.memory the realm may use on each router for registrations, subscriptions,
-	// testaments, waiting and idempotent calls, retained events and histories, 1Mi to 1Ti. If unset, it may use all of it.
+	// testaments, waiting and idempotent calls, retained events and histories: 1Mi to 1Ti, with the unit Mi, Gi, M or G. If unset, it may use all.
 	// +optional
-	// +kubebuilder:validation:XIntOrString
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('1Mi')) >= 0 && quantity(string(self)).compareTo(quantity('1Ti')) <= 0",message="must be between 1Mi and 1Ti"
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:Pattern=`^([1-9][0-9]{0,5}Mi|([2-9]|[1-9][0-9]{1,5})M|[1-9][0-9]{0,2}([.][0-9]+)?Gi?|1Ti)$`
+	// +kubebuilder:validation:Type=string
 	Memory *resource.Quantity `json:"memory,omitempty"`
 }
 

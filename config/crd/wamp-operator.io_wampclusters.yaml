@@ -489,7 +489,7 @@ spec:
                   writeTimeout:
                     description: |-
                       writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-                      10s.
+                      10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -2519,20 +2519,11 @@ spec:
                   description: RealmLimit caps what the clients of one realm may use.
                   properties:
                     memory:
-                      anyOf:
-                      - type: integer
-                      - type: string
                       description: |-
                         memory is how much of limits.memory the realm may use on each router for registrations, subscriptions,
-                        testaments, waiting and idempotent calls, retained events and histories, 1Mi to 1Ti. If unset, it may use all of it.
-                      maxLength: 32
-                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                      x-kubernetes-int-or-string: true
-                      x-kubernetes-validations:
-                      - message: must be between 1Mi and 1Ti
-                        rule: quantity(string(self)).compareTo(quantity('1Mi')) >=
-                          0 && quantity(string(self)).compareTo(quantity('1Ti')) <=
-                          0
+                        testaments, waiting and idempotent calls, retained events and histories: 1Mi to 1Ti, with the unit Mi, Gi, M or G. If unset, it may use all.
+                      pattern: ^([1-9][0-9]{0,5}Mi|([2-9]|[1-9][0-9]{1,5})M|[1-9][0-9]{0,2}([.][0-9]+)?Gi?|1Ti)$
+                      type: string
                     realm:
                       description: realm is the name of a realm, or * for each realm
                         that has no entry of its own.

@@ -157,7 +157,7 @@ spec: {replicas: 5, partitionPolicy: Majority}
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: with-realm-limits}
-spec: {realmLimits: [{realm: "*", sessions: 1000, memory: 16Mi}, {realm: shop, memory: 268435456}]}
+spec: {realmLimits: [{realm: "*", sessions: 1000, memory: 16Mi}, {realm: shop, memory: 1.5Gi}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

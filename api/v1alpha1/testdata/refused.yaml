@@ -459,7 +459,7 @@ spec: {partitionPolicy: majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: tiny-realm-memory, annotations: {says: "spec.realmLimits[0].memory|must be between 1Mi and 1Ti"}}
+metadata: {name: tiny-realm-memory, annotations: {says: "spec.realmLimits[0].memory|should match", validate: "must be between 1Mi and 1Ti"}}
 spec: {realmLimits: [{realm: shop, memory: 64Ki}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -781,7 +781,7 @@ var schemaYAML = typed.YAMLObject(`types:
     fields:
     - name: memory
       type:
-        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+        scalar: string
     - name: realm
       type:
         scalar: string

@@ -41,7 +41,7 @@ type LimitsApplyConfiguration struct {
 	// outboundSoft and messageSize. Defaults to 64Mi.
 	OutboundHard *resource.Quantity `json:"outboundHard,omitempty"`
 	// writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-	// 10s.
+	// 10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
 	WriteTimeout *v1.Duration `json:"writeTimeout,omitempty"`
 	// keepAlive is the idle time after which a client is pinged, 1s to 1h. It is disconnected after two unanswered
 	// pings. 0s disables pings. Defaults to 30s.

@@ -18,7 +18,7 @@ type RealmLimitApplyConfiguration struct {
 	// ends no session.
 	Sessions *int32 `json:"sessions,omitempty"`
 	// memory is how much of limits.memory the realm may use on each router for registrations, subscriptions,
-	// testaments, waiting and idempotent calls, retained events and histories, 1Mi to 1Ti. If unset, it may use all of it.
+	// testaments, waiting and idempotent calls, retained events and histories: 1Mi to 1Ti, with the unit Mi, Gi, M or G. If unset, it may use all.
 	Memory *resource.Quantity `json:"memory,omitempty"`
 }
 

@@ -23,7 +23,7 @@ ONLY ?=
 GUARANTEES ?=
 
 .PHONY: guarantees
-guarantees: chaos-build ## Measure the figures of docs/guarantees.md and failover.md, as root, in about 75 minutes (ONLY=visible,killed for some)
+guarantees: chaos-build ## Measure the figures of test/chaos/figures.md, as root, in about two hours (ONLY=visible,killed for some)
 	@command -v haproxy >/dev/null || hack/apt-install haproxy
 	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees ./cmd/ledger
 	@$(CHAOS_BIN)/guarantees -router $(CHAOS_BIN)/wamp-router -only '$(ONLY)' $(GUARANTEES)

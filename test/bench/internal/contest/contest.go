@@ -33,6 +33,8 @@ type Config struct {
 	HostileShare     float64
 	HostileKinds     []string // none: all
 	Out              io.Writer
+
+	setting string // Work.Setting of the work that runs
 }
 
 // Results are the reports of all rounds; Idle, Hostile and Clients are nil when they were not asked
@@ -101,6 +103,7 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	cfg.Policy = cmp.Or(w.Policy, cfg.Policy)
+	cfg.setting = w.Setting
 	type group struct {
 		server   string
 		replicas int

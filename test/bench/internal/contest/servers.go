@@ -32,6 +32,7 @@ type set struct {
 	servers []*process.Server
 	pids    []int
 	policy  string // of the procedure that is called
+	setting string // a further field of its WampProcedure
 	// address of each replica, by protocol
 	address map[wire.Protocol][]string
 	admin   []string // of wamp-router
@@ -56,7 +57,7 @@ type starter func(ctx context.Context, bin, dir string, replicas int, s *set) er
 var starters = map[string]starter{Ours: startOurs, Baseline: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
-	s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
+	s := &set{policy: cfg.Policy, setting: cfg.setting, address: map[wire.Protocol][]string{}}
 	if name == Baseline {
 		cfg.Bin, dir = cfg.Baseline, filepath.Join(dir, name)
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -72,7 +73,10 @@ func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*s
 
 // realmDocument returns what wamp-router serves: a realm that is open to all clients, the procedure that is called, and
 // what hostile clients need for their log-ins and calls.
-func realmDocument(policy string) string {
+func realmDocument(policy, setting string) string {
+	if setting != "" {
+		setting = ", " + setting
+	}
 	return `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: bench}
@@ -99,7 +103,7 @@ spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + hostile.He
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: called}
-spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + wire.Procedure + `, invoke: ` + policy + `}
+spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + wire.Procedure + `, invoke: ` + policy + setting + `}
 `
 }
 
@@ -125,7 +129,7 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 		return err
 	}
 	realm := filepath.Join(dir, "realm.yaml")
-	if err := os.WriteFile(realm, []byte(realmDocument(s.policy)), 0o600); err != nil {
+	if err := os.WriteFile(realm, []byte(realmDocument(s.policy, s.setting)), 0o600); err != nil {
 		return err
 	}
 	for i := range replicas {

@@ -30,14 +30,17 @@ func (cfg Config) summarize(results Results) error {
 			continue
 		}
 		if bars == nil {
-			fmt.Fprint(cfg.Out, "\n| work | payload | transport | a second | CPU for each | of nats-server's | of nexus's |\n|---|---|---|---|---|---|---|\n")
+			fmt.Fprint(cfg.Out, "\n| work | payload | transport | a second | CPU for each | CPU relative to nats-server | CPU relative to nexus |\n|---|---|---|---|---|---|---|\n")
 		}
 		name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
 		if w.Events {
 			name = fmt.Sprintf("events, 1 to %d, bursts of %d", w.Callees, w.InFlight)
 		}
+		if w.Setting != "" {
+			name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)
+		}
 		if e.Replicas > 1 {
-			name += fmt.Sprintf(", %d replicas", e.Replicas)
+			name += fmt.Sprintf(", %d routers", e.Replicas)
 		}
 		fmt.Fprintf(cfg.Out, "| %s | %v | %s | %.0f k | %.3g µs | %.2f | %s |\n", name, w.Payload, e.Protocol,
 			median(of(reports[e], rate))/1000, median(of(reports[e], cost)), share, times(reports[e], reports[rival(e, Nexus)]))

@@ -12,6 +12,8 @@ type Work struct {
 	wire.Payload
 	Events bool
 	Policy string // empty for that of the Config
+	// Setting, if set, is a further field of the WampProcedure, in YAML.
+	Setting string
 	// Only, if set, is the one entry of wamp-router that does the work.
 	Only Entry
 }
@@ -28,6 +30,9 @@ func (w Work) String() string {
 	if w.Policy != "" {
 		name += " " + w.Policy
 	}
+	if w.Setting != "" {
+		name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)
+	}
 	return name
 }
 
@@ -40,6 +45,20 @@ func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Wor
 		Callers: callers, InFlight: inFlight, Callees: 4, Payload: wire.Payload{Records: records},
 		Policy: "roundrobin", Only: Entry{Ours, p, replicas},
 	}
+}
+
+// saturatedPool returns a work in which every worker is busy and calls wait.
+func saturatedPool(workers int) Work {
+	return Work{
+		Callers: 8, InFlight: 256, Callees: workers, Payload: wire.Payload{Records: 1},
+		Policy: "roundrobin", Setting: "concurrency: 1", Only: Entry{Ours, wire.RawJSON, 1},
+	}
+}
+
+// standby is what the example of the README does.
+var standby = Work{
+	Callers: 8, InFlight: 16, Callees: 2, Payload: wire.Payload{Records: 1},
+	Policy: "first", Setting: "idempotent: true", Only: Entry{Ours, wire.Web, 3},
 }
 
 func events(burst, subscribers, records int, p wire.Protocol) Work {
@@ -65,6 +84,9 @@ var Works = []struct {
 	{rotation(8, 16, 1, wire.RawJSON, 1), 0.36, true},
 	{rotation(64, 1, 1, wire.RawJSON, 3), 0.4, true},
 	{rotation(8, 16, 45, wire.Web, 1), 1, true},
+	{standby, 0, true},
+	{saturatedPool(10), 0, true},
+	{saturatedPool(500), 0, true},
 	{events(256, 1, 1, wire.RawJSON), 1, true},
 	{events(64, 1, 45, wire.RawJSON), 1.5, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},

@@ -178,8 +178,19 @@ func TestPingsCountAgainstTheRate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nc := rawPeer(t, startServer(t, &Server{Handler: echo, Config: Config{MessageRate: 10, MessageBurst: 1}}))
 		began := time.Now()
-		write(t, nc, strings.Repeat("\x01\x00\x00\x00", 21))
-		expect(t, nc, strings.Repeat("\x02\x00\x00\x00", 21))
+		// The payload distinguishes answers from the router's heartbeats, which are empty pongs.
+		write(t, nc, strings.Repeat("\x01\x00\x00\x01p", 21))
+		for answers := 0; answers < 21; {
+			expect(t, nc, "\x02\x00\x00")
+			var length [1]byte
+			if _, err := io.ReadFull(nc, length[:]); err != nil {
+				t.Fatal(err)
+			}
+			if length[0] > 0 {
+				expect(t, nc, "p")
+				answers++
+			}
+		}
 		if took := time.Since(began); took < 2*time.Second {
 			t.Errorf("21 pings at 10 a second took %v", took)
 		}

@@ -92,7 +92,7 @@ func (r *run) healthy(p *procedure) bool {
 
 func (r *run) checkEjections() {
 	for _, i := range r.cluster.Running() {
-		for state := range r.cluster.Router(i).Procedures {
+		for _, state := range r.cluster.Procedures(i) {
 			if !slices.ContainsFunc(state.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil != 0 }) {
 				continue
 			}

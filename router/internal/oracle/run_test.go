@@ -15,11 +15,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 )
 
-const (
+// A run on processes raises these, since it shares real processors with other programs.
+var (
 	// slack is how long something may take that waits for nothing but the network.
 	slack = 150 * ms
 	// transit bounds a few trips between replicas.
 	transit = 30 * ms
+)
+
+const (
 	// recovery is how long replicas may need to be one cluster again after a pause or a split.
 	recovery = 4 * time.Second
 	// drainTime is when a drain with the default timeout may begin to end sessions with open calls.
@@ -36,7 +40,7 @@ const (
 type run struct {
 	*plan
 	t       *testing.T
-	cluster *routertest.Cluster
+	cluster routers
 	start   time.Time
 	over    atomic.Bool
 
@@ -60,32 +64,48 @@ type outage struct {
 	span
 }
 
-func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
-	r := &run{
+func newRun(p *plan) *run {
+	return &run{
 		plan: p, current: map[*program]*session{}, unsent: map[*program][]*job{},
 		registrations: map[*procedure][]*registration{}, ejected: map[*procedure]bool{}, findings: map[string][]string{},
 	}
-	cfg := routertest.Config{Replicas: replicas, Documents: p.documents(), Seed: p.seed, Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
-		if p.memory > 0 {
-			c.Limits.Memory, c.Limits.MessageSize = resource.NewQuantity(p.memory, resource.BinarySI), resource.NewQuantity(1<<20, resource.BinarySI)
-		}
-	}}
+}
+
+// execute runs a plan in virtual time.
+func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
+	r := newRun(p)
+	cfg := routertest.Config{Replicas: replicas, Documents: p.documents(), Seed: p.seed, Configure: p.configure}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-		r.t, r.cluster, r.start = t, c, time.Now().Add(time.Duration(len(p.programs)+2)*joinEvery)
-		defer r.over.Store(true)
-		r.play(faults)
-		r.do(r.judge)
-		r.checkGauges(callGauges...)
-		r.over.Store(true)
-		r.do(func() {
-			for _, s := range r.current {
-				_ = s.socket.conn.Close()
-			}
-		})
-		r.checkGauges(slices.Concat(callGauges, sessionGauges)...)
+		r.executeOn(t, virtualCluster{c}, faults)
 		r.checkMemoryReturned()
 	})
 	return r
+}
+
+// configure applies the limits of the plan to the configuration of a replica.
+func (p *plan) configure(_ int, c *v1alpha1.RouterConfiguration) {
+	if p.memory > 0 {
+		c.Limits.Memory = resource.NewQuantity(p.memory, resource.BinarySI)
+		c.Limits.MessageSize = resource.NewQuantity(1<<20, resource.BinarySI)
+	}
+}
+
+// executeOn runs the plan on a cluster that is ready, judges it, and ends its sessions.
+func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
+	r.t = t
+	r.cluster = cluster
+	r.start = time.Now().Add(time.Duration(len(r.programs)+2) * joinEvery)
+	defer r.over.Store(true)
+	r.play(faults)
+	r.do(r.judge)
+	r.checkGauges(callGauges...)
+	r.over.Store(true)
+	r.do(func() {
+		for _, s := range r.current {
+			_ = s.socket.conn.Close()
+		}
+	})
+	r.checkGauges(slices.Concat(callGauges, sessionGauges)...)
 }
 
 func (r *run) play(faults []fault) {

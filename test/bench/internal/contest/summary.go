@@ -30,7 +30,7 @@ func (cfg Config) summarize(results Results) error {
 			continue
 		}
 		if bars == nil {
-			fmt.Fprint(cfg.Out, "\n| work | payload | transport | a second | CPU for each | CPU relative to nats-server | CPU relative to nexus |\n|---|---|---|---|---|---|---|\n")
+			fmt.Fprint(cfg.Out, "\n| work | payload | transport | calls or events a second | CPU time for each | CPU relative to nats-server | CPU relative to nexus |\n|---|---|---|---|---|---|---|\n")
 		}
 		name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
 		if w.Events {

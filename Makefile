@@ -47,9 +47,10 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 	@bin/wamp-router dev
 
 CONFORMANCE := ./router/internal/conformance
+SIMULATION := ./router/cluster/internal/simulation
 
 # The slowest packages start first. Most tests wait, so more packages run at once than a small machine has cores.
-SLOWEST := ./controllers/envtest ./router/cluster $(CONFORMANCE)/... ./charts/...
+SLOWEST := ./controllers/envtest $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./charts/...
 
 .PHONY: test
 test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
@@ -61,7 +62,7 @@ test-all: test test-manifests test-no-loop test-chaos test-ui interop test-race 
 
 .PHONY: test-unit
 test-unit: test-released ## Run the part of make test that needs no API server
-	$(GO_TEST) -p 4 ./router/cluster ./...
+	$(GO_TEST) -p 4 $(SIMULATION) ./router/cluster ./...
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector
@@ -70,8 +71,9 @@ test-race: kube-tool ## Test router, controllers and commands with the race dete
 
 .PHONY: test-large
 test-large: ## Test the cluster protocol with 300 seeds, 100 members, 10,000 registrations at once and mutations
-	$(GO_TEST) -tags flaws ./router/cluster -run Flaw
-	$(GO_TEST) ./router/cluster -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100 -bubble.members=60
+	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) -run Flaw
+	$(GO_TEST) $(SIMULATION) -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100
+	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
 	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
 
 .PHONY: test-long
@@ -93,7 +95,7 @@ FIRST ?= 1
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	go test ./router/cluster -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)

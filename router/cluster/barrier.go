@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -32,7 +35,7 @@ type barriers struct {
 
 	mu      sync.Mutex
 	last    uint64
-	pending fences
+	pending peer.Fences
 	done    map[uint64]func()
 }
 
@@ -67,7 +70,7 @@ func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, barrierWait)
 	defer cancel()
-	r.awaitQueuedEvents(ctx, to)
+	events.AwaitQueued(ctx, r.name, to)
 	there, here := make(chan struct{}), make(chan struct{})
 	n.barrier(to, flags, func() { close(there) })
 	n.afterSubscribed(func() { close(here) })
@@ -86,7 +89,7 @@ func (n *Node) afterSubscribed(done func()) {
 		done()
 		return
 	}
-	go n.intake.add(n.ctx, request{do: func(m *control.Machine) { m.Confirm(done) }})
+	go n.core.Submit(n.ctx, 0, func(m *control.Machine) { m.Confirm(done) })
 }
 
 func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {
@@ -94,12 +97,12 @@ func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {
 	b := &n.barriers
 	b.mu.Lock()
 	if b.pending == nil {
-		b.pending, b.done = fences{}, map[uint64]func(){}
+		b.pending, b.done = peer.Fences{}, map[uint64]func(){}
 	}
 	b.last++
 	number := b.last | barrierFlag | flags
 	b.done[number] = done
-	complete := b.pending.start(number, to)
+	complete := b.pending.Start(number, to)
 	b.mu.Unlock()
 	if complete {
 		b.end(number)
@@ -119,20 +122,20 @@ func (b *barriers) end(number uint64) {
 	}
 }
 
-func isBarrier(f *frame) bool {
-	return (f.kind == frameFence || f.kind == frameFenced) && f.call&barrierFlag != 0
+func isBarrier(f *wire.Frame) bool {
+	return (f.Kind == wire.KindFence || f.Kind == wire.KindFenced) && f.Call&barrierFlag != 0
 }
 
-func (n *Node) onBarrier(from *registry.Member, f *frame) {
-	b, number := &n.barriers, f.call
-	answer := func() { sendTo(from, &frame{kind: frameFenced, call: number}) }
+func (n *Node) onBarrier(from *registry.Member, f *wire.Frame) {
+	b, number := &n.barriers, f.Call
+	answer := func() { peer.Send(from, &wire.Frame{Kind: wire.KindFenced, Call: number}) }
 	if send := answer; number&subscribedFlag != 0 {
 		answer = func() { n.afterSubscribed(send) }
 	}
 	switch {
-	case f.kind == frameFenced:
+	case f.Kind == wire.KindFenced:
 		b.mu.Lock()
-		complete := b.pending.back(number, from)
+		complete := b.pending.Back(number, from)
 		b.mu.Unlock()
 		if complete {
 			b.end(number)
@@ -142,8 +145,8 @@ func (n *Node) onBarrier(from *registry.Member, f *frame) {
 	default:
 		// The step that acknowledged a change holds the lock until it has queued its meta events.
 		n.callbacks.add(func() {
-			n.mu.Lock()
-			defer n.mu.Unlock()
+			n.core.Lock()
+			defer n.core.Unlock()
 			n.metaEvents.after(answer)
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -166,7 +167,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 		if w == nil {
 			return c
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), routeWait)
+		ctx, cancel := context.WithTimeout(context.Background(), calls.RouteWait)
 		go func() { // a client whose replica is lost waits no more
 			select {
 			case <-n.router.over:
@@ -213,7 +214,7 @@ func (c *bubbleCall) wait() (string, bool) {
 	select {
 	case <-c.done:
 	case <-c.at.router.over:
-	case <-time.After(routeWait + 5*time.Second):
+	case <-time.After(calls.RouteWait + 5*time.Second):
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -64,3 +64,12 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 		})
 	}
 }
+
+// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-large runs
+// the tests that have Flaw in their name with the tag.
+func needFlaws(t *testing.T) {
+	t.Helper()
+	if !registry.FlawNoFence.Is(registry.FlawNoFence) {
+		t.Skip("needs -tags flaws")
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
@@ -229,8 +230,8 @@ func (b *bubble) together() error {
 
 // avoided gives the members that new calls are not sent to.
 func (n *bubbleNode) avoided() []string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	var names []string
 	for _, p := range n.m.Peers {
 		if p.Live() && !p.Up.Load() {
@@ -243,7 +244,7 @@ func (n *bubbleNode) avoided() []string {
 // end stops the load, gives calls that are not answered the time that a call may take, and judges.
 func (b *bubble) end() {
 	b.load.stop()
-	for end := time.Now().Add(routeWait + 5*time.Second); b.load.unanswered() > 0 && time.Now().Before(end); {
+	for end := time.Now().Add(calls.RouteWait + 5*time.Second); b.load.unanswered() > 0 && time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
 	}
 	time.Sleep(100 * time.Millisecond) // for a second answer

@@ -25,17 +25,17 @@ func (n *Node) SendAway(session wamp.ID) {
 
 // KeepsPlace reports whether calls will wait for a session after SendAway.
 func (n *Node) KeepsPlace(session wamp.ID) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.KeepsPlace(session)
 }
 
 // AwaitReturns returns when this replica keeps no more places, or when ctx ends. The places end with it.
 func (n *Node) AwaitReturns(ctx context.Context) {
 	for {
-		n.mu.Lock()
+		n.core.Lock()
 		awaits := n.m.AwaitsReturns()
-		n.mu.Unlock()
+		n.core.Unlock()
 		if !awaits {
 			return
 		}
@@ -62,8 +62,8 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	} else if d := n.table.Declaration(key); d != nil && d.Service != "" {
 		key = registry.ServiceKey(key.Realm, d.Service)
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.ActiveChanges(key)
 }
 
@@ -72,8 +72,8 @@ func (n *Node) describe(p *registry.Procedure) registry.ProcedureInfo {
 	if v := p.Callees(); v.Open() || len(v.Entries) < 2 {
 		return p.Info()
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.Describe(p)
 }
 
@@ -137,8 +137,8 @@ func (n *Node) RecallLeases(session wamp.ID) (lasts bool) {
 
 // LeaseOf returns the state of the lease of a procedure or a service.
 func (n *Node) LeaseOf(key registry.ProcedureKey) control.LeaseState {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.LeaseOf(key)
 }
 

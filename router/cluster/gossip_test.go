@@ -32,9 +32,9 @@ func TestProbeFindsLostChange(t *testing.T) {
 			})
 			start := time.Now()
 			for {
-				b.mu.Lock()
+				b.core.Lock()
 				behind := b.m.Peer(a.self.ID).Version < a.listVersion()
-				b.mu.Unlock()
+				b.core.Unlock()
 				if !behind {
 					break
 				}

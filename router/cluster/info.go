@@ -15,8 +15,8 @@ func (n *Node) Member() string { return string(n.self.ID) }
 
 // Members returns the sorted names of the replicas in the cluster, including this one.
 func (n *Node) Members() []string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	names := []string{n.self.Replica}
 	for _, p := range n.m.Peers {
 		if p.Live() {
@@ -30,8 +30,8 @@ func (n *Node) Members() []string {
 // ListHash returns a hash of all registrations in the cluster. It is equal on all replicas when
 // nothing changes.
 func (n *Node) ListHash() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return strconv.FormatUint(n.m.ListHash(), 16)
 }
 
@@ -79,15 +79,15 @@ type LinkInfo struct {
 // Links describes the links to all other replicas that are alive by gossip or have links, in the
 // order of the members' names.
 func (n *Node) Links() []LinkInfo {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	var links []LinkInfo
 	for _, p := range n.m.Peers {
 		if p.Gone || !p.Alive && !p.Live() {
 			continue
 		}
 		info := LinkInfo{Replica: p.Replica, Member: p.ID, Since: p.DownSince}
-		if l := n.active[p.ID]; l != nil {
+		if l, ok := n.core.LinkTo(p.ID).(*nodeLink); ok {
 			info.Up, info.Since = p.Up.Load(), l.UpSince
 			if !l.Direct() {
 				info.Via = l.RelayedBy
@@ -120,7 +120,7 @@ func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
 }
 
 func (n *Node) turn(p *registry.Procedure) (turn registry.Turn, deals bool) {
-	if n.calls.ownedEpoch(p.Slot) == 0 || p.Callees().Chooser != registry.Owner {
+	if n.calls.OwnedEpoch(p.Slot) == 0 || p.Callees().Chooser != registry.Owner {
 		return registry.Turn{}, false
 	}
 	p.RotationMu.Lock()

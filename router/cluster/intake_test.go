@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -23,7 +24,7 @@ func TestRegistrationsWaitForRoom(t *testing.T) {
 		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
 		b, _ := startSpeaking(t, net, 2, member.Versions{Least: 3, Most: 3})
 		time.Sleep(founding.JoinWait)
-		const sessions, each = 8, (maxPending + maxWaiting) / 4
+		const sessions, each = 8, (core.MaxPending + core.MaxWaiting) / 4
 		var granted, refused, most atomic.Int64
 		var all sync.WaitGroup
 		for s := range sessions {
@@ -38,9 +39,9 @@ func TestRegistrationsWaitForRoom(t *testing.T) {
 						} else {
 							refused.Add(1)
 						}
-						a.mu.Lock()
+						a.core.Lock()
 						most.Store(max(most.Load(), int64(a.m.Pending())))
-						a.mu.Unlock()
+						a.core.Unlock()
 						all.Done()
 					})
 				}
@@ -50,7 +51,7 @@ func TestRegistrationsWaitForRoom(t *testing.T) {
 		if granted.Load() != sessions*each || refused.Load() != 0 {
 			t.Errorf("%d of %d registrations were granted, %d refused", granted.Load(), sessions*each, refused.Load())
 		}
-		if most.Load() > maxPending {
+		if most.Load() > core.MaxPending {
 			t.Errorf("the machine worked on %d requests at once", most.Load())
 		}
 		for s := range sessions {

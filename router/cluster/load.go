@@ -30,14 +30,14 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		if p, ok := n.table.Find(key); ok {
 			for _, e := range p.Callees().Entries {
 				if e.Handle != nil {
-					load.Callees = append(load.Callees, calleeOf(&e))
+					load.Callees = append(load.Callees, e.Handle.(Callee))
 				}
 			}
 		}
 		all[key] = load
 	}
 	patterns := map[string]*pattern.Index[registry.ProcedureKey]{}
-	n.calls.eachQueue(func(q *waiting.Queue) {
+	n.calls.EachQueue(func(q *waiting.Queue) {
 		key := q.Key
 		if q.Procedure() == nil && key.Match == registry.Exact {
 			key = n.declarationFor(Called{key.Realm, key.URI}, declared, patterns)
@@ -54,22 +54,15 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	return all
 }
 
-// eachQueue calls f for each queue, under the lock of its realm.
-func (x *calls) eachQueue(f func(*waiting.Queue)) {
-	for _, w := range x.rooms.byRealm.Range {
-		w.(*waitingRoom).eachQueue(f)
-	}
-}
-
 // HeldCalls returns the number of calls of the realm that wait here for a callee.
 func (r *Realm) HeldCalls() (n int) {
-	r.node.calls.room(r.name).eachQueue(func(q *waiting.Queue) { n += q.Len(waiting.ForCallee) })
+	r.node.calls.EachQueueOf(r.name, func(q *waiting.Queue) { n += q.Len(waiting.ForCallee) })
 	return n
 }
 
 // QueuedCalls returns the number of calls of the realm that wait here until a callee has room.
 func (r *Realm) QueuedCalls() (n int) {
-	r.node.calls.room(r.name).eachQueue(func(q *waiting.Queue) { n += q.Len(waiting.ForRoom) + q.Len(waiting.Behind) })
+	r.node.calls.EachQueueOf(r.name, func(q *waiting.Queue) { n += q.Len(waiting.ForRoom) + q.Len(waiting.Behind) })
 	return n
 }
 

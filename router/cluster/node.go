@@ -15,18 +15,20 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
-	loglines "github.com/wamp-operator/wamp-operator/router/internal/lines"
 )
 
 // tickInterval is the interval between ticks of the machine.
-const tickInterval = 20 * time.Millisecond
+const tickInterval = core.TickInterval
 
 // Config configures a Node.
 type Config struct {
@@ -81,7 +83,9 @@ type Node struct {
 	logger    *slog.Logger
 	self      *registry.Member
 	table     *registry.Table
-	calls     *calls
+	core      *core.Core
+	calls     *calls.Router
+	events    *events.Router
 	links     *link.Mesh
 	gossip    *membership.Gossip
 	keys      *link.Keyring // nil if gossip and links are not encrypted
@@ -92,25 +96,17 @@ type Node struct {
 	stop    context.CancelFunc
 	wg      sync.WaitGroup
 
-	mu         sync.Mutex
-	m          *control.Machine
-	active     map[member.ID]*link.Link
-	starting   control.Startup
-	fences     fences
-	intakeFull bool // requests wait until the machine has answered others
+	// m and starting are guarded by the lock of core.
+	m        *control.Machine
+	starting control.Startup
 
 	barriers barriers
-	intake   intake
-	sessions sync.Mutex // see stepInOrder
 
 	// metaEvents are the changes for the host. callbacks answer requests. Each queue has its own
 	// goroutine, so that links and the clock do not wait for the receivers.
-	metaEvents     queue[control.MetaEvent]
-	callbacks      queue[func()]
-	events         fanout.Inbox // from other replicas
-	slowTopics     slowTopics
-	reportedTopics reportedTopics
-	realms         sync.Map // by name: *Realm
+	metaEvents queue[control.MetaEvent]
+	callbacks  queue[func()]
+	realms     sync.Map // by name: *Realm
 }
 
 // Start starts a node. It returns when the node listens. Joined reports when it has met the others
@@ -126,25 +122,37 @@ func Start(c Config) (*Node, error) {
 		c.Fabric = fabric.Sockets{}
 	}
 	if c.speaks == (member.Versions{}) {
-		c.speaks = member.Versions{Least: linkProtocolLeast, Most: linkProtocol}
+		c.speaks = member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol}
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	n := &Node{
-		host: c.Host, logger: c.Logger, self: self, table: t, calls: newCalls(self, t, wallClock{}, c.Host.Pending),
-		ctx: ctx, stop: stop, m: control.New(self, t, loglines.LimitWarnings(c.Logger), randomBelow), active: map[member.ID]*link.Link{}, fences: fences{}, intake: newIntake(), metaEvents: newQueue[control.MetaEvent](), callbacks: newQueue[func()](),
-	}
-	n.m.Now, n.calls.memory, n.calls.rooms.held, n.calls.eject = time.Now(), c.Memory, c.CallHeld, n.eject
+	d := &driver{}
+	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: randomBelow, Pending: c.Host.Pending}))
+	d.node = n
+	n.host = c.Host
+	n.logger = c.Logger
+	n.throttled = c.Throttled
+	n.ctx, n.stop = context.WithCancel(context.Background())
 	n.starting.AwaitsDeclarations = c.AwaitDeclarations
+	n.m.Now = time.Now()
 	n.m.CountMemory = c.CountMemory
 	n.m.Resume = n.step
-	n.events.Memory = c.Memory
-	n.events.Go = n.wg.Go
-	n.throttled = c.Throttled
+	n.calls.Memory = c.Memory
+	n.calls.Eject = n.eject
+	n.calls.SetWaitingHooks(c.CallHeld, nil)
+	n.events = events.New(events.Config{
+		Context: n.ctx,
+		Self:    self,
+		Table:   t,
+		Memory:  c.Memory,
+		Go:      n.wg.Go,
+		Deliver: func(realm string, e *Event) events.Waiter { return c.Host.Event(realm, e) },
+		Keep:    c.Host.Keep,
+		Kept:    c.Host.Kept,
+	})
 	if c.Network == nil {
-		n.calls.alone = true
+		n.calls.Alone = true
 		n.step((*control.Machine).AllowReady)
 	} else if err := n.startNetwork(&c); err != nil {
-		stop()
+		n.stop()
 		return nil, err
 	}
 	n.wg.Go(n.tick)
@@ -154,26 +162,22 @@ func Start(c Config) (*Node, error) {
 	return n, nil
 }
 
-// eject implements calls.eject.
-func (n *Node) eject(callee *registry.Record, until time.Time) {
-	seconds := uint32(0)
-	if !until.IsZero() {
-		seconds = uint32(until.Unix())
-	}
-	if n.ctx.Err() != nil {
-		return
-	}
-	found := false
-	n.step(func(m *control.Machine) { found = m.SetEjected(callee.Key, callee.Stamp, seconds) })
-	log := n.logger.With("procedure", callee.Key.URI, "realm", callee.Key.Realm, "session", callee.Key.Session)
-	switch {
-	case !found:
-	case seconds != 0:
-		log.Warn("ejecting a callee that failed several calls in a row", "until", until)
-	default:
-		log.Info("ending the ejection of a callee")
+func newNode(c *core.Core) *Node {
+	return &Node{
+		self:       c.Self,
+		table:      c.Table,
+		core:       c,
+		calls:      c.Calls,
+		m:          c.Machine,
+		ctx:        context.Background(),
+		metaEvents: newQueue[control.MetaEvent](),
+		callbacks:  newQueue[func()](),
 	}
 }
+
+// Simulated returns a node without sockets, goroutines and events, around a core that the simulation of this module
+// drives. Its realms serve a dealer.
+func Simulated(c *core.Core) *Node { return newNode(c) }
 
 // memberID returns a new name for this run of the replica.
 func (c *Config) memberID() member.ID {
@@ -224,94 +228,12 @@ func (n *Node) startNetwork(c *Config) error {
 	return nil
 }
 
-type wallClock struct{}
-
-func (wallClock) Now() time.Time { return time.Now() }
-
-func (wallClock) AfterFunc(d time.Duration, f func()) { time.AfterFunc(d, f) }
-
 func randomBelow(n int64) int64 {
 	v, err := rand.Int(rand.Reader, big.NewInt(n))
 	if err != nil {
 		return 0
 	}
 	return v.Int64()
-}
-
-// step runs one step of the machine and performs its output.
-func (n *Node) step(f func(*control.Machine)) {
-	n.mu.Lock()
-	n.m.SetTime(time.Now())
-	f(n.m)
-	out := n.perform()
-	if n.intakeFull && n.m.Pending() <= maxPending*3/4 {
-		n.intakeFull = false
-		n.intake.signal()
-	}
-	n.mu.Unlock()
-	for _, key := range out.ChangedProcedures {
-		n.host.Changed(key)
-	}
-	if out.MembersChanged {
-		n.host.Changed(registry.ProcedureKey{})
-	}
-	for _, w := range out.KeptRequests {
-		n.wg.Go(func() { n.sendKept(w) })
-	}
-	for _, f := range out.Transfers {
-		n.wg.Go(func() {
-			f.AddRegistrations(n.table, n.self)
-			n.step(func(m *control.Machine) { m.FinishTransfer(f) })
-		})
-	}
-	for _, d := range out.Removals {
-		n.wg.Go(func() {
-			d.FindKeys(n.table)
-			for more := true; more; {
-				n.step(func(m *control.Machine) { more = m.ContinueRemoval(d) })
-			}
-		})
-	}
-}
-
-// perform sends the messages of the step in order, and returns the output that must be handled
-// without the lock.
-func (n *Node) perform() control.Output {
-	var all control.Output
-	for {
-		out := n.m.TakeOutput()
-		for _, e := range out.Messages {
-			if l := n.active[e.To.ID]; l != nil {
-				l.SendControl(func(dst []byte) ([]byte, error) { return control.Append(dst, e.Message) })
-			}
-		}
-		n.callbacks.add(out.Callbacks...)
-		for _, k := range out.Revoked {
-			n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
-		}
-		for _, t := range out.SessionMessages {
-			n.callbacks.add(func() { n.host.Message(t.Realm, t.Session, t.Content) })
-		}
-		all.ChangedProcedures = append(all.ChangedProcedures, out.ChangedProcedures...)
-		all.KeptRequests = append(all.KeptRequests, out.KeptRequests...)
-		all.Transfers = append(all.Transfers, out.Transfers...)
-		all.Removals = append(all.Removals, out.Removals...)
-		n.metaEvents.add(out.MetaEvents...)
-		n.m.ReuseOutput(&out)
-		all.MembersChanged = all.MembersChanged || out.MembersChanged
-		if len(out.Fences) == 0 {
-			return all
-		}
-		for _, fence := range out.Fences {
-			var to []*registry.Member
-			for id := range n.active {
-				to = append(to, n.m.Peer(id).Member)
-			}
-			if n.fences.start(fence, to) {
-				n.m.FenceDone(fence)
-			}
-		}
-	}
 }
 
 func (n *Node) tick() {
@@ -356,16 +278,16 @@ func (n *Node) followGossip() {
 }
 
 func (n *Node) listVersion() uint64 {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.Own.Flushed
 }
 
 // Joined reports whether this replica has met the others, has their lists and owns its share of the
 // slots. Only then clients may be sent here.
 func (n *Node) Joined() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.Settled() && !n.table.InMinority.Load()
 }
 
@@ -377,8 +299,8 @@ func (n *Node) Waiting() string {
 			return why
 		}
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	if why := n.m.WaitingFor(); why != "" || !n.table.InMinority.Load() {
 		return why
 	}
@@ -407,9 +329,9 @@ func (n *Node) SetDeclared(declared map[registry.ProcedureKey]registry.Declarati
 func (n *Node) Drain(ctx context.Context) error {
 	n.step((*control.Machine).Drain)
 	for {
-		n.mu.Lock()
+		n.core.Lock()
 		drained := n.m.Drained()
-		n.mu.Unlock()
+		n.core.Unlock()
 		if drained {
 			return nil
 		}

@@ -290,8 +290,8 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 		}
 		return nil
 	})
-	again.mu.Lock()
-	defer again.mu.Unlock()
+	again.core.Lock()
+	defer again.core.Unlock()
 	for _, p := range again.m.Peers {
 		if p.Replica == "r1" {
 			t.Errorf("it counts its earlier run %s as a member", p.ID)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -12,27 +14,28 @@ import (
 
 // serveLink uses a link until it breaks.
 func (n *Node) serveLink(l *link.Link) {
-	events := &eventLink{link: l}
-	m := n.useLink(l, events)
+	used := &nodeLink{Link: l, table: n.table}
+	used.events = events.NewLink(used)
+	m := n.useLink(used)
 	n.logger.Info("linked to member", "member", l.To, "protocol", l.Version())
-	var f frame
+	var f wire.Frame
 	err := l.Run(link.Handler{
 		Messages: func(received [][]byte) error { return n.onMessages(m, received) },
 		Frame: func(b []byte, via *backlog.Via) error {
-			if err := parseFrame(b, &f); err != nil {
+			if err := wire.Parse(b, &f); err != nil {
 				return err
 			}
-			f.via = via
-			n.onFrame(m, events, &f)
+			f.Via = via
+			n.onFrame(m, used, &f)
 			return nil
 		},
 		Silent:    func(silent bool) { n.step(func(m *control.Machine) { m.SetLinkSilent(l.To, silent) }) },
 		Confirmed: func(sent time.Time) { m.LastConfirmed.Store(registry.MonotonicNanos(sent)) },
 		Throttled: n.throttled,
 	})
-	events.outbox.Close()
+	used.events.Close()
 	n.logger.Info("link to member broke", "member", l.To, "error", err)
-	n.unlink(l)
+	n.unlink(used)
 }
 
 // onMessages passes the control messages of a member to the machine.
@@ -48,107 +51,68 @@ func (n *Node) onMessages(from *registry.Member, received [][]byte) error {
 		}
 		msgs = append(msgs, msg)
 	}
-	for len(msgs) > 0 {
-		n.step(func(m *control.Machine) { msgs = m.Receive(from.ID, msgs) })
-	}
+	n.core.ReceiveMessages(from.ID, msgs)
 	return nil
 }
 
-// frameLink sends frames on a link.
-type frameLink struct {
+// nodeLink encodes frames and control messages for a link.
+type nodeLink struct {
 	*link.Link
 	table  *registry.Table
-	events *eventLink
+	events *events.Link
 }
 
-func (l frameLink) send(f *frame) bool {
-	f.setNameFor(l.table, l.Version())
-	return l.SendFrame(f.via, frameSize(f), func(dst []byte) ([]byte, error) { return appendFrame(dst, f), nil })
+// Send implements peer.Link.
+func (l *nodeLink) Send(f *wire.Frame) bool {
+	f.SetNameFor(l.table, l.Version())
+	return l.SendFrame(f.Via, wire.Size(f), func(dst []byte) ([]byte, error) { return wire.Append(dst, f), nil })
 }
+
+// SendMessage implements core.Link.
+func (l *nodeLink) SendMessage(m control.Message) {
+	l.SendControl(func(dst []byte) ([]byte, error) { return control.Append(dst, m) })
+}
+
+// Events implements events.Carrier.
+func (l *nodeLink) Events() *events.Link { return l.events }
 
 // useLink replaces the current link to a member.
-func (n *Node) useLink(l *link.Link, events *eventLink) *registry.Member {
+func (n *Node) useLink(l *nodeLink) *registry.Member {
 	for {
-		var old *link.Link
-		var used *registry.Member
-		n.step(func(m *control.Machine) {
-			if old = n.active[l.To]; old != nil {
-				return
-			}
-			n.active[l.To] = l
-			used = m.AddPeer(l.To, l.Replica).Member
-			var calls registry.Link = frameLink{l, n.table, events}
-			used.Link.Store(&calls)
-			used.SupportsTickets.Store(true)
-			used.LastConfirmed.Store(0)
-			used.SupportsMarks.Store(true)
-			used.Protocol.Store(uint32(l.Version()))
-			n.calls.linkRenewed(used)
-			m.LinkUp(l.To, l.Replica)
-		})
-		if old == nil {
-			return used
+		to, current := n.core.LinkUp(l.To, l.Replica, l)
+		if current == nil {
+			return to
 		}
 		// The other side has noticed that the old link broke before this side did.
+		old := current.(*nodeLink)
 		old.Close(link.ErrClosed)
 		<-old.Ended // nothing more arrives on it
 		n.unlink(old)
 	}
 }
 
-// unlink removes a broken link, once. It is a single step. If the next link came up between the
-// removal and LinkDown, the machine would take the new link for broken.
-func (n *Node) unlink(l *link.Link) {
-	var lost *registry.Member
-	var last uint64
-	n.step(func(m *control.Machine) {
-		if n.active[l.To] != l {
-			return
-		}
-		delete(n.active, l.To)
-		lost = m.Peer(l.To).Member
-		last = n.calls.last.Load()
-		done := n.fences.drop(lost)
-		m.LinkDown(l.To)
-		for _, fence := range done {
-			m.FenceDone(fence)
-		}
-	})
-	if lost != nil {
-		n.slowTopics.forget(lost)
-		n.calls.answerLostCalls(lost, last)
+// unlink removes a broken link, once.
+func (n *Node) unlink(l *nodeLink) {
+	if lost := n.core.LinkDown(l.To, l); lost != nil {
+		n.events.LinkDown(lost)
 	}
 }
 
-func (n *Node) onFrame(from *registry.Member, events *eventLink, f *frame) {
+// onFrame passes a frame to the part of the node that it concerns.
+func (n *Node) onFrame(from *registry.Member, l *nodeLink, f *wire.Frame) {
 	if isBarrier(f) {
 		n.onBarrier(from, f)
 		return
 	}
-	switch f.kind {
-	case frameFence:
-		sendTo(from, &frame{kind: frameFenced, call: f.call})
-	case frameFenced:
-		n.step(func(m *control.Machine) {
-			if n.fences.back(f.call, from) {
-				m.FenceDone(f.call)
-			}
-		})
-	case frameEvent, frameKeep:
-		n.onEvent(from, events, f)
-	case frameDelivered:
-		events.outbox.Confirm(f.realm, f.seq)
-	case frameSlow, frameSlowOver:
-		n.slowTopics.mark(topicKey{f.realm, f.text}, from, f.slowReport())
-	default:
-		n.calls.receive(from, f)
+	if !n.events.Receive(from, l.events, f) {
+		n.core.ReceiveFrame(from, f)
 	}
 }
 
 // witnesses returns the linked members that have reported a link to the given member.
 func (n *Node) witnesses(id member.ID) (members []link.Neighbor) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	for _, p := range n.m.Peers {
 		if p.Linked && p.Reaches[id] {
 			members = append(members, link.Neighbor{ID: p.ID, Replica: p.Replica})

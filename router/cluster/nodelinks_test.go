@@ -37,18 +37,19 @@ func TestLinkReplaced(t *testing.T) {
 		last = link.FromConns("b.1", "b", pipe(t), pipe(t))
 		serving.Go(func() { n.serveLink(last) })
 		for used := false; !used; time.Sleep(100 * time.Microsecond) {
-			n.mu.Lock()
-			used = n.active["b.1"] == last
-			n.mu.Unlock()
+			n.core.Lock()
+			current, ok := n.core.LinkTo("b.1").(*nodeLink)
+			used = ok && current.Link == last
+			n.core.Unlock()
 		}
 	}
 	close(enough)
 	busy.Wait()
-	n.mu.Lock()
+	n.core.Lock()
 	if p := n.m.Peer("b.1"); p == nil || !p.Linked {
 		t.Error("the link in use counts as broken")
 	}
-	n.mu.Unlock()
+	n.core.Unlock()
 	last.Close(link.ErrClosed)
 	serving.Wait()
 	if err := n.Close(); err != nil {

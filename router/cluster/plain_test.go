@@ -18,6 +18,16 @@ func (plainCallee) Release(wamp.ID, Caller) {}
 
 func (plainCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }
 
+func (silentHost) Meta(*control.MetaEvent) {}
+
+func (silentHost) Message(string, wamp.ID, []byte) {}
+
+func (silentHost) Revoke(string, wamp.ID, wamp.ID) {}
+
+func (silentHost) Kept(string, func(*Event) bool) {}
+
+func (silentHost) Keep(string, *Event) {}
+
 // plainCaller is embedded by callers that wait for their answer, whatever comes.
 type plainCaller struct{ freeCaller }
 
@@ -35,13 +45,3 @@ func (freeCaller) Memory() *budget.Budget { return nil }
 func (freeCaller) Role() []byte { return nil }
 
 func (freeCaller) Refusal(string) *registry.Error { return nil }
-
-func (silentHost) Meta(*control.MetaEvent) {}
-
-func (silentHost) Message(string, wamp.ID, []byte) {}
-
-func (silentHost) Revoke(string, wamp.ID, wamp.ID) {}
-
-func (silentHost) Kept(string, func(*Event) bool) {}
-
-func (silentHost) Keep(string, *Event) {}

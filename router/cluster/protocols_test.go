@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
 )
@@ -64,7 +65,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 		}
 		var young []*Node
 		for number := range 2 { // which can speak with each other
-			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: linkProtocolLeast, Most: linkProtocol})
+			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
 			for _, n := range young {
@@ -109,7 +110,7 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(2)
-		speaks := []member.Versions{{Least: 3, Most: 5}, {Least: linkProtocolLeast, Most: linkProtocol}, {Least: linkProtocolLeast, Most: linkProtocol + 1}}
+		speaks := []member.Versions{{Least: 3, Most: 5}, {Least: wire.OldestProtocol, Most: wire.Protocol}, {Least: wire.OldestProtocol, Most: wire.Protocol + 1}}
 		var nodes []*Node
 		for i, p := range speaks {
 			n, _ := startSpeaking(t, net, 1+i, p)

@@ -1,11 +1,11 @@
 package cluster
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,7 +31,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 		after time.Duration
 	}{
 		"in time": {3 * time.Second, "next", 3 * time.Second},
-		"never":   {0, wamp.ErrCanceled, routeWait},
+		"never":   {0, wamp.ErrCanceled, calls.RouteWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -53,31 +53,5 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-// An ERROR for a callee that was lost is told from one that the callee gave, also across a link.
-func TestLostTravels(t *testing.T) {
-	t.Parallel()
-	for _, sent := range []frame{{kind: frameAnswer}, {kind: frameAnswer, lost: true}, {kind: frameAnswer, progress: true}} {
-		var got frame
-		if err := parseFrame(appendFrame(nil, &sent), &got); err != nil || got.lost != sent.lost || got.progress != sent.progress {
-			t.Errorf("%+v came as %+v, %v", sent, got, err)
-		}
-	}
-}
-
-// Whatever keeps a lost call from its next callee, the caller is told that it was lost.
-func TestLostCallSaysSo(t *testing.T) {
-	t.Parallel()
-	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
-		a := make(answered, 1)
-		r := routing{callRecord: callRecord{caller: a, lost: int32(lost)}}
-		r.fail(wamp.ErrNoAvailableCallee, "all are full")
-		got := <-a
-		args, _, _ := got.Payload.Decode()
-		if said := args[0].(string); got.Error != want || !strings.HasSuffix(said, "all are full") || got.Lost {
-			t.Errorf("lost %d times: %+v, %q", lost, got, said)
-		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -66,7 +67,7 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 		hold time.Duration
 		want time.Duration
 	}{
-		"short hold": {time.Second, routeWait},
+		"short hold": {time.Second, calls.RouteWait},
 		"long hold":  {20 * time.Second, 20 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,38 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// calleesChanged wakes the calls that a change of a callee list concerns. For the list of a service these are the
-// calls of all its procedures, which are looked up outside of the control step.
-func (x *calls) calleesChanged(p *registry.Procedure) {
-	if !p.Key.IsService() {
-		x.listChanged(p)
-		return
-	}
-	x.clock.AfterFunc(0, func() {
-		for _, id := range x.waitingProcedures() {
-			waiting, ok := x.table.Procedures.Get(id)
-			if !ok {
-				continue
-			}
-			if service, _ := waiting.Callees().Follows(); service == p.Key {
-				x.listChanged(waiting)
-			}
-		}
-	})
-}
-
-// waitingProcedures returns the sorted ids of the procedures that have a queue or an arbiter here.
-func (x *calls) waitingProcedures() (ids []wamp.ID) {
-	if x.rooms.queueCount.Load() > 0 {
-		x.rooms.queues.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
-	}
-	if x.arbiters.count.Load() > 0 {
-		x.arbiters.byKey.Each(func(key calleeKey, _ *arbiter) { ids = append(ids, key.procedure) })
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
 const (
 	// fewProcedures is how many registrations of a session can be removed without delaying a take-over noticeably.
 	fewProcedures = 32
@@ -187,8 +155,8 @@ func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[regist
 
 // ElectsServices reports whether all replicas have a release with services, leases and drained instances.
 func (n *Node) ElectsServices() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.core.Lock()
+	defer n.core.Unlock()
 	return n.m.ElectsServices()
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 func (r *Realm) timeouts() *registry.RealmTimeouts {
-	if all := r.node.calls.table.CallLimits.Load(); all != nil {
+	if all := r.node.table.CallLimits.Load(); all != nil {
 		return all.Timeouts[r.name]
 	}
 	return nil
@@ -42,15 +42,11 @@ func (r *Realm) Timeout(uri string) time.Duration {
 // DeclaredTimeout returns the declared timeout of a registered procedure. 0 means none.
 func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	if p, ok := r.node.table.Procedures.Get(registration); ok {
-		return r.node.calls.declared(p).Timeout
+		if d := r.node.table.Declaration(p.Key); d != nil {
+			return d.Timeout
+		}
 	}
 	return 0
-}
-
-// serving returns the procedure that gets a call of the URI now, or nil.
-func (r *Realm) serving(uri string) *registry.Procedure {
-	call := routing{callRecord: callRecord{realm: r.name}, procedure: r.node.table.LikelyID(r.key(registry.Exact, uri)), uri: uri}
-	return r.node.calls.resolve(&call)
 }
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.
@@ -60,3 +56,6 @@ func (r *Realm) Serving(uri string) wamp.ID {
 	}
 	return 0
 }
+
+// serving returns the procedure that gets a call of the URI now, or nil.
+func (r *Realm) serving(uri string) *registry.Procedure { return r.node.calls.Serving(r.name, uri) }

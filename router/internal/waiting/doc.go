@@ -2,11 +2,11 @@
 //
 // A call waits at its caller's replica, in the [Queue] of its procedure, so it survives the loss of any
 // other replica. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
-// lock and starts no goroutine. Its driver, cluster/waitingroom.go, passes inputs to it, calls
+// lock and starts no goroutine. Its driver, calls/waitingroom.go, passes inputs to it, calls
 // [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
 // They are calls and not a list, because the result of one delivery decides the next one.
 //
-// The machine has no rule of selection. It asks the [Request], and cluster/choose.go answers for calls
+// The machine has no rule of selection. It asks the [Request], and calls/choose.go answers for calls
 // that wait and for those that do not.
 //
 // # Room: tickets and credits

@@ -49,6 +49,14 @@ func findMoves(released, now []*types.Package) (m moves, changes []string) {
 				changes = append(changes, fmt.Sprintf("%s.%s: changed from %s to %s", fullName(old), name, was, is))
 			}
 		}
+		if types.IsInterface(old.Type()) { // a further method breaks the implementations
+			before := m.members(old.Type())
+			for name := range members {
+				if _, ok := before[name]; !ok {
+					changes = append(changes, fmt.Sprintf("%s.%s: added", fullName(old), name))
+				}
+			}
+		}
 		if types.Comparable(old.Type()) && !types.Comparable(moved) {
 			changes = append(changes, fullName(old)+": old is comparable, new is not")
 		}
@@ -67,6 +75,10 @@ func (m moves) members(t types.Type) map[string]string {
 	if s, ok := t.Underlying().(*types.Struct); ok {
 		for f := range s.Fields() {
 			add(f)
+		}
+	} else if i, ok := t.Underlying().(*types.Interface); ok {
+		for method := range i.Methods() {
+			add(method)
 		}
 	} else {
 		all["(underlying)"] = m.undo(t.Underlying().String())

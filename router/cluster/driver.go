@@ -1,0 +1,76 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// driver runs the core of a node on the wall clock, with goroutines.
+type driver struct{ node *Node }
+
+// Now implements core.Driver.
+func (*driver) Now() time.Time { return time.Now() }
+
+// AfterFunc implements core.Driver.
+func (*driver) AfterFunc(d time.Duration, f func()) { time.AfterFunc(d, f) }
+
+// Go implements core.Driver.
+func (d *driver) Go(f func()) { d.node.wg.Go(f) }
+
+// Output implements core.Driver.
+func (d *driver) Output(out control.Output) {
+	n := d.node
+	n.callbacks.add(out.Callbacks...)
+	for _, k := range out.Revoked {
+		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
+	}
+	for _, t := range out.SessionMessages {
+		n.callbacks.add(func() { n.host.Message(t.Realm, t.Session, t.Content) })
+	}
+	n.metaEvents.add(out.MetaEvents...)
+}
+
+// AfterStep implements core.Driver.
+func (d *driver) AfterStep(out control.Output) {
+	n := d.node
+	for _, key := range out.ChangedProcedures {
+		n.host.Changed(key)
+	}
+	if out.MembersChanged {
+		n.host.Changed(registry.ProcedureKey{})
+	}
+	for _, request := range out.KeptRequests {
+		n.wg.Go(func() { n.events.SendKept(request) })
+	}
+}
+
+// step passes inputs to the machine, and carries out its output.
+func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
+
+// stepInOrder is step after all earlier requests of a session.
+func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) { n.core.StepInOrder(session, f) }
+
+// admit passes the requests of sessions to the machine, as many as it can handle.
+func (n *Node) admit() {
+	var pace pace
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-n.core.Submitted():
+		}
+		for n.core.Admit() {
+			pace.pause(n.ctx)
+		}
+	}
+}
+
+// eject begins or ends the ejection of a callee. Its timers can outlast the node.
+func (n *Node) eject(callee *registry.Record, until time.Time) {
+	if n.ctx.Err() == nil {
+		n.core.Eject(callee, until)
+	}
+}

@@ -1,0 +1,266 @@
+package calls
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// calleeKey identifies a registration of a callee.
+type calleeKey struct {
+	procedure wamp.ID
+	stamp     uint64
+}
+
+// arbiters has the waiting.Arbiter of each callee here for which calls wait.
+type arbiters struct {
+	// byKey and all have the same arbiters, and count is their number. It saves calls a lookup if there are none.
+	byKey registry.Shards[calleeKey, *arbiter]
+	count atomic.Int64
+
+	// mu is held to add and remove arbiters. A poll is scheduled while all is not empty.
+	mu  sync.Mutex
+	all []*arbiter
+}
+
+type arbiter struct {
+	key calleeKey
+
+	mu sync.Mutex
+	waiting.Arbiter[*registry.Member]
+	// resting reports that the callee has refused a call with a credit. It gets no more until it reports
+	// room, or until the next poll.
+	resting bool
+	removed bool
+}
+
+func (s *arbiters) find(key calleeKey) *arbiter {
+	if s.count.Load() == 0 {
+		return nil
+	}
+	a, _ := s.byKey.Get(key)
+	return a
+}
+
+// lockArbiter returns the arbiter of a callee with its lock held, and adds one if there is none.
+func (x *Router) lockArbiter(key calleeKey) *arbiter {
+	s := &x.arbiters
+	if a := s.find(key); a != nil {
+		a.mu.Lock()
+		if !a.removed {
+			return a
+		}
+		a.mu.Unlock()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	a := s.find(key)
+	if a == nil {
+		a = &arbiter{key: key}
+		s.byKey.Set(key, a)
+		s.count.Add(1)
+		s.all = append(s.all, a)
+		if len(s.all) == 1 {
+			x.clock.AfterFunc(waiting.PollInterval, x.pollArbiters)
+		}
+	}
+	a.mu.Lock()
+	return a
+}
+
+// pollArbiters removes the arbiters without tickets, and lets the others grant room that no callee has reported.
+func (x *Router) pollArbiters() {
+	s := &x.arbiters
+	now := x.clock.Now()
+	s.mu.Lock()
+	s.all = slices.DeleteFunc(s.all, func(a *arbiter) bool {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.Expire(now, func(m *registry.Member) bool { return !m.Up.Load() })
+		a.removed = a.Empty()
+		if a.removed {
+			s.byKey.Delete(a.key)
+			s.count.Add(-1)
+		}
+		return a.removed
+	})
+	remaining := slices.Clone(s.all)
+	if len(remaining) > 0 {
+		x.clock.AfterFunc(waiting.PollInterval, x.pollArbiters)
+	}
+	s.mu.Unlock()
+	for _, a := range remaining {
+		x.regrant(nil, a)
+	}
+}
+
+// roomAt returns how many more calls a callee here takes now, or 0 and the reason.
+func (x *Router) roomAt(key calleeKey) (int, waiting.Reason) {
+	p, ok := x.table.Procedures.Get(key.procedure)
+	if !ok {
+		return 0, waiting.Gone
+	}
+	v := p.Callees()
+	e := v.FindAt(x.self, key.stamp)
+	switch {
+	case e == nil:
+		return 0, waiting.Gone
+	case x.paused(p, v, e):
+		return 0, waiting.Paused
+	}
+	if c, ok := e.Handle.(dealerCallee); ok {
+		room, err := c.Room(p.ID)
+		return room, reasonOf(err)
+	}
+	open, limit := calleeOf(e).Load(p.ID)
+	limit = cmp.Or(limit, waiting.Unlimited)
+	if open < limit {
+		return limit - open, 0
+	}
+	return 0, waiting.Limit
+}
+
+// admit delivers a call to a callee here, unless others wait for it. origin is the caller's replica.
+func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	v := p.Callees()
+	switch {
+	case v.Guarded && takesCallbacks(v, e): // its arbiter gives no credit
+		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+	case x.paused(p, v, e):
+		return waiting.Paused
+	case e.Unreachable() && !v.Held && v.HasOther(&r.skip): // the replica that chose it does not know that yet
+		return waiting.Gone
+	}
+	key := calleeKey{p.ID, e.Stamp}
+	a := x.arbiters.find(key)
+	if a == nil {
+		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	room, lacks := x.roomAt(key)
+	if why := a.Admit(origin, r.credited, room); why != 0 {
+		return cmp.Or(lacks, why)
+	}
+	why := x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+	a.resting = a.resting || why != 0 && lacks == 0
+	return why
+}
+
+// sendTicket sends a ticket of this replica to the arbiter of a callee. If that is here, it returns its answer.
+func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.Ticket) waiting.Credit {
+	if at == x.self {
+		return x.askArbiter(via, key, at, t)
+	}
+	peer.Send(at, ticketFrame(via, key, t))
+	return waiting.Credit{}
+}
+
+// askArbiter passes the ticket of a member to the arbiter of a callee here. The result is that of grant.
+func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.Ticket) waiting.Credit {
+	a := x.lockArbiter(key)
+	defer a.mu.Unlock()
+	a.Ask(from, t, x.clock.Now())
+	return x.grant(via, a)
+}
+
+// grant sends credits for the room of a callee. It returns the one for this replica, which is empty
+// if there is none. a.mu must be held.
+func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
+	if a.Empty() || a.resting {
+		return own
+	}
+	room, why := x.roomAt(a.key)
+	for _, g := range a.Grant(room, why, x.clock.Now()) {
+		if g.To == x.self {
+			own = g.Credit
+		} else {
+			peer.Send(g.To, creditFrame(via, a.key, g.Credit))
+		}
+	}
+	return own
+}
+
+// regrant gives credits after the room of a callee here may have grown. a may be nil.
+func (x *Router) regrant(via *backlog.Via, a *arbiter) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	a.resting = false
+	own := x.grant(via, a)
+	a.mu.Unlock()
+	x.onCredit(via, x.self, a.key, own)
+}
+
+// onCredit handles the answer of an arbiter at a member, which may be this one.
+func (x *Router) onCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
+	if credit == (waiting.Credit{}) {
+		return
+	}
+	name, ok := x.table.KeyOf(key.procedure)
+	if !ok { // a queue would hold the name
+		x.sendTicket(via, from, key, waiting.Ticket{})
+		return
+	}
+	w := x.room(name.Realm)
+	w.offer(via, func() {
+		if !w.machine.Credit(name, key.stamp, credit) {
+			x.sendTicket(w.via, from, key, waiting.Ticket{})
+		}
+	})
+}
+
+// wakeArbiters schedules regrant for the callees of a procedure.
+func (x *Router) wakeArbiters(p *registry.Procedure) {
+	if x.arbiters.count.Load() == 0 {
+		return
+	}
+	x.clock.AfterFunc(0, func() {
+		entries := p.Callees().Entries
+		for i := range entries {
+			if entries[i].Handle != nil {
+				x.regrant(nil, x.arbiters.find(calleeKey{p.ID, entries[i].Stamp}))
+			}
+		}
+	})
+}
+
+// Ended implements cluster.Realm.Ended, which has the contract.
+func (x *Router) Ended(via *backlog.Via, registration, session wamp.ID) {
+	p, ok := x.table.Procedures.Get(registration)
+	if !ok {
+		return
+	}
+	v := p.Callees()
+	v.EachLocal(session, func(e *registry.Entry) {
+		x.regrant(via, x.arbiters.find(calleeKey{p.ID, e.Stamp}))
+		if v.Selection == registry.LeastBusy {
+			p.RotationMu.Lock()
+			x.reportLoad(p, e.Stamp, via)
+			p.RotationMu.Unlock()
+		}
+	})
+}
+
+// calleeIn returns the callee of a frameTicket or frameCredit.
+func calleeIn(f *wire.Frame) calleeKey { return calleeKey{wamp.ID(f.Procedure), f.Stamp} }
+
+func ticketFrame(via *backlog.Via, key calleeKey, t waiting.Ticket) *wire.Frame {
+	return &wire.Frame{
+		Via: via, Kind: wire.KindTicket, Procedure: uint64(key.procedure), Stamp: key.stamp, Reason: t.Reason, Credited: t.Settles,
+		Call: uint64(t.Calls), Seq: uint64(t.Bytes), Epoch: uint64(t.Waited),
+	}
+}
+
+func creditFrame(via *backlog.Via, key calleeKey, c waiting.Credit) *wire.Frame {
+	return &wire.Frame{Via: via, Kind: wire.KindCredit, Procedure: uint64(key.procedure), Stamp: key.stamp, Reason: c.Reason, Call: uint64(c.Calls)}
+}

@@ -1,0 +1,98 @@
+package calls
+
+import (
+	"encoding/binary"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A cancellation can be lost with a link or an owner, and a lost replica sends none. So the callee's
+// replica audits its invocations: it asks the callers' replicas which of the calls are over.
+
+// AuditInterval is the time between audits. A call is asked about when two in a row have found it.
+const AuditInterval = time.Second
+
+type audits struct {
+	scheduled atomic.Bool
+	mu        sync.Mutex
+	found     map[remoteCall]bool // by the last audit
+}
+
+// auditLater schedules an audit after a call from another replica was delivered.
+func (x *Router) auditLater() {
+	if a := &x.audits; !a.scheduled.Load() && !a.scheduled.Swap(true) {
+		x.clock.AfterFunc(AuditInterval, func() {
+			a.scheduled.Store(false)
+			x.audit()
+		})
+	}
+}
+
+// audit ends the invocations of callers whose replica is lost, and asks about the others.
+func (x *Router) audit() {
+	a := &x.audits
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	x.invocations.drop()
+	found, ask := map[remoteCall]bool{}, map[*registry.Member][]byte{}
+	x.pending(func(callee Callee, caller Caller) {
+		c, ok := caller.(*remoteCaller)
+		if !ok {
+			return
+		}
+		if !c.to.Connected.Load() {
+			if c.abandon(callee) { // the answer matters if the links return
+				answerLost(c, "the call was lost: the replicas of its caller and its callee could not reach each other")
+			}
+			return
+		}
+		key := c.key()
+		if found[key] = true; a.found[key] {
+			ask[c.to] = binary.BigEndian.AppendUint64(ask[c.to], c.call)
+		}
+	})
+	for _, m := range x.table.AllMembers() {
+		if ask[m] != nil {
+			peer.Send(m, &wire.Frame{Kind: wire.KindAudit, Payload: wamp.Payload{Args: ask[m]}})
+		}
+	}
+	if a.found = found; len(found) > 0 {
+		x.auditLater()
+	}
+}
+
+// onAudit answers with the calls that are over, and repeats the cancellations that wait for an answer.
+func (x *Router) onAudit(from *registry.Member, f *wire.Frame) {
+	var over []byte
+	for call := range f.Calls {
+		if c, ok := x.open.get(call); !ok {
+			over = binary.BigEndian.AppendUint64(over, call)
+		} else if c.killed {
+			peer.Send(from, x.cancelFrame(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
+		}
+	}
+	if over != nil {
+		peer.Send(from, &wire.Frame{Kind: wire.KindOver, Payload: wamp.Payload{Args: over}})
+	}
+}
+
+// onOver interrupts the calls that their caller's replica no longer has.
+func (x *Router) onOver(from *registry.Member, f *wire.Frame) {
+	for call := range f.Calls {
+		if inv, ok := x.findInvocation(remoteCall{from, call}); ok {
+			inv.caller.abandon(inv.callee)
+		}
+	}
+}
+
+// abandon interrupts the call at its callee, and reports whether the callee had it.
+func (c *remoteCaller) abandon(callee Callee) bool {
+	defer c.forget()
+	return callee.Interrupt(&Interruption{Caller: c, Mode: KillNoWait, Reason: wamp.ErrCanceled})
+}

@@ -1,0 +1,230 @@
+package calls
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// This file decides which callee gets a call, whether the call waits or not. The rules themselves are those of
+// registry.CalleeList, and there are two kinds:
+//
+//   - A restriction says which callees may get a call: its group of spec.traffic, its key, callees that have
+//     declined it, ejection. It binds every call. choose applies it, and the methods of waiting.Selector below
+//     repeat it to the queue, which asks only those callees for room.
+//   - A preference orders the callees that have room: the rotation, LocalFirst, LeastBusy. A call that waits
+//     because none has room takes the first that gives a credit.
+
+// route sends a call of a caller here to a callee of a list.
+func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+	if r.credit != nil {
+		return waiting.Verdict{Reason: x.sendToCallee(p, r.credit, r)}
+	}
+	switch x.chooser(p, v, r) {
+	case registry.LocalRotation:
+		return x.rotateLocally(p, v, r)
+	case registry.Owner:
+		return x.rotateByOwner(p, v, r)
+	}
+	// All replicas choose from the same list by the same rule.
+	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
+}
+
+// choose offers a call to the callees of its group in the order of the procedure's policy, until send accepts
+// one or the call has to wait. cursor is the stamp of the callee that got the previous turn of a rotation.
+func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
+	send func(*registry.Entry) waiting.Reason,
+) waiting.Verdict {
+	candidates := v.Group(group)
+	q := r.queue()
+	if q != nil {
+		if len(v.Entries) > 1 && !r.Keyed(v) && q.Saturated(&r.wait.Call) {
+			return waiting.Verdict{Reason: waiting.Limit}
+		}
+		for stamp, why := range q.BlockedOf(candidates) {
+			r.passOver(v, stamp, why)
+		}
+	}
+	for {
+		e := candidates.Choose(cursor, &r.skip)
+		if e == nil {
+			return waiting.Verdict{Reason: r.whyNone(v)}
+		}
+		why := x.obstacle(p, v, e, r)
+		if why == 0 {
+			why = send(e)
+		}
+		if why == 0 {
+			return waiting.Verdict{}
+		}
+		if !r.passOver(v, e.Stamp, why) {
+			return waiting.Verdict{Reason: why, Callee: v.FindAt(e.Member, e.Stamp)}
+		}
+		if v.Selection == registry.ByPolicy {
+			cursor = e.Stamp // the callees before it are passed over already
+		}
+	}
+}
+
+// obstacle returns why a call is not even offered to a callee, or 0.
+func (x *Router) obstacle(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
+	q := r.queue()
+	switch {
+	case q != nil && q.Blocked(e.Stamp) != 0:
+		return q.Blocked(e.Stamp)
+	case x.paused(p, v, e):
+		return waiting.Paused
+	case q == nil || !r.wait.NeedsCredit():
+		return 0
+	case v.Open() && !r.Keyed(v) && len(v.Entries) > 1:
+		return waiting.Limit
+	}
+	// The callee's arbiter has not answered yet, and will correct the reason. Busy moves no key and keeps
+	// the order across procedures.
+	return waiting.Busy
+}
+
+// passOver makes a call skip a callee that does not take it. It reports false if the call has to
+// wait for that callee.
+func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
+	switch {
+	case why == waiting.Gone:
+		r.skip.Gone = append(r.skip.Gone, stamp)
+	case why == waiting.NoMemory, !v.Open(), r.Keyed(v) && (why != waiting.Limit || v.KeyWaits):
+		return false
+	case why == waiting.Busy:
+		r.skip.Busy = append(r.skip.Busy, stamp)
+	default:
+		r.skip.Limited = append(r.skip.Limited, stamp)
+	}
+	return true
+}
+
+// whyNone returns why a call has skipped every callee.
+func (r *routing) whyNone(v *registry.CalleeList) waiting.Reason {
+	switch {
+	case r.skip.Exhausted(v):
+		return waiting.AllDeclined
+	case len(r.skip.Busy) > 0:
+		return waiting.Busy
+	case len(r.skip.Limited) > 0 || r.skip.Full:
+		return waiting.Limit
+	}
+	return waiting.Unreachable
+}
+
+// group returns the group of spec.traffic that gets the call.
+func (r *routing) group(v *registry.CalleeList) int {
+	if !v.Divided() {
+		return registry.AllCallees
+	}
+	r.findKey(v)
+	r.skip.Position = r.position
+	group := v.GroupFor(&r.skip)
+	r.position = r.skip.Position
+	return group
+}
+
+// Resolve implements waiting.Selector.
+func (r *routing) Resolve() registry.ProcedureKey {
+	x := r.wait.room.x
+	r.procedure = x.table.LikelyID(r.called())
+	r.pattern = false
+	if p := x.resolve(r); p != nil {
+		return p.Key
+	}
+	return r.called()
+}
+
+// Class implements waiting.Selector.
+func (r *routing) Class(v *registry.CalleeList) waiting.Class {
+	return waiting.Class{Declined: string(wire.PackSkips(&registry.Skip{Tried: r.skip.Tried})), Lost: r.lost > 0, Group: r.group(v)}
+}
+
+// Keyed implements waiting.Selector.
+func (r *routing) Keyed(v *registry.CalleeList) bool {
+	return v.Selection == registry.ByKey && r.skip.Key != 0
+}
+
+// DealtByOwner implements waiting.Selector.
+func (r *routing) DealtByOwner(v *registry.CalleeList) bool {
+	return r.wait.room.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
+}
+
+// SoleCallee implements waiting.Selector.
+func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
+	r.findKey(v)
+	if len(v.Entries) != 1 && v.Open() && !r.Keyed(v) {
+		return nil
+	}
+	return v.Group(r.group(v)).Choose(0, &registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key})
+}
+
+// MayTake implements waiting.Selector.
+func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
+	if !v.InGroup(e, class.Group) || !e.Member.Up.Load() || slices.Contains(r.skip.Tried, e.Stamp) {
+		return false
+	}
+	candidates := v.Group(class.Group)
+	return !candidates.Avoids(e) || !candidates.HasOther(&r.skip)
+}
+
+var undeclared registry.Declaration
+
+// declared returns the declaration of a procedure, or an empty one.
+func (x *Router) declared(p *registry.Procedure) *registry.Declaration {
+	if d := x.table.Declaration(p.Key); d != nil {
+		return d
+	}
+	return &undeclared
+}
+
+// chooser returns the replica that chooses the callee. A call without a key follows the policy.
+func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routing) registry.Chooser {
+	switch {
+	case v.Selection != registry.ByKey || r.skip.Key != 0 || v.Invoke != registry.RoundRobin:
+		return v.Chooser
+	case x.declared(p).LocalRotation:
+		return registry.LocalRotation
+	}
+	return registry.Owner
+}
+
+// rotateLocally gives a call the next turn of this replica's own rotation. A turn that a callee on
+// another replica refused is used up.
+func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	rotation := p.EnsureRotation()
+	last := &rotation.LocalStamp
+	group := r.group(v)
+	if group != registry.AllCallees {
+		last = rotation.GroupCursor(group)
+	}
+	return x.choose(p, v, r, group, *last, func(e *registry.Entry) waiting.Reason {
+		why := x.sendToCallee(p, e, r)
+		if why == 0 {
+			*last = e.Stamp
+		}
+		return why
+	})
+}
+
+// sendToCallee sends a call of a caller here to a callee, without an owner.
+func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routing) waiting.Reason {
+	switch {
+	case e.Member == x.self:
+		return x.admit(p, e, r, x.self, r.caller)
+	case e.Member.Full():
+		return waiting.Busy
+	}
+	f := x.callFrame(wire.KindCall, p, r)
+	f.Stamp = e.Stamp
+	f.Credited = r.credited
+	if !x.sendCall(r, e.Member, &f) {
+		return waiting.Gone
+	}
+	return 0
+}

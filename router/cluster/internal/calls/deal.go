@@ -1,0 +1,130 @@
+package calls
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
+func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+	if x.table.InMinority.Load() {
+		x.refuseInMinority(r)
+		return waiting.Verdict{}
+	}
+	q := r.queue()
+	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit()) {
+		// The owner skips the callees that the queue waits for. If these are all, it is not asked.
+		verdict := x.choose(p, v, r, r.group(v), 0, func(*registry.Entry) waiting.Reason { return 0 })
+		if verdict.Reason != 0 {
+			return verdict
+		}
+	}
+	if x.OwnedEpoch(p.Slot) == 0 {
+		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
+	}
+	result := x.deal(p, x.self, 0, r)
+	if result.Reason != 0 && result.Reason != waiting.NoMemory && p.Callees() != v {
+		return waiting.Verdict{Reason: waiting.Changed}
+	}
+	return result
+}
+
+// deal gives a call to a callee, as the owner of the procedure's slot. In a rotation that is the
+// next turn. origin is the caller's replica, and call the number of the call there. Both are used
+// only if it is another replica.
+func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	epoch := x.OwnedEpoch(p.Slot)
+	if epoch == 0 {
+		return waiting.Verdict{Reason: waiting.NotOwner}
+	}
+	v := p.Callees()
+	if len(v.Entries) == 0 {
+		return waiting.Verdict{Reason: waiting.NoCallee}
+	}
+	last := p.EnsureRotation()
+	next := registry.Turn{Epoch: epoch, Seq: last.Dealt.Seq + 1}
+	if last.Dealt.Epoch != epoch {
+		// Numbers start at the current time. So they continue to grow if the procedure was removed,
+		// because it had no callees, and is registered again.
+		next.Seq = uint64(x.clock.Now().UnixMicro())
+	}
+	routed := false
+	balance := x.balance(p, r)
+	r.findKey(v)
+	group := r.group(v)
+	cursor := &last.Dealt.Stamp
+	if group != registry.AllCallees {
+		cursor = last.GroupCursor(group)
+	}
+	return x.choose(p, v, r, group, *cursor, func(e *registry.Entry) waiting.Reason {
+		next.Stamp = e.Stamp
+		switch {
+		case e.Handle != nil:
+			caller := r.caller
+			if origin != x.self {
+				caller = newRemoteCaller(x, origin, call, r.flags)
+			}
+			if why := x.admit(p, e, r, origin, caller); why != 0 {
+				return why
+			}
+			x.delivered(caller, calleeOf(e))
+			if routed {
+				peer.Send(origin, &wire.Frame{Kind: wire.KindRouted, Call: call, Origin: x.self.Hash, Stamp: e.Stamp})
+			}
+		case e.Member.Full():
+			return waiting.Busy
+		default:
+			f := x.callFrame(wire.KindTurn, p, r)
+			f.Call, f.Origin = call, origin.Hash
+			f.SetTurn(next)
+			f.SetWantsLoad(balance != nil)
+			routed = origin != x.self
+			if !x.sendTurn(origin, e.Member, r, &f) {
+				return waiting.Gone
+			}
+			balance.dealt(x, p, e, next)
+		}
+		last.Dealt = next
+		*cursor = e.Stamp
+		if x.Observe != nil {
+			x.Observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
+		}
+		return 0
+	})
+}
+
+// sendTurn sends a turn to the replica of its callee.
+func (x *Router) sendTurn(origin, to *registry.Member, r *routing, f *wire.Frame) bool {
+	if origin == x.self {
+		return x.sendCall(r, to, f)
+	}
+	// The note must be sent before the turn. Then it arrives before the news that the link broke.
+	peer.Send(origin, &wire.Frame{Kind: wire.KindRouted, Call: f.Call, Origin: to.Hash, Stamp: f.Stamp})
+	return peer.Send(to, f)
+}
+
+// refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority
+// mode a replica in the minority does not know the owner.
+func (x *Router) refuseInMinority(r *routing) {
+	refused := x.table.MinorityError(fmt.Sprintf("%q cannot be called", x.procedureName(r)))
+	if c, ok := r.caller.(handover.MinorityCaller); ok {
+		c.RefusedInMinority()
+	}
+	r.fail(refused.URI, refused.Message)
+}
+
+// OwnedEpoch returns the epoch in which this replica owns the slot, or 0.
+func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
+	if s.Active.Load() == 0 {
+		return 0 // avoids reading the clock
+	}
+	return x.table.ActingEpoch(s, x.clock.Now())
+}

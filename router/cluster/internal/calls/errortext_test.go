@@ -1,0 +1,22 @@
+package calls
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestErrorTextsEqualThoseOfTheGeneralEncoders(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"", "com.example.add", `a"b`, `a\b`, "a\nb", "\x7f", "größe", "\xff", strings.Repeat("x", 70_000)} {
+		if got := quote(text); got != strconv.Quote(text) {
+			t.Errorf("%.20q is quoted as %.20s", text, got)
+		}
+		if got, want := sentence(text), wamp.MustPayload(wamp.MessagePack, []any{text}, nil); !bytes.Equal(got.Args, want.Args) {
+			t.Errorf("%.20q is encoded as %.20x, want %.20x", text, got.Args, want.Args)
+		}
+	}
+}

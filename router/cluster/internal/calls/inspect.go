@@ -1,0 +1,32 @@
+package calls
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The methods here let the simulation look into a Router.
+
+// SetWaitingHooks sets the functions for cluster.Config.CallHeld, and for a check after each step of waiting calls.
+// Either may be nil.
+func (x *Router) SetWaitingHooks(held func(), afterStep func(*waiting.Machine)) {
+	x.rooms.held = held
+	x.rooms.afterStep = afterStep
+}
+
+// Queues returns the number of queues of waiting calls.
+func (x *Router) Queues() int { return int(x.rooms.queueCount.Load()) }
+
+// Arbiters returns the number of callees here for which calls wait.
+func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }
+
+// Overtakes reports whether a call of a member would overtake others that wait for a callee here.
+func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64) bool {
+	if a := x.arbiters.find(calleeKey{procedure, stamp}); a != nil && !a.Empty() {
+		return true
+	}
+	return x.bars.Check(waiting.Way{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
+}
+
+// Drop removes the record of a call in flight without sending a cancellation, as if that were lost.
+func (x *Router) Drop(call uint64) { x.open.take(call) }

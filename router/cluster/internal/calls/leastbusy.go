@@ -1,0 +1,185 @@
+package calls
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The owner of the procedure's slot chooses the least busy callee. It deals the calls of all
+// replicas as turns of the rotation. It asks the callees of its own replica for their load. The
+// other replicas report the load of their callees whenever a call ends.
+
+// balancer is the owner's state of a procedure, for one epoch. Procedure.RotationMu guards it.
+type balancer struct {
+	epoch uint64
+	loads map[uint64]*remoteLoad // of callees on other replicas, by stamp
+}
+
+// remoteLoad is the known load of a callee on another replica.
+type remoteLoad struct {
+	member *registry.Member
+	registry.Load
+	// dealt are the numbers of the callee's turns that the last report does not include.
+	dealt []uint64
+}
+
+// balance prepares the choice for a call, and returns nil if the policy alone chooses.
+// RotationMu must be held.
+func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
+	r.skip.Load = nil
+	if p.Callees().Selection != registry.LeastBusy {
+		return nil
+	}
+	b := x.balancerOf(p)
+	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
+	return b
+}
+
+// balancerOf returns the state of a procedure for the epoch in which this replica owns it. What an
+// earlier epoch left is void: other owners have dealt since.
+func (x *Router) balancerOf(p *registry.Procedure) *balancer {
+	b, _ := p.Balancer.(*balancer)
+	if epoch := p.Slot.Active.Load(); b == nil || b.epoch != epoch {
+		b = &balancer{epoch: epoch, loads: map[uint64]*remoteLoad{}}
+		p.Balancer = b
+		x.balanced.Set(p.ID, p)
+	}
+	return b
+}
+
+func (b *balancer) load(p *registry.Procedure, e *registry.Entry) registry.Load {
+	if e.Handle != nil {
+		open, limit := calleeOf(e).Load(p.ID)
+		return registry.Load{Open: open, Limit: limit}
+	}
+	if l := b.loads[e.Stamp]; l != nil {
+		return registry.Load{Open: l.Open + len(l.dealt), Limit: l.Limit}
+	}
+	return registry.Load{Limit: int(p.Callees().Concurrency)} // until the first call causes a report
+}
+
+// dealt notes that a callee on another replica got a turn. b may be nil.
+func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, turn registry.Turn) {
+	if b == nil {
+		return
+	}
+	l := b.loads[e.Stamp]
+	if l == nil {
+		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
+		b.loads[e.Stamp] = l
+		// It may have calls of which no end is near.
+		ask := wire.Frame{Kind: wire.KindLoad, Origin: x.self.Hash, Procedure: uint64(p.ID)}
+		ask.SetTurn(turn)
+		peer.Send(e.Member, &ask)
+	}
+	l.dealt = append(l.dealt, turn.Seq)
+}
+
+// reportLoad reports the load of a callee here to the owner. RotationMu must be held.
+func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
+	if e, owner := p.Callees().FindLocal(stamp), p.Slot.Owner.Load(); e != nil && owner != nil && owner != x.self {
+		sendLoad(owner, p, e, p.EnsureRotation().Seen, via)
+	}
+}
+
+// sendLoad sends the load of a callee here to a procedure's owner. The load includes the owner's turns
+// up to seen.
+func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, seen registry.Turn, via *backlog.Via) {
+	f := wire.Frame{Via: via, Kind: wire.KindLoad, Procedure: uint64(p.ID)}
+	seen.Stamp = e.Stamp
+	f.SetTurn(seen)
+	f.SetLoad(calleeOf(e).Load(p.ID))
+	peer.Send(owner, &f)
+}
+
+// skipTurn handles a turn whose call is over: the owner counts it until it gets a report.
+func (x *Router) skipTurn(f *wire.Frame) {
+	p, ok := x.procedureOf(f)
+	if !ok || !f.WantsLoad() {
+		return
+	}
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	if f.Epoch >= p.Slot.Promised.Load() {
+		p.EnsureRotation().Seen = f.Turn()
+		x.reportLoad(p, f.Stamp, nil)
+	}
+}
+
+// isIdle reports whether a callee here has no call besides one.
+func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
+	e := p.Callees().FindLocal(stamp)
+	if e == nil {
+		return true
+	}
+	open, _ := calleeOf(e).Load(p.ID)
+	return open <= 1
+}
+
+// onLoad handles a report of another replica, or the question of an owner.
+func (x *Router) onLoad(from *registry.Member, f *wire.Frame) {
+	p, ok := x.procedureOf(f)
+	if !ok {
+		return
+	}
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	if f.Origin != 0 {
+		// The owner's turns up to seq came before the question, so the load includes them.
+		if e := p.Callees().FindLocal(f.Stamp); e != nil {
+			sendLoad(from, p, e, f.Turn(), nil)
+		}
+		return
+	}
+	if p.Callees().Selection != registry.LeastBusy {
+		return
+	}
+	b := x.balancerOf(p)
+	l := b.loads[f.Stamp]
+	if l == nil {
+		b.prune(p)
+		l = &remoteLoad{member: from}
+		b.loads[f.Stamp] = l
+	}
+	l.Load = f.Load()
+	if f.Epoch == b.epoch {
+		l.dealt = slices.DeleteFunc(l.dealt, func(turn uint64) bool { return turn <= f.Seq })
+	}
+}
+
+// prune removes callees that have left.
+func (b *balancer) prune(p *registry.Procedure) {
+	v := p.Callees()
+	if len(b.loads) <= 2*len(v.Entries) {
+		return
+	}
+	for stamp := range b.loads {
+		if !slices.ContainsFunc(v.Entries, func(e registry.Entry) bool { return e.Stamp == stamp }) {
+			delete(b.loads, stamp)
+		}
+	}
+}
+
+// dropLoads removes what is known of a member whose links broke: its callees' loads, since turns may
+// be lost with the links.
+func (x *Router) dropLoads(m *registry.Member) {
+	x.balanced.Each(func(id wamp.ID, p *registry.Procedure) {
+		if now, _ := x.table.Procedures.Get(id); now != p {
+			x.balanced.Delete(id)
+			return
+		}
+		p.RotationMu.Lock()
+		defer p.RotationMu.Unlock()
+		b := x.balancerOf(p)
+		for stamp, l := range b.loads {
+			if l.member == m {
+				delete(b.loads, stamp)
+			}
+		}
+	})
+}

@@ -1,0 +1,131 @@
+package calls
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// LinkDown answers the calls that a member had when the links to it broke, up to the call
+// last. Whether a callee has received them is not known. Turns that one of the two members dealt to
+// the other may be lost as well, even for callers on third members. These members are informed,
+// with the numbers of their open calls that were delivered here.
+func (x *Router) LinkDown(m *registry.Member, last uint64) {
+	m.LastLostCall.Store(last)
+	x.dropProgress(m)
+	x.dropLoads(m)
+	x.answerLostWhere(m, func(call uint64, c *openCall) bool { return c.at == m && call <= last })
+	held := x.deliveredHere()
+	for _, other := range x.table.AllMembers() {
+		peer.Send(other, &wire.Frame{Kind: wire.KindLost, Origin: m.Hash, Payload: wamp.Payload{Args: held[other]}})
+	}
+	x.askForOpenCalls(m, last)
+	x.audit()
+}
+
+// askForOpenCalls asks the members to which a lost owner forwarded calls made here whether they
+// have these calls. They report it themselves when their own links to the owner break. But on their
+// side the links may have been down before, while the owner still forwarded calls on them.
+func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
+	at := map[*registry.Member]bool{}
+	x.open.each(func(call uint64, c openCall) {
+		if c.forwarder == owner && call <= last {
+			at[c.at] = true
+		}
+	})
+	if len(at) == 0 {
+		return
+	}
+	for _, other := range x.table.AllMembers() {
+		if at[other] {
+			peer.Send(other, &wire.Frame{Kind: wire.KindOpenCallsQuery, Origin: owner.Hash, Call: last, Seq: laterIfLinked})
+		}
+	}
+}
+
+// laterIfLinked, in a frameOpenCallsQuery, delays the answer of a member that is linked to the
+// origin. By then everything on these links has arrived, or they are broken.
+const laterIfLinked = 1
+
+// LinkUp handles that the links to a member are new. What it sent on the old ones may be lost.
+// So a call that was made until now may have been answered already, even if an owner reports only
+// later where it is.
+func (x *Router) LinkUp(m *registry.Member) {
+	m.LastLostCall.Store(x.last.Load())
+	x.marks.sendLost(x, m)
+}
+
+// deliveredHere returns the numbers of the open calls that were delivered here, by the member of
+// their caller.
+func (x *Router) deliveredHere() map[*registry.Member][]byte {
+	held := map[*registry.Member][]byte{}
+	x.pending(func(_ Callee, caller Caller) {
+		if c, ok := caller.(*remoteCaller); ok {
+			held[c.to] = binary.BigEndian.AppendUint64(held[c.to], c.call)
+		}
+	})
+	return held
+}
+
+// onLost handles that the links between two other members broke. Calls made here that one of them
+// forwarded to the other are lost if the other does not have them. The sender has included the
+// calls that it has. The other member is asked, since it may have sent its report before the sender
+// noticed.
+func (x *Router) onLost(from *registry.Member, f *wire.Frame) {
+	lost := x.table.Member(f.Origin)
+	if lost == nil {
+		return
+	}
+	from.LastLostCallVia.Store(lost, x.last.Load())
+	x.cancelMissing(from, lost, f, x.last.Load())
+	peer.Send(lost, &wire.Frame{Kind: wire.KindOpenCallsQuery, Origin: from.Hash, Call: x.last.Load()})
+}
+
+// onOpenCallsQuery answers with the sender's open calls that were delivered here.
+func (x *Router) onOpenCallsQuery(from *registry.Member, f *wire.Frame) {
+	origin, call := f.Origin, f.Call
+	answer := func() {
+		peer.Send(from, &wire.Frame{Kind: wire.KindOpenCalls, Origin: origin, Call: call, Payload: wamp.Payload{Args: x.deliveredHere()[from]}})
+	}
+	if owner := x.table.Member(origin); f.Seq == laterIfLinked && owner != nil && owner.Up.Load() {
+		x.clock.AfterFunc(member.BreakAfter, answer)
+		return
+	}
+	answer()
+}
+
+// onOpenCalls handles that answer, for the calls up to the last one at the time of the query.
+func (x *Router) onOpenCalls(from *registry.Member, f *wire.Frame) {
+	if owner := x.table.Member(f.Origin); owner != nil {
+		x.cancelMissing(from, owner, f, f.Call)
+	}
+}
+
+// cancelMissing answers the calls that an owner forwarded to a member that does not have them.
+func (x *Router) cancelMissing(at, owner *registry.Member, f *wire.Frame, last uint64) {
+	held := make(map[uint64]bool, len(f.Args)/8)
+	for call := range f.Calls {
+		held[call] = true
+	}
+	x.answerLostWhere(owner, func(call uint64, c *openCall) bool {
+		return c.at == at && c.forwarder == owner && call <= last && !held[call]
+	})
+}
+
+// answerLostWhere answers the calls that which selects, because they were lost with a member.
+func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCall) bool) {
+	x.open.each(func(call uint64, c openCall) {
+		if !which(call, &c) {
+			return
+		}
+		if c, ok := x.open.take(call); ok {
+			answerLost(c.caller, fmt.Sprintf(
+				"the call was lost: replica %s, which had it, cannot be reached", m.Replica))
+		}
+	})
+}

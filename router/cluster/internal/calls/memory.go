@@ -1,0 +1,139 @@
+package calls
+
+import (
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+const (
+	// CopyOverhead is the size that a copy of a call counts in addition to its payload and details.
+	CopyOverhead = 256
+	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond copyOverhead.
+	waitOverhead = 768
+	// queueOverhead is the size of a waiting.Queue with one lane and its entries in maps, without its URI.
+	queueOverhead = 1280
+)
+
+// callMemory is what a routing has taken from its caller's budget. All of it is returned by freeMemory.
+type callMemory struct {
+	must  bool // see Call.Must
+	owned bool // details, payload and uri are copies that belong to the call
+	// paysQueue reports that overhead includes a queue, or will when the call is copied.
+	paysQueue bool
+	// overhead and content are the bytes for the structures and for the copies.
+	overhead, content int
+	// buffer has the payload, unless the caller keeps a copy.
+	buffer *waiting.Buffer
+}
+
+// size returns the size that a copy of the call counts.
+func (r *routing) size() int {
+	return CopyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
+}
+
+// own makes a call independent of its message or frame. If there is no memory for the copy, it
+// returns what to wait for. freeMemory must be called when the call is on its way or over.
+func (r *routing) own() Waiter {
+	if r.owned {
+		return nil
+	}
+	overhead := waitOverhead
+	if r.paysQueue {
+		overhead += queueOverhead + len(r.uri)
+	}
+	content := 0
+	shared := r.shareCopy()
+	if !shared {
+		content = r.size()
+	}
+	if r.must {
+		r.caller.Memory().Force(overhead + content)
+	} else if full := r.caller.Memory().Take(overhead + content); full != nil {
+		return full
+	}
+	r.overhead = overhead
+	r.content = content
+	if !shared {
+		r.buffer = waiting.NewBuffer(r.payload.Size())
+		r.payload.Args = r.buffer.Add(r.payload.Args)
+		r.payload.Kwargs = r.buffer.Add(r.payload.Kwargs)
+	}
+	r.details = r.details.Clone()
+	r.uri = strings.Clone(r.uri)
+	r.original = nil
+	r.owned = true
+	r.must = true
+	return nil
+}
+
+// PayForQueue implements waiting.Request.
+func (r *routing) PayForQueue() {
+	if r.owned && !r.paysQueue {
+		size := queueOverhead + len(r.uri)
+		r.caller.Memory().Force(size)
+		r.overhead += size
+	}
+	r.paysQueue = true
+}
+
+// shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
+func (r *routing) shareCopy() bool {
+	c, ok := r.caller.(dealerCaller)
+	if !ok {
+		return false
+	}
+	payload, ok := c.Copy()
+	if ok {
+		r.payload = payload
+		r.buffer = nil
+		r.caller.Memory().Give(r.content)
+		r.content = 0
+	}
+	return ok
+}
+
+// freeMemory returns the memory of the call to the budget.
+func (r *routing) freeMemory() {
+	if r.buffer != nil {
+		r.buffer.Free()
+		r.buffer = nil
+	}
+	if taken := r.overhead + r.content; taken > 0 {
+		r.caller.Memory().Give(taken)
+		r.overhead = 0
+		r.content = 0
+	}
+}
+
+// refuseForbidden answers a call that its caller may not make any more, and reports whether it did.
+// It is used for calls that had to wait, or were lost with their callee.
+func (x *Router) refuseForbidden(r *routing) bool {
+	if !r.caller.Open() {
+		return false
+	}
+	refusal := r.caller.Refusal(x.procedureName(r))
+	if refusal == nil {
+		return false
+	}
+	text := refusal.Message
+	if r.lost > 0 {
+		text += "; the call was lost with its callee, which may have executed it, and is not sent again"
+	}
+	answerError(r.caller, refusal.URI, text)
+	return true
+}
+
+// copyFrame returns a copy of a frame that cannot be sent or handled at once. freeFrame must be
+// called when the copy is no longer needed.
+func (x *Router) copyFrame(f *wire.Frame) *wire.Frame {
+	x.Memory.Force(copySize(f))
+	return f.Copy()
+}
+
+// freeFrame returns the memory of a copied frame.
+func (x *Router) freeFrame(f *wire.Frame) { x.Memory.Give(copySize(f)) }
+
+// copySize returns the size that a copy of a frame counts.
+func copySize(f *wire.Frame) int { return CopyOverhead + len(f.Details.Raw) + f.Size() }

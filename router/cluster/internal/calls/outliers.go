@@ -1,0 +1,122 @@
+package calls
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Outlier detection: the replica of a callee counts the calls that it fails in a row, whichever
+// replicas they come from. When there are too many, it marks the callee as ejected in its list.
+// Calls avoid the callee at every replica until the mark is removed.
+
+// CalleeHealth is the record of one registration of a callee. The callee keeps it, from the first
+// call that failed. The zero value is that of a callee that has not failed.
+type CalleeHealth struct {
+	mu       sync.Mutex
+	failures int  // in a row
+	ejected  bool // at the moment
+	// ejections is how often it was ejected, less one for each Base in which it worked.
+	ejections int
+	// back is when it got calls again after an ejection, and answered whether it has answered one
+	// since.
+	back     time.Time
+	answered bool
+	// period changes when it gets calls again. Calls that it received before do not count then.
+	period uint32
+}
+
+// maxEjections bounds the exponent of the ejection time.
+const maxEjections = 30
+
+// Period returns the value to pass with the outcome of a call that is delivered now.
+func (h *CalleeHealth) Period() uint32 {
+	if h == nil {
+		return 0
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.period
+}
+
+// Answered records that the callee has answered a call, with a result or an error of its own.
+func (h *CalleeHealth) Answered(period uint32) {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if period == h.period {
+		h.failures, h.answered = 0, true
+	}
+}
+
+// fail records that the callee has failed a call. It returns for how long the callee must be ejected
+// now, or 0.
+func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now time.Time) time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.ejected || period != h.period {
+		return 0
+	}
+	h.failures++
+	onProbation := h.ejections > 0 && !h.answered
+	if h.failures < d.Failures && !onProbation {
+		return 0
+	}
+	if !onProbation { // each Base in which it worked makes up for one ejection
+		h.ejections -= min(h.ejections, int(now.Sub(h.back)/d.Base))
+	}
+	pause := d.Base
+	for range h.ejections {
+		pause = min(2*pause, max(d.Base, d.Most))
+	}
+	h.ejections = min(h.ejections+1, maxEjections)
+	h.ejected, h.failures = true, 0
+	return pause
+}
+
+// readmit ends an ejection.
+func (h *CalleeHealth) readmit(now time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.ejected, h.answered, h.back = false, false, now
+	h.period++
+}
+
+// CallFailed implements cluster.Realm.CallFailed, which has the contract.
+func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
+	p, ok := x.table.Procedures.Get(registration)
+	if !ok {
+		return
+	}
+	d := x.table.Declaration(p.Key)
+	if d == nil || d.Outliers == nil {
+		return
+	}
+	var entry *registry.Entry
+	p.Callees().EachLocal(session, func(e *registry.Entry) { entry = cmp.Or(entry, e) })
+	if entry == nil {
+		return
+	}
+	now := x.clock.Now()
+	pause := h.fail(period, d.Outliers, now)
+	if pause == 0 {
+		return
+	}
+	e := p.Record(entry)
+	x.clock.AfterFunc(0, func() { x.Eject(&e, now.Add(pause)) })
+	readmit := func() {
+		h.readmit(x.clock.Now())
+		x.Eject(&e, time.Time{})
+	}
+	// A callee that is still silent would only fail further calls.
+	if callee, ok := entry.Handle.(dealerCallee); ok {
+		x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
+		return
+	}
+	x.clock.AfterFunc(pause, readmit)
+}

@@ -1,0 +1,161 @@
+package calls
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// progressiveCall is a progressive call on another replica. A piece is sent when the callee has
+// taken the previous one. So the pieces keep their order, and a slow callee slows down its caller.
+type progressiveCall struct{ taken chan struct{} }
+
+func newProgressiveCall() *progressiveCall { return &progressiveCall{taken: make(chan struct{}, 1)} }
+
+// progressCheckInterval is how often a waiting piece checks whether its call is over.
+const progressCheckInterval = 100 * time.Millisecond
+
+// WaitRoom implements Waiter.
+func (p *progressiveCall) WaitRoom(ctx context.Context) error {
+	look := time.NewTimer(progressCheckInterval)
+	defer look.Stop()
+	select {
+	case <-p.taken:
+		select {
+		case p.taken <- struct{}{}: // for Continue, which will be called again
+		default:
+		}
+	case <-look.C:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// Continue implements cluster.Realm.Continue, which has the contract.
+func (x *Router) Continue(call uint64, c *Call) Waiter {
+	open, ok := x.open.get(call)
+	if !ok || open.progress == nil {
+		return x.waitForNumber(call, c)
+	}
+	if open.at.Full() {
+		return *open.at.Link.Load()
+	}
+	select {
+	case <-open.progress.taken:
+	default:
+		return open.progress
+	}
+	if open, ok = x.open.get(call); !ok {
+		return x.waitForNumber(call, c)
+	}
+	// By now it is known where the callee is.
+	peer.Send(open.at, &wire.Frame{Via: c.Via, Kind: wire.KindPiece, Call: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
+	return nil
+}
+
+// waitForNumber handles a piece of a call that is not on another replica. The call is over, or it
+// waits and will be sent with another number.
+func (x *Router) waitForNumber(call uint64, c *Call) Waiter {
+	if !c.Caller.Open() {
+		return nil
+	}
+	var w Waiter = pause{clock: x.clock}
+	x.withWaiting(call, func(at *waitState) {
+		if at.left == nil {
+			at.left = make(chan struct{})
+		}
+		w = untilClosed(at.left)
+	})
+	return w
+}
+
+type untilClosed chan struct{}
+
+// WaitRoom implements Waiter.
+func (c untilClosed) WaitRoom(ctx context.Context) error {
+	select {
+	case <-c:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// startProgress notes that a callee here has the first piece of a progressive call from another
+// replica. It requests the next piece, unless the callee has already answered.
+func (x *Router) startProgress(c *remoteCaller, callee Callee) {
+	if !c.progressive {
+		return
+	}
+	key := c.key()
+	x.progressive.Set(key, remoteInvocation{callee, c})
+	if c.over.Load() {
+		x.progressive.Delete(key)
+		return
+	}
+	peer.Send(c.to, &wire.Frame{Kind: wire.KindPieceTaken, Call: c.call})
+}
+
+// onPieceTaken handles that the callee has taken a piece.
+func (x *Router) onPieceTaken(from *registry.Member, f *wire.Frame) {
+	var progress *progressiveCall
+	x.open.update(f.Call, func(c *openCall) {
+		if progress = c.progress; progress != nil {
+			c.at = from
+		}
+	})
+	if progress != nil {
+		select {
+		case progress.taken <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
+	to, ok := x.progressive.Get(remoteCall{from, f.Call})
+	if ok && !x.deliverPiece(from, f, to) {
+		x.deliverPieceLater(from, x.copyFrame(f), to)
+	}
+}
+
+// deliverPiece passes a piece to the callee. It reports false if the callee has no room.
+func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInvocation) bool {
+	err := to.callee.Continue(&Delivery{Caller: to.caller, Details: f.Details, Payload: f.Payload, Flags: CallFlags(f.Flags)})
+	if errors.Is(err, ErrBusy) {
+		return false
+	}
+	if CallFlags(f.Flags)&Progress != 0 {
+		peer.Send(from, &wire.Frame{Kind: wire.KindPieceTaken, Call: f.Call})
+	}
+	return true
+}
+
+func (x *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remoteInvocation) {
+	x.clock.AfterFunc(RoutePause, func() {
+		if _, ok := x.progressive.Get(remoteCall{from, f.Call}); ok && !x.deliverPiece(from, f, to) {
+			x.deliverPieceLater(from, f, to)
+			return
+		}
+		x.freeFrame(f)
+	})
+}
+
+// dropProgress removes the progressive calls from a member whose links broke.
+func (x *Router) dropProgress(m *registry.Member) {
+	x.progressive.Each(func(k remoteCall, _ remoteInvocation) {
+		if k.origin == m {
+			x.progressive.Delete(k)
+		}
+	})
+	x.streams.Each(func(k remoteCall, _ *answerStream) {
+		if k.origin == m {
+			x.streams.Delete(k)
+		}
+	})
+}

@@ -1,0 +1,102 @@
+package calls
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// A routing in stateQueued is a waiting.Request. Its methods are called under the lock of its room. Those of
+// waiting.Selector are in choose.go.
+var _ waiting.Request = (*routing)(nil)
+
+// queue returns the queue that the call is in, or nil.
+func (r *routing) queue() *waiting.Queue {
+	if r.state != stateQueued {
+		return nil
+	}
+	return r.wait.Queue()
+}
+
+// Send implements waiting.Request.
+func (r *routing) Send(credit *registry.Entry) waiting.Verdict {
+	w := r.wait.room
+	if !r.caller.Open() || r.must && w.x.refuseForbidden(r) {
+		return waiting.Verdict{}
+	}
+	r.skip = registry.Skip{Random: w.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
+	r.via = w.via
+	r.credit = credit
+	r.credited = credit != nil
+	caller, ok := r.caller.(dealerCaller)
+	if ok && r.timeout > 0 {
+		r.timeout = caller.TimeoutLeft()
+	}
+	verdict := w.x.attempt(r)
+	if ok && verdict.Reason == 0 && r.wait.number != 0 {
+		caller.Waited(r.uri, r.details, r.wait.Since)
+	} else if verdict.Reason != 0 && r.owned {
+		r.shareCopy()
+	}
+	return verdict
+}
+
+// SendToOwnSession implements waiting.Request.
+func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
+	x := r.wait.room.x
+	q := r.queue()
+	caller, ok := r.caller.(dealerCaller)
+	if !ok || !caller.Is(calleeOf(callee)) || x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
+		return false, false
+	}
+	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
+}
+
+// Serving implements waiting.Request.
+func (r *routing) Serving() bool {
+	caller, ok := r.caller.(handover.Caller)
+	return ok && caller.Serving()
+}
+
+// Hold implements waiting.Request.
+func (r *routing) Hold() time.Duration { return r.wait.room.x.holdTime(r) }
+
+// GiveUp implements waiting.Request.
+func (r *routing) GiveUp() {
+	r.via = r.wait.room.via
+	r.wait.room.x.failTimeout(r)
+}
+
+// Dequeued implements waiting.Request.
+func (r *routing) Dequeued() {
+	s := r.wait
+	if s.number != 0 {
+		s.room.x.rooms.byNumber.Delete(s.number)
+		s.number = 0
+	}
+	if s.left != nil {
+		close(s.left)
+		s.left = nil
+	}
+	r.state = stateRouted
+	r.freeMemory()
+}
+
+// holdTime returns how long a call may wait while its procedure has no callee.
+func (x *Router) holdTime(r *routing) time.Duration {
+	hold := x.table.CallLimits.Load().Hold(r.realm, r.uri)
+	if r.lost > 0 {
+		hold = max(hold, RouteWait)
+	}
+	return hold
+}
+
+// mayHold reports whether a call has some of its hold left. If it has waited, its room must be locked.
+func (x *Router) mayHold(r *routing) bool {
+	if r.wait == nil {
+		return x.holdTime(r) > 0
+	}
+	return x.holdTime(r) > r.wait.Absent()
+}

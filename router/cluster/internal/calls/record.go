@@ -1,0 +1,117 @@
+package calls
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// callState is where a call of a caller here is, and so what holds its record.
+//
+//	routed ──► inFlight, delivered ──► answered
+//	  │ ▲          │
+//	  ▼ │          │ refused, declined or lost: requeue.go
+//	queued ◄───────┘
+type callState uint8
+
+const (
+	// stateRouted is a call for which a callee is being chosen. A routing holds the record.
+	stateRouted callState = iota
+	// stateQueued is a call that waits. The routing is the request of a waiting.Call.
+	stateQueued
+	// stateInFlight is a call that is at another replica, or on its way there. An openCall holds the record.
+	stateInFlight
+	// stateDelivered is a call that a callee here has. Its Delivery holds the record.
+	stateDelivered
+)
+
+// callRecord is what the caller's replica knows about a call from CALL to the answer. It has everything that
+// must survive when the call is returned, apart from the content, which comes back with it.
+//
+// It is a value that moves from one holder to the next, so that a call that does not wait costs no
+// allocation. At any time one holder may pass it on: whoever has taken it out of openCalls, out of its queue,
+// or back from its callee.
+type callRecord struct {
+	caller Caller
+	realm  string
+	// name is the URI that was called, in memory that outlives the message. It may be empty for a call of a
+	// pattern, whose frames and deliveries have the URI.
+	name string
+	// order is that of the caller's session. It is nil if the order does not matter.
+	order *Order
+	// describe is Call.Describe.
+	describe func(*Call, registry.RegistrationFlags) (wamp.Dict, Waiter)
+	// progress is set once a progressive call was sent to another replica.
+	progress *progressiveCall
+	// wait is nil until the call has waited.
+	wait *waitState
+	// lost is how often the call was lost with a callee.
+	lost int32
+	// position is registry.Skip.Position. It is drawn once, so the call keeps its group of spec.traffic.
+	position uint16
+	// described are the flags of callees that describe has been called for.
+	described registry.RegistrationFlags
+	state     callState
+}
+
+// in returns the record for its next holder.
+func (c *callRecord) in(state callState) callRecord {
+	next := *c
+	next.state = state
+	return next
+}
+
+// waitState is the part of a record that only a call that has waited has. The waiting room guards it.
+type waitState struct {
+	waiting.Call
+	room *waitingRoom
+	// number is the one for Realm.Cancel while the call waits and is in waitingRooms.byNumber. Otherwise it is 0.
+	number uint64
+	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
+	left chan struct{}
+}
+
+// describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what
+// the call must wait for before it can be sent.
+func (r *routing) describeFor(flags registry.RegistrationFlags) Waiter {
+	missing := flags &^ r.described
+	if missing == 0 || r.describe == nil {
+		return nil
+	}
+	c := r.original
+	if c == nil {
+		c = &Call{
+			URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
+			Describe: r.describe, Key: r.skip.Key, Must: true, Lost: int(r.lost),
+		}
+	}
+	details, lacks := r.describe(c, missing)
+	if lacks != nil {
+		return lacks
+	}
+	r.described |= missing
+	r.details = details
+	r.must = r.must || c.Must
+	// Realm.Call gets the same Call again after a wait for memory.
+	c.described = r.described
+	c.Details = details
+	return nil
+}
+
+// Location is where an open call of a caller here is.
+type Location struct {
+	// Waiting reports that the call waits at this replica.
+	Waiting bool
+	// Replica has the call otherwise. Stamp identifies the callee there, and is 0 if that is not known.
+	Replica string
+	Stamp   uint64
+}
+
+// Locate implements cluster.Realm.Locate, which has the contract.
+func (x *Router) Locate(call uint64) (Location, bool) {
+	if open, ok := x.open.get(call); ok {
+		return Location{Replica: open.at.Replica, Stamp: open.stamp}, true
+	}
+	_, waits := x.rooms.byNumber.Get(call)
+	return Location{Waiting: waits}, waits
+}

@@ -1,0 +1,166 @@
+package calls
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// refusing is the link to a replica that refuses every call after a millisecond on a clock of
+// its own.
+type refusing struct {
+	calls  *Router
+	member *registry.Member
+	why    waiting.Reason
+	now    time.Time
+	queue  []wire.Frame
+	sent   int
+	timers map[int64][]func() // by millisecond
+}
+
+func newRefusing(why waiting.Reason) *refusing {
+	r := &refusing{why: why, timers: map[int64][]func(){}, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
+	self := registry.NewMember("a.1", "a")
+	self.Up.Store(true)
+	t := registry.New()
+	t.Members.Store(r.member.Hash, r.member)
+	r.calls = New(self, t, r, func(func(Callee, Caller)) {})
+	var l registry.Link = r
+	r.member.Link.Store(&l)
+	r.member.Up.Store(true)
+	for i := range t.Slots {
+		t.Slots[i].Owner.Store(r.member)
+	}
+	return r
+}
+
+func (r *refusing) Now() time.Time { return r.now }
+
+func (r *refusing) AfterFunc(d time.Duration, f func()) {
+	at := r.now.Add(d).UnixMilli() + 1
+	r.timers[at] = append(r.timers[at], f)
+}
+
+func (r *refusing) Version() int { return wire.Protocol }
+
+func (r *refusing) Full() bool { return false }
+
+func (r *refusing) WaitRoom(context.Context) error { return nil }
+
+func (r *refusing) Send(f *wire.Frame) bool {
+	r.queue = append(r.queue, *f.Copy())
+	r.sent++
+	return true
+}
+
+// run answers what was sent, for a minute.
+func (r *refusing) run() {
+	for end := r.now.Add(time.Minute); r.now.Before(end); r.now = r.now.Add(time.Millisecond) {
+		for _, f := range r.timers[r.now.UnixMilli()] {
+			f()
+		}
+		if len(r.queue) == 0 {
+			continue
+		}
+		f := r.queue[0]
+		r.queue = r.queue[1:]
+		f.Kind, f.Reason = wire.KindRefused, r.why
+		r.calls.Receive(r.member, &f)
+	}
+}
+
+// outcome is a caller that keeps its one answer.
+type outcome struct {
+	plainCaller
+	uri, text string
+	lost      bool
+}
+
+func (o *outcome) Answer(a *Answer) {
+	args, _, _ := a.Payload.Decode()
+	o.uri, o.text = a.Error, args[0].(string)
+	o.lost = a.Lost
+}
+
+// A call does not go round for ever between callees that are on the list here and gone there.
+func TestCallAmongGoneCalleesEnds(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(waiting.Gone)
+	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
+	p := r.calls.table.FindOrAdd(key)
+	for stamp := range uint64(2) {
+		r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.First, Member: r.member}, nil)
+	}
+	var got outcome
+	r.calls.wait(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.Random}})
+	r.run()
+	if got.uri != wamp.ErrNoAvailableCallee {
+		t.Errorf("after %d attempts the answer is %q", r.sent, got.uri)
+	}
+}
+
+// Whichever replica says that there is no such procedure, the sentence names it.
+func TestUnknownProcedureIsNamed(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(waiting.NoCallee)
+	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
+	var got outcome
+	r.calls.wait(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
+	r.run()
+	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
+		t.Errorf("%q: %s", got.uri, got.text)
+	}
+}
+
+// While a split heals, an owner forwards every attempt of a call to a replica that is not known here yet.
+func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
+	for losses := range 3 {
+		r, caller := newRefusing(0), &outcome{}
+		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lost: int32(losses)}, at: r.member})
+		r.calls.Receive(r.member, &wire.Frame{Kind: wire.KindRouted, Call: 1, Origin: 99})
+		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
+			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)
+		}
+		if r.run(); caller.uri != wamp.ErrCanceled {
+			t.Errorf("after %d losses: got %q", losses, caller.uri)
+		}
+	}
+}
+
+// Whatever keeps a lost call from its next callee, the caller is told that it was lost.
+func TestLostCallSaysSo(t *testing.T) {
+	t.Parallel()
+	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
+		a := &outcome{}
+		r := routing{callRecord: callRecord{caller: a, lost: int32(lost)}}
+		r.fail(wamp.ErrNoAvailableCallee, "all are full")
+		if a.uri != want || !strings.HasSuffix(a.text, "all are full") || a.lost {
+			t.Errorf("lost %d times: %+v", lost, a)
+		}
+	}
+}
+
+// plainCaller is embedded by callers that wait for their answer, whatever comes.
+type plainCaller struct{ freeCaller }
+
+func (plainCaller) Open() bool { return true }
+
+func (plainCaller) Sent(uint64) {}
+
+func (plainCaller) Room() Waiter { return nil }
+
+// freeCaller is embedded by callers that may call everything, and whose calls take no memory.
+type freeCaller struct{}
+
+func (freeCaller) Memory() *budget.Budget { return nil }
+
+func (freeCaller) Role() []byte { return nil }
+
+func (freeCaller) Refusal(string) *registry.Error { return nil }

@@ -1,0 +1,262 @@
+package calls
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// remoteCaller is a caller on another replica.
+type remoteCaller struct {
+	x           *Router
+	to          *registry.Member
+	call        uint64
+	progressive bool // further pieces of the call may arrive
+	over        atomic.Bool
+	// stream is set if there may be several answers.
+	stream     *answerStream
+	invocation wamp.ID // see Invocation
+}
+
+func (c *remoteCaller) key() remoteCall { return remoteCall{c.to, c.call} }
+
+// Invocation returns where the callee keeps the id of the call's INVOCATION.
+func (c *remoteCaller) Invocation() *wamp.ID { return &c.invocation }
+
+func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlags) *remoteCaller {
+	c := &remoteCaller{x: x, to: to, call: call, progressive: flags&Progress != 0}
+	if flags&ReceiveProgress != 0 {
+		c.stream = &answerStream{}
+	}
+	return c
+}
+
+// Open implements Caller. The caller's replica decides whether an answer is still expected.
+func (c *remoteCaller) Open() bool { return true }
+
+// Sent implements Caller. A call from another replica is not sent any further.
+func (c *remoteCaller) Sent(uint64) {}
+
+// Memory implements Caller. The caller's replica counts its own copies.
+func (c *remoteCaller) Memory() *budget.Budget { return c.x.Memory }
+
+// Role implements Caller. Only the caller's replica knows it.
+func (c *remoteCaller) Role() []byte { return nil }
+
+// Refusal implements Caller. The caller's replica checks the permission.
+func (c *remoteCaller) Refusal(string) *registry.Error { return nil }
+
+// Room implements Caller.
+func (c *remoteCaller) Room() Waiter {
+	if c.to.Full() {
+		return *c.to.Link.Load()
+	}
+	if c.stream != nil {
+		return c.stream.room()
+	}
+	return nil
+}
+
+// Answer implements Caller.
+func (c *remoteCaller) Answer(a *Answer) {
+	f := wire.Frame{
+		Via: a.Via, Kind: wire.KindAnswer, Call: c.call, Progress: a.Progress, Lost: a.Lost, Text: a.Error, Details: a.Details,
+		Payload: a.Payload, Seq: uint64(a.Served),
+	}
+	if !a.Progress {
+		c.forget()
+	} else if c.stream != nil {
+		c.stream.count(c, a)
+	}
+	if c.stream != nil {
+		c.stream.send(c, &f)
+		return
+	}
+	c.x.reply(c.to, &f)
+}
+
+// forget removes what this replica stores about a call that has left its callee.
+func (c *remoteCaller) forget() {
+	c.x.invocations.remove(c)
+	if c.stream != nil {
+		c.x.streams.Delete(c.key())
+	}
+	if c.progressive {
+		c.over.Store(true)
+		c.x.progressive.Delete(c.key())
+	}
+}
+
+// answerStream keeps the answers of one call in order: if one must wait for the links, the later
+// ones wait behind it. It also counts the results that the caller has not received yet, and slows
+// down the callee if there are too many.
+type answerStream struct {
+	mu     sync.Mutex
+	late   bool // an answer could not be sent at once
+	unsent []*wire.Frame
+
+	sent, taken uint64        // bytes
+	wake        chan struct{} // closed when the caller has received some; nil if nothing waits
+}
+
+func (s *answerStream) send(c *remoteCaller, f *wire.Frame) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.late && peer.Send(c.to, f) {
+		return
+	}
+	s.unsent = append(s.unsent, c.x.copyFrame(f))
+	if !s.late {
+		s.late = true
+		s.retry(c, c.x.clock.Now())
+	}
+}
+
+func (s *answerStream) retry(c *remoteCaller, since time.Time) {
+	c.x.clock.AfterFunc(RoutePause, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for len(s.unsent) > 0 && peer.Send(c.to, s.unsent[0]) {
+			c.x.freeFrame(s.unsent[0])
+			s.unsent = s.unsent[1:]
+		}
+		switch {
+		case len(s.unsent) == 0:
+			s.late = false
+		case c.x.clock.Now().Sub(since) < RouteWait && c.x.table.Member(c.to.Hash) == c.to:
+			s.retry(c, since)
+		default:
+			for _, f := range s.unsent {
+				c.x.freeFrame(f)
+			}
+			s.unsent = nil
+		}
+	})
+}
+
+const (
+	// answerWindow is how many bytes of progressive results may be on their way to a caller on
+	// another replica, or wait for it there. If there are more, the callee must wait.
+	answerWindow = 1 << 20
+	// answerOverhead is the size that a result counts in addition to its payload.
+	answerOverhead = 64
+	// maxTakenPause is the longest pause before the caller's replica checks again whether a slow
+	// caller has received its results.
+	maxTakenPause = 50 * time.Millisecond
+)
+
+// count adds a progressive result to what was sent.
+func (s *answerStream) count(c *remoteCaller, a *Answer) {
+	s.mu.Lock()
+	first := s.sent == 0
+	s.sent += uint64(a.Payload.Size() + answerOverhead)
+	s.mu.Unlock()
+	if first {
+		c.x.streams.Set(c.key(), s)
+	}
+}
+
+// room returns nil while less than answerWindow is on its way.
+func (s *answerStream) room() Waiter {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.sent-s.taken < answerWindow {
+		return nil
+	}
+	return s
+}
+
+// WaitRoom implements Waiter.
+func (s *answerStream) WaitRoom(ctx context.Context) error {
+	s.mu.Lock()
+	if s.sent-s.taken < answerWindow {
+		s.mu.Unlock()
+		return nil
+	}
+	if s.wake == nil {
+		s.wake = make(chan struct{})
+	}
+	wake := s.wake
+	s.mu.Unlock()
+	select {
+	case <-wake:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// onResultsTaken handles the report that the caller has received seq bytes in total.
+func (x *Router) onResultsTaken(from *registry.Member, f *wire.Frame) {
+	s, ok := x.streams.Get(remoteCall{from, f.Call})
+	if !ok {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.taken = max(s.taken, min(f.Seq, s.sent))
+	if s.wake != nil {
+		close(s.wake)
+		s.wake = nil
+	}
+}
+
+// resultWindow is the counterpart of answerStream at the caller's replica. It counts the results, and
+// reports what the caller has received.
+type resultWindow struct {
+	mu                 sync.Mutex
+	received, reported uint64 // bytes
+	waits              bool   // for the caller
+}
+
+// countTaken counts a progressive result for a caller here.
+func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, f *wire.Frame) {
+	t := c.window
+	if t == nil {
+		if !x.open.update(call, func(c *openCall) {
+			if c.window == nil {
+				c.window = &resultWindow{}
+			}
+			t = c.window
+		}) {
+			return
+		}
+	}
+	t.mu.Lock()
+	t.received += uint64(f.Size() + answerOverhead)
+	tell := t.received-t.reported >= answerWindow/4 && !t.waits
+	t.mu.Unlock()
+	if tell {
+		x.reportTaken(from, call, c.caller, t, 0)
+	}
+}
+
+// reportTaken reports the received bytes to the callee's replica when the caller has room, now or
+// later.
+func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
+	room := caller.Room() == nil
+	t.mu.Lock()
+	t.waits = !room
+	came := t.received
+	if room {
+		t.reported = came
+	}
+	t.mu.Unlock()
+	switch {
+	case room:
+		peer.Send(to, &wire.Frame{Kind: wire.KindResultsTaken, Call: call, Seq: came})
+	case caller.Open():
+		pause = min(max(RoutePause, 2*pause), maxTakenPause)
+		x.clock.AfterFunc(pause, func() { x.reportTaken(to, call, caller, t, pause) })
+	}
+}
+
+// Origin returns the replica of the caller, and the number that Caller.Sent received there.
+func (c *remoteCaller) Origin() (replica string, call uint64) { return c.to.Replica, c.call }

@@ -1,0 +1,129 @@
+package calls
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// A call comes back to its caller's replica in three ways: a replica refuses it, a callee declines it or leaves
+// before it got it, or it is lost with its callee and its procedure is idempotent. Each way joins the content
+// with the call's record, and ends in waitingRoom.requeue.
+
+// requeue puts a call that has come back into its queue. refusal is the zero value unless a replica has refused
+// the call. The room must be locked.
+func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
+	x := w.x
+	if x.Displaced != nil {
+		x.Displaced(r.caller)
+	}
+	// After a split, an owner that has just met this replica may not have every list yet.
+	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
+	switch {
+	case noCallee && !x.mayHold(r):
+		x.failNoProcedure(r)
+		r.freeMemory()
+		return
+	case noCallee || refusal.From == nil:
+		w.machine.Add(w.prepare(r), r.called())
+	default:
+		w.machine.Return(w.prepare(r), r.called(), refusal)
+	}
+	w.keep(r) // there is always memory for a call with must
+}
+
+// requeue is waitingRoom.requeue for a goroutine that may wait for the lock.
+func (x *Router) requeue(r *routing) {
+	w := x.room(r.realm)
+	w.lock(nil)
+	defer w.unlock()
+	w.requeue(r, waiting.Refusal{})
+}
+
+// onRefused handles a call that a member has returned.
+func (x *Router) onRefused(from *registry.Member, f *wire.Frame) {
+	if c, ok := x.open.take(f.Call); ok {
+		x.takeRefused(from, f, &c)
+		return
+	}
+	if p, ok := x.procedureOf(f); ok {
+		w := x.room(p.Key.Realm)
+		w.offer(f.Via, func() { w.machine.Barred(p.Key, from) })
+	}
+}
+
+// takeRefused requeues a call from the frame in which it was returned. It does not wait for the room.
+func (x *Router) takeRefused(from *registry.Member, f *wire.Frame, c *openCall) {
+	r := x.routing(f)
+	r.callRecord = c.in(stateRouted)
+	r.uri = cmp.Or(r.uri, c.name)
+	r.must = true
+	refusal := waiting.Refusal{From: from, Callee: f.Stamp, Reason: f.Reason}
+	switch f.Reason {
+	case waiting.AllDeclined:
+		x.failNoneAvailable(&r)
+		return
+	case waiting.NoCallee:
+		if x.resolve(&r) == nil && x.holdTime(&r) == 0 {
+			x.failNoProcedure(&r)
+			return
+		}
+	case waiting.Unavailable: // it raised no bar
+		r.skip.Tried = append(r.skip.Tried, f.Stamp)
+		refusal = waiting.Refusal{}
+	case waiting.Busy:
+		refusal.Followed = r.order != nil && r.order.sentAfter(c.departure)
+	}
+	w := x.room(r.realm)
+	if w.tryLock(f.Via) {
+		defer w.unlock()
+		w.requeue(&r, refusal)
+		return
+	}
+	r.via = nil
+	r.own() // the frame is valid only during this call
+	w.post(func() { w.requeue(&r, refusal) })
+}
+
+// Reroute implements cluster.Realm.Reroute, which has the contract.
+func (x *Router) Reroute(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Unavailable) }
+
+// Return implements cluster.Realm.Return, which has the contract.
+func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Gone) }
+
+func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
+	if c, ok := d.Caller.(*remoteCaller); ok {
+		c.forget()
+		f := wire.Frame{
+			Kind: wire.KindRefused, Reason: why, Call: c.call, Procedure: uint64(d.Registration), Stamp: d.Stamp, Text: d.URI,
+			Flags: uint8(d.Flags), Timeout: d.Timeout, Skips: wire.PackSkips(&registry.Skip{Tried: d.Tried}), Details: d.Details, Payload: d.Payload,
+		}
+		f.SetKey(d.key)
+		x.reply(c.to, &f)
+		return
+	}
+	route := &routing{
+		callRecord: d.record.in(stateRouted), procedure: d.Registration, uri: d.Procedure(), pattern: d.URI != "",
+		details: d.Details, payload: d.Payload, flags: d.Flags &^ Queue, timeout: d.Timeout, callMemory: callMemory{must: true},
+		skip: registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
+	}
+	route.caller = d.Caller // the callee may have made the delivery itself
+	route.realm = realm
+	if why == waiting.Unavailable {
+		route.skip.Tried = append(route.skip.Tried, d.Stamp)
+	}
+	x.requeue(route)
+}
+
+// Retry implements cluster.Realm.Retry, which has the contract.
+func (x *Router) Retry(realm string, c *Call) {
+	route := x.newRouting(realm, c)
+	route.must = true
+	route.owned = true
+	route.order = nil
+	route.original = nil
+	x.requeue(&route)
+}

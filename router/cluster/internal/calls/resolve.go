@@ -1,0 +1,70 @@
+package calls
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Serving returns the procedure that gets a call of the URI now, or nil.
+func (x *Router) Serving(realm, uri string) *registry.Procedure {
+	call := routing{callRecord: callRecord{realm: realm}, uri: uri}
+	call.procedure = x.table.LikelyID(call.called())
+	return x.resolve(&call)
+}
+
+// resolve returns the procedure for a call: the one with exactly its URI, else the best matching
+// pattern. It returns nil if this replica knows neither.
+func (x *Router) resolve(r *routing) *registry.Procedure {
+	p, ok := x.table.Procedures.Get(r.procedure)
+	other := ok && !r.isFor(p)
+	if other || r.pattern && (!ok || !p.Callees().Served()) { // it is gone, or another name has the id
+		r.procedure, r.pattern = x.table.IDOf(r.called()), false
+		p, ok = x.table.Procedures.Get(r.procedure)
+		ok = ok && r.isFor(p)
+	}
+	if ok && p.Callees().Served() {
+		return p
+	}
+	if r.uri == "" {
+		return nil
+	}
+	if p := x.table.MatchPattern(r.realm, r.uri); p != nil && p.Callees().Served() {
+		r.procedure, r.pattern = p.ID, true
+		return p
+	}
+	return nil
+}
+
+// called returns the name of the procedure with exactly the URI of a call.
+func (r *routing) called() registry.ProcedureKey {
+	return registry.ProcedureKey{Realm: r.realm, Match: registry.Exact, URI: r.uri}
+}
+
+// isFor reports whether the procedure that was found under the id of a call is one that the call is meant for.
+func (r *routing) isFor(p *registry.Procedure) bool {
+	switch {
+	case p.Key.Realm != r.realm:
+		return false
+	case r.pattern:
+		return p.Key.Match != registry.Exact && pattern.Matches(p.Key.Match, p.Key.URI, r.uri)
+	}
+	return p.Key.Match == registry.Exact && p.Key.URI == r.uri
+}
+
+// useLocalID replaces the sender's id in a frame that has arrived.
+func (x *Router) useLocalID(f *wire.Frame) {
+	if f.Named() {
+		f.Procedure = uint64(x.table.IDOf(f.Name))
+	}
+}
+
+// procedureOf returns the procedure that a frame concerns.
+func (x *Router) procedureOf(f *wire.Frame) (*registry.Procedure, bool) {
+	p, ok := x.table.Procedures.Get(wamp.ID(f.Procedure))
+	if !ok || f.Named() && p.Key != f.Name {
+		return nil, false
+	}
+	return p, true
+}

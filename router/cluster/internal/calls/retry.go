@@ -1,0 +1,85 @@
+package calls
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// procedureName returns the procedure of a call, for error messages.
+func (x *Router) procedureName(r *routing) string {
+	if r.uri != "" {
+		return r.uri
+	}
+	if p, ok := x.table.Procedures.Get(r.procedure); ok {
+		return p.Key.URI
+	}
+	return "the procedure"
+}
+
+// failNoProcedure answers a call because there is no callee.
+func (x *Router) failNoProcedure(r *routing) {
+	text := "no callee has registered " + quote(x.procedureName(r))
+	switch hold := x.holdTime(r); {
+	case r.lost > 0:
+		text += fmt.Sprintf(" within %v", hold)
+	case hold > 0:
+		text += fmt.Sprintf(" within %v, the hold that is declared for it", hold)
+	}
+	r.fail(wamp.ErrNoSuchProcedure, text)
+}
+
+// failDrained answers a call because spec.traffic drains all instances.
+func (x *Router) failDrained(r *routing) {
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", x.procedureName(r)))
+}
+
+// failNoneAvailable answers a call because all callees have refused it.
+func (x *Router) failNoneAvailable(r *routing) {
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
+		"every callee of %q answered that it is not available", x.procedureName(r)))
+}
+
+// failTimeout answers a call that has waited too long.
+func (x *Router) failTimeout(r *routing) {
+	waited := max(RouteWait, x.holdTime(r))
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
+		"no callee of %q could take the call within %v: their replicas, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
+}
+
+// fail answers a call that finds no callee. If a callee had it before, the error is
+// wamp.error.canceled, since that callee may have executed it.
+func (r *routing) fail(uri, text string) {
+	if r.lost > 0 {
+		uri, text = wamp.ErrCanceled, "the call was lost with its callee, and could not be sent to another one: "+text
+	}
+	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: sentence(text)})
+}
+
+func answerError(caller Caller, uri, text string) {
+	caller.Answer(&Answer{Error: uri, Payload: sentence(text)})
+}
+
+// answerLost answers a call that a callee had, or may have had.
+func answerLost(caller Caller, text string) {
+	caller.Answer(&Answer{Error: wamp.ErrCanceled, Lost: true, Payload: sentence(text)})
+}
+
+func sentence(text string) wamp.Payload {
+	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
+	return wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
+}
+
+// quote is strconv.Quote, and faster for usual URIs. A client can cause such an error with each message.
+func quote(s string) string {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.Quote(s)
+		}
+	}
+	return `"` + s + `"`
+}

@@ -1,0 +1,181 @@
+package core
+
+import (
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	loglines "github.com/wamp-operator/wamp-operator/router/internal/lines"
+)
+
+// TickInterval is how often a driver passes the time to the machine.
+const TickInterval = 20 * time.Millisecond
+
+// Driver is the world around a Core: the clock, the goroutines, and the receivers of its output.
+type Driver interface {
+	calls.Clock
+	// Go runs f soon, outside of the current step.
+	Go(f func())
+	// Output receives a part of the output of a step: callbacks, meta events, revocations and messages for
+	// sessions. The core is locked, so Output must only queue them, in their order. It must not keep the slices.
+	Output(out control.Output)
+	// AfterStep is called after each step, when the core is unlocked. out has the changed procedures and members,
+	// and the requests for kept events.
+	AfterStep(out control.Output)
+}
+
+// Link is the pair of connections to another router.
+type Link interface {
+	peer.Link
+	// SendMessage appends a message to the connection for control. It never blocks.
+	SendMessage(m control.Message)
+}
+
+// Config configures a Core.
+type Config struct {
+	Self   *registry.Member
+	Table  *registry.Table
+	Driver Driver
+	Logger *slog.Logger
+	// Random returns a number from 0 to below n, for the machine.
+	Random func(n int64) int64
+	// Pending is cluster.Host.Pending.
+	Pending func(func(calls.Callee, calls.Caller))
+}
+
+// Core is one router of the cluster without sockets and goroutines.
+type Core struct {
+	Self  *registry.Member
+	Table *registry.Table
+	Calls *calls.Router
+	// Machine may be read between Lock and Unlock, and changed in a Step.
+	Machine *control.Machine
+
+	driver Driver
+	logger *slog.Logger
+
+	intake   intake
+	sessions sync.Mutex // see StepInOrder
+
+	mu sync.Mutex
+	// links has the link in use for exactly those members that the machine takes for linked.
+	links map[member.ID]Link
+	// fences are those of the machine. They wait only for members in links.
+	fences peer.Fences
+	// intakeFull reports that requests wait until the machine has answered others.
+	intakeFull bool
+}
+
+// New returns the core of a router that has not met any other.
+func New(config Config) *Core {
+	c := &Core{
+		Self:    config.Self,
+		Table:   config.Table,
+		Calls:   calls.New(config.Self, config.Table, config.Driver, config.Pending),
+		Machine: control.New(config.Self, config.Table, loglines.LimitWarnings(config.Logger), config.Random),
+		driver:  config.Driver,
+		logger:  config.Logger,
+		intake:  newIntake(),
+		links:   map[member.ID]Link{},
+		fences:  peer.Fences{},
+	}
+	c.Calls.Eject = func(callee *registry.Record, until time.Time) { c.Eject(callee, until) }
+	return c
+}
+
+// Lock keeps steps from running, so that the machine can be read.
+func (c *Core) Lock() { c.mu.Lock() }
+
+// Unlock ends a Lock.
+func (c *Core) Unlock() { c.mu.Unlock() }
+
+// Step passes inputs to the machine with f, and carries out its output.
+func (c *Core) Step(f func(*control.Machine)) { c.driver.AfterStep(c.stepLocked(f)) }
+
+// stepLocked is the part of a step that holds the lock. It returns the output for Driver.AfterStep.
+func (c *Core) stepLocked(f func(*control.Machine)) control.Output {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.Machine.SetTime(c.driver.Now())
+	f(c.Machine)
+	rest := c.perform()
+	if c.intakeFull && c.Machine.Pending() <= MaxPending*3/4 {
+		c.intakeFull = false
+		c.intake.signal()
+	}
+	return rest
+}
+
+// perform carries out the output of a step. A fence that has no member to wait for ends at once, which causes
+// more output.
+func (c *Core) perform() (rest control.Output) {
+	for {
+		out := c.Machine.TakeOutput()
+		for _, t := range out.Transfers {
+			c.driver.Go(func() { c.transfer(t) })
+		}
+		for _, r := range out.Removals {
+			c.driver.Go(func() {
+				r.FindKeys(c.Table)
+				c.remove(r)
+			})
+		}
+		for _, e := range out.Messages {
+			if l := c.links[e.To.ID]; l != nil {
+				l.SendMessage(e.Message)
+			}
+		}
+		c.driver.Output(out)
+		rest.ChangedProcedures = append(rest.ChangedProcedures, out.ChangedProcedures...)
+		rest.KeptRequests = append(rest.KeptRequests, out.KeptRequests...)
+		rest.MembersChanged = rest.MembersChanged || out.MembersChanged
+		c.Machine.ReuseOutput(&out)
+		if len(out.Fences) == 0 {
+			return rest
+		}
+		for _, fence := range out.Fences {
+			if c.fences.Start(fence, c.linkedMembers()) {
+				c.Machine.FenceDone(fence)
+			}
+		}
+	}
+}
+
+// transfer collects the list of this router for another one. That takes too long for a step.
+func (c *Core) transfer(t *control.ListTransfer) {
+	t.AddRegistrations(c.Table, c.Self)
+	c.Step(func(m *control.Machine) { m.FinishTransfer(t) })
+}
+
+// remove removes the list of a lost member, a part in each step.
+func (c *Core) remove(r *control.Removal) {
+	more := false
+	c.Step(func(m *control.Machine) { more = m.ContinueRemoval(r) })
+	if more {
+		c.driver.Go(func() { c.remove(r) })
+	}
+}
+
+// Eject makes calls avoid a callee here until a time, or ends that if the time is zero. It reports false if the
+// callee has left.
+func (c *Core) Eject(callee *registry.Record, until time.Time) (found bool) {
+	seconds := uint32(0)
+	if !until.IsZero() {
+		seconds = uint32(until.Unix())
+	}
+	c.Step(func(m *control.Machine) { found = m.SetEjected(callee.Key, callee.Stamp, seconds) })
+	log := c.logger.With("procedure", callee.Key.URI, "realm", callee.Key.Realm, "session", callee.Key.Session)
+	switch {
+	case !found:
+	case seconds != 0:
+		log.Warn("ejecting a callee that failed several calls in a row", "until", until)
+	default:
+		log.Info("ending the ejection of a callee")
+	}
+	return found
+}

@@ -1,0 +1,93 @@
+package core
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// LinkTo returns the link in use to a member, or nil. The core must be locked.
+func (c *Core) LinkTo(id member.ID) Link { return c.links[id] }
+
+// linkedMembers returns the members with a link, in a fixed order.
+func (c *Core) linkedMembers() (members []*registry.Member) {
+	for _, p := range c.Machine.Peers {
+		if c.links[p.ID] != nil {
+			members = append(members, p.Member)
+		}
+	}
+	return members
+}
+
+// LinkUp begins to use a link, and returns its member. If another link to that member is still in use, it
+// changes nothing and returns that link, which the caller must end with LinkDown first.
+func (c *Core) LinkUp(id member.ID, replica string, l Link) (to *registry.Member, old Link) {
+	c.Step(func(m *control.Machine) {
+		old = c.links[id]
+		if old != nil {
+			return
+		}
+		c.links[id] = l
+		to = m.AddPeer(id, replica).Member
+		var current registry.Link = l
+		to.Link.Store(&current)
+		to.SupportsTickets.Store(true)
+		to.LastConfirmed.Store(0)
+		to.SupportsMarks.Store(true)
+		to.Protocol.Store(uint32(l.Version()))
+		c.Calls.LinkUp(to)
+		m.LinkUp(id, replica)
+	})
+	return to, old
+}
+
+// LinkDown ends the use of a link on which nothing more arrives, and answers the calls that are lost with it.
+// It returns the member, or nil if the link was not in use.
+//
+// The link is removed in the same step in which the machine learns of it. If the next link came up between
+// the two, the machine would take the new link for broken.
+func (c *Core) LinkDown(id member.ID, l Link) (lost *registry.Member) {
+	var last uint64
+	c.Step(func(m *control.Machine) {
+		if c.links[id] != l {
+			return
+		}
+		delete(c.links, id)
+		lost = m.Peer(id).Member
+		last = c.Calls.LastNumber()
+		done := c.fences.Drop(lost)
+		m.LinkDown(id)
+		for _, fence := range done {
+			m.FenceDone(fence)
+		}
+	})
+	if lost != nil {
+		c.Calls.LinkDown(lost, last)
+	}
+	return lost
+}
+
+// ReceiveMessages passes control messages of a member to the machine, in as many steps as that needs.
+func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
+	for len(messages) > 0 {
+		c.Step(func(m *control.Machine) { messages = m.Receive(from, messages) })
+	}
+}
+
+// ReceiveFrame handles a fence, or a frame that concerns calls. Only the answer to a fence takes a step.
+func (c *Core) ReceiveFrame(from *registry.Member, f *wire.Frame) {
+	switch f.Kind {
+	case wire.KindFence:
+		peer.Send(from, &wire.Frame{Kind: wire.KindFenced, Call: f.Call})
+	case wire.KindFenced:
+		c.Step(func(m *control.Machine) {
+			if c.fences.Back(f.Call, from) {
+				m.FenceDone(f.Call)
+			}
+		})
+	default:
+		c.Calls.Receive(from, f)
+	}
+}

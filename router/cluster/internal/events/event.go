@@ -1,0 +1,47 @@
+package events
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Event is a publication on its way to the subscribers of a topic.
+type Event struct {
+	// Via is where the PUBLISH arrived, or nil. It must not be kept with a copy of the event.
+	Via *backlog.Via
+	// Publisher is the source of an event that is published here, or nil if that cannot be slowed down. It must
+	// not be kept either.
+	Publisher   *fanout.Publisher
+	Topic       string
+	Publication wamp.ID
+	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's
+	// replica.
+	Stamp uint64
+	// Details are EVENT.Details, except for what depends on the subscription.
+	Details wamp.Dict
+	// Options are the PUBLISH.Options that other replicas need: who is eligible or excluded, and
+	// retain. It is the zero Dict if there are none.
+	Options wamp.Dict
+	Payload wamp.Payload
+	// Everywhere sends the event to every replica, not only to those with subscribers.
+	Everywhere bool
+	// Origin and Previous place an event of the history: the broker of its publisher, and the stamp of that
+	// broker's event before it. They are not sent to other replicas.
+	Origin   uint32
+	Previous uint64
+}
+
+func (e *Event) frame(kind wire.Kind, realm string) wire.Frame {
+	return wire.Frame{
+		Via: e.Via, Kind: kind, Call: uint64(e.Publication), Stamp: e.Stamp, Realm: realm, Text: e.Topic,
+		Details: e.Details, Options: e.Options, Payload: e.Payload,
+	}
+}
+
+func eventIn(f *wire.Frame) *Event {
+	return &Event{
+		Via: f.Via, Topic: f.Text, Publication: wamp.ID(f.Call), Stamp: f.Stamp, Details: f.Details, Options: f.Options, Payload: f.Payload,
+	}
+}

@@ -1,0 +1,54 @@
+package peer
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Fences are the pending fences, with the members that have not answered. A fence is sent behind
+// the calls on every link. When all members have answered, everything that was sent before it has
+// been handled.
+type Fences map[uint64]map[*registry.Member]bool
+
+// Start sends a fence to members. It reports true if there is no answer to wait for.
+func (f Fences) Start(fence uint64, to []*registry.Member) bool {
+	wait := map[*registry.Member]bool{}
+	for _, m := range to {
+		if Send(m, &wire.Frame{Kind: wire.KindFence, Call: fence}) {
+			wait[m] = true
+		}
+	}
+	if len(wait) == 0 {
+		return true
+	}
+	f[fence] = wait
+	return false
+}
+
+// Back notes the answer of a member. It reports true if it was the last one.
+func (f Fences) Back(fence uint64, from *registry.Member) bool {
+	wait, ok := f[fence]
+	if !ok {
+		return false
+	}
+	delete(wait, from)
+	if len(wait) > 0 {
+		return false
+	}
+	delete(f, fence)
+	return true
+}
+
+// Drop stops waiting for a member whose links broke. It returns the fences that are complete now.
+func (f Fences) Drop(m *registry.Member) []uint64 {
+	var done []uint64
+	for _, fence := range slices.Sorted(maps.Keys(f)) {
+		if f.Back(fence, m) {
+			done = append(done, fence)
+		}
+	}
+	return done
+}

@@ -1,0 +1,52 @@
+package simulation
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An owner that others of a healed split have met, and that has not met all of these, does not know
+// what they have registered: it gives no place until it does, and waits for that not for ever.
+func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
+	t.Parallel()
+	for name, met := range map[string]bool{"met": true, "never met": false} {
+		t.Run(name, func(t *testing.T) {
+			s := newSimNet(1)
+			a, b, c := s.start("a"), s.start("b"), s.start("c")
+			s.run(s.now.Add(2 * time.Second))
+			if !b.m.Peer(c.id).Linked || !a.m.Peer(b.id).Reaches[c.id] {
+				t.Fatal("b does not reach c, or a does not know")
+			}
+			k := registry.RecordKey{Realm: "realm1", Session: 7}
+			for i := 0; k.URI == ""; i++ {
+				uri := fmt.Sprintf("com.example.p%d", i)
+				if a.m.Table.Slots[registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, uri))].Active.Load() != 0 {
+					k.URI = uri
+				}
+			}
+			a.step(func(m *control.Machine) { m.LinkDown(c.id) })
+			a.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, &echo{}, func(wamp.ID, error) {}) })
+			s.run(s.now.Add(control.MergeWait / 2))
+			if a.has(k.URI, k.Session) {
+				t.Fatal("a place was given by an owner that does not know what is registered at c")
+			}
+			if met {
+				a.step(func(m *control.Machine) { m.LinkUp(c.id, "c") })
+				if !a.m.Merging() {
+					t.Error("a gives places before the list of c has arrived")
+				}
+				s.run(s.now.Add(2 * control.AskRetry))
+			} else {
+				s.run(s.now.Add(control.MergeWait))
+			}
+			if !a.has(k.URI, k.Session) {
+				t.Error("no place was given afterwards")
+			}
+		})
+	}
+}

@@ -1,0 +1,108 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// A replica whose own work keeps it busy for longer than others wait for a silent owner keeps its slots, as long as its
+// heartbeats go out. One that sends none, or is paused, is replaced. Two never act as owners at once.
+func TestBusyOwnerKeepsItsSlots(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name           string
+		keep           func(*simNode)
+		acts, replaced bool // in the middle; in the end
+	}{
+		{"answers are read", func(n *simNode) { n.work(3*time.Second, toilHeard) }, true, false},
+		{"answers wait", func(n *simNode) { n.work(3*time.Second, toilDeaf) }, false, false},
+		{"no heartbeats", func(n *simNode) { n.work(3*time.Second, toilMute) }, false, true},
+		{"paused", pause3, false, true},
+	} {
+		for _, quorum := range []int{0, 3} {
+			w := watchSlot(quorum, registry.FlawNone)
+			if !w.n.m.Settled() {
+				t.Fatalf("%s, quorum %d: not settled", c.name, quorum)
+			}
+			before := w.net.ownership
+			c.keep(w.n)
+			w.run(2 * time.Second)
+			if acts := w.acts(w.n); acts != c.acts {
+				t.Errorf("%s, quorum %d: it acts as an owner in the middle: %v", c.name, quorum, acts)
+			}
+			w.run(5 * time.Second)
+			if !w.acts(w.n) {
+				t.Errorf("%s, quorum %d: it does not act as an owner in the end", c.name, quorum)
+			}
+			if replaced := w.net.ownership > before; replaced != c.replaced {
+				t.Errorf("%s, quorum %d: %d slots changed their owner", c.name, quorum, w.net.ownership-before)
+			}
+			if w.both > 0 {
+				t.Errorf("%s, quorum %d: two acted as owners at once, seen %d times", c.name, quorum, w.both)
+			}
+			if w.net.failed != nil {
+				t.Error(w.net.failed)
+			}
+		}
+	}
+}
+
+func TestOwnershipNoticesFlaw(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
+	w := watchSlot(0, registry.FlawNoOwnershipCheck)
+	pause3(w.n)
+	if w.run(7 * time.Second); w.both == 0 {
+		t.Error("a paused owner that goes on as if nothing had been is not noticed")
+	}
+}
+
+func pause3(n *simNode) {
+	n.pause()
+	n.net.after(3*time.Second, n.wake)
+}
+
+// slotWatch watches who acts as the owner of a slot of the first of three members.
+type slotWatch struct {
+	net  *simNet
+	n    *simNode
+	slot registry.SlotID
+	both int // how often two did
+}
+
+func watchSlot(quorum int, f registry.Flaw) *slotWatch {
+	s := newSimNet(1)
+	s.quorum, s.flaw = quorum, f
+	for _, replica := range []string{"a", "b", "c"} {
+		s.start(replica)
+	}
+	s.run(s.now.Add(4 * time.Second))
+	w := &slotWatch{net: s, n: s.nodes[0]}
+	w.n.m.CandidateSlots.Each(func(slot registry.SlotID) { w.slot = slot })
+	return w
+}
+
+func (w *slotWatch) acts(n *simNode) bool {
+	return !n.paused && n.calls.OwnedEpoch(&n.m.Table.Slots[w.slot]) != 0
+}
+
+// run looks every millisecond.
+func (w *slotWatch) run(d time.Duration) {
+	for end := w.net.now.Add(d); w.net.now.Before(end); w.net.run(w.net.now.Add(time.Millisecond)) {
+		w.look()
+	}
+}
+
+func (w *slotWatch) look() {
+	acting := 0
+	for _, n := range w.net.nodes {
+		if w.acts(n) {
+			acting++
+		}
+	}
+	if acting > 1 {
+		w.both++
+	}
+}

@@ -1,0 +1,69 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// A member that gossip called dead, and that is back under its name, is the owner that it was:
+// calls and registrations find it.
+func TestOwnerThatWasForgottenIsFound(t *testing.T) {
+	t.Parallel()
+	s := newSimNet(1)
+	a, b := s.start("a"), s.start("b")
+	c := s.start("c") // whose promise every claim needs
+	s.run(s.now.Add(2 * time.Second))
+	slot := -1
+	for i := range b.m.Table.Slots {
+		next := registry.Score(registry.HashOf(c.id), registry.SlotID(i)) > registry.Score(registry.HashOf(a.id), registry.SlotID(i)) // a must not claim it
+		if b.m.Table.Slots[i].Active.Load() != 0 && next {
+			slot = i
+		}
+	}
+	if slot < 0 {
+		t.Fatal("b owns nothing")
+	}
+	a.step(func(m *control.Machine) {
+		delete(m.Peer(c.id).Reaches, b.id)
+		m.LinkDown(b.id)
+	})
+	a.step(func(m *control.Machine) {
+		m.Peer(b.id).DownSince = m.Now.Add(-control.GoneAfter)
+		m.MemberLeft(b.id)
+	})
+	if a.m.Peer(b.id) != nil {
+		t.Fatal("a did not forget b")
+	}
+	a.step(func(m *control.Machine) { m.AddPeer(b.id, "b") })
+	if owner := a.m.Table.Slots[slot].Owner.Load(); owner != a.m.Peer(b.id).Member {
+		t.Errorf("the owner of b's slot at a is not the member that came back: %s", owner.ID)
+	}
+}
+
+// Gossip may call a member dead while its links are back after a split. When they break again at once,
+// that old word makes nobody forget it: it may live and act as an owner, and claims would not ask it.
+func TestOldWordOfGossipForgetsNobody(t *testing.T) {
+	t.Parallel()
+	s := newSimNet(1)
+	a, b := s.start("a"), s.start("b")
+	c := s.start("c")
+	s.run(s.now.Add(2 * time.Second))
+	a.step(func(m *control.Machine) {
+		m.MemberLeft(b.id)
+		delete(m.Peer(c.id).Reaches, b.id)
+		m.LinkDown(b.id)
+	})
+	if p := a.m.Peer(b.id); p == nil || !p.Live() {
+		t.Fatal("a forgot b, to which it had links a moment before")
+	}
+	a.step(func(m *control.Machine) {
+		m.Peer(b.id).DownSince = m.Now.Add(-control.GoneAfter)
+		m.EndStep()
+	})
+	if a.m.Peer(b.id) != nil {
+		t.Fatal("a never forgets b")
+	}
+}

@@ -1,0 +1,78 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// slotCallee has a concurrency, and answers no call.
+type slotCallee struct {
+	fullCallee
+	node  *simNode
+	limit int
+	got   []byte // the first byte of each call
+}
+
+func (c *slotCallee) Load(wamp.ID) (open, limit int) { return len(c.node.pending), c.limit }
+
+func (c *slotCallee) Interrupt(i *cluster.Interruption) bool { return c.node.settle(i.Caller) }
+
+func (c *slotCallee) Deliver(d *cluster.Delivery) error {
+	if len(c.node.pending) >= c.limit {
+		return cluster.ErrLimit
+	}
+	c.node.pending, c.got = append(c.node.pending, simPending{c, d.Caller}), append(c.got, d.Payload.Args[0])
+	return nil
+}
+
+// slotPair returns a replica for callers, and a callee with one slot at another.
+func slotPair() (*simNet, *simNode, *slotCallee) {
+	s := newSimNet(1)
+	a, callee := s.start("a"), &slotCallee{node: s.start("b"), limit: 1}
+	s.run(s.now.Add(2 * time.Second))
+	k := registry.RecordKey{Realm: "realm1", URI: "x.slot", Session: 1}
+	callee.node.step(func(m *control.Machine) { requestPlace(m, k, registry.First, callee, func(wamp.ID, error) {}) })
+	s.run(s.now.Add(time.Second))
+	return s, a, callee
+}
+
+func slotCall(n byte) *cluster.Call {
+	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(answered, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
+}
+
+func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
+	t.Parallel()
+	s, a, callee := slotPair()
+	first := slotCall(1)
+	a.realm.Call(first)
+	a.realm.Call(slotCall(2))
+	a.calls.Drop(first.Caller.(*holdCaller).number)
+	s.run(s.now.Add(5 * calls.AuditInterval))
+	if !slices.Equal(callee.got, []byte{1, 2}) || len(callee.node.pending) != 1 {
+		t.Errorf("the callee got %v and has %d calls", callee.got, len(callee.node.pending))
+	}
+	if lines, gates := a.calls.Queues(), callee.node.calls.Arbiters(); lines+gates != 0 {
+		t.Errorf("%d lines and %d gates are left", lines, gates)
+	}
+}
+
+func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
+	t.Parallel()
+	s, a, callee := slotPair()
+	a.realm.Call(slotCall(1))
+	a.realm.Call(slotCall(3))
+	s.run(s.now.Add(time.Second))
+	lost := slotCall(2)
+	lost.Lost, callee.limit = 1, 3
+	a.realm.Retry(lost)
+	if s.run(s.now.Add(time.Second)); !slices.Equal(callee.got, []byte{1, 2, 3}) {
+		t.Errorf("the callee got %v", callee.got)
+	}
+}

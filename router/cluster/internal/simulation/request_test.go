@@ -1,0 +1,14 @@
+package simulation
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// requestPlace asks the owner of the procedure for a place in its list.
+func requestPlace(m *control.Machine, k registry.RecordKey, invoke registry.Policy, c cluster.Callee, done func(wamp.ID, error)) {
+	m.Register(k, invoke, 0, c, done)
+	m.EndStep()
+}

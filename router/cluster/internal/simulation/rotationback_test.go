@@ -1,0 +1,85 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// noting notes who got a call.
+type noting struct {
+	plainCallee
+	name string
+	got  *[]string
+}
+
+func (noting) WaitRoom(context.Context) error { return nil }
+
+func (c noting) Deliver(d *cluster.Delivery) error {
+	*c.got = append(*c.got, c.name)
+	d.Caller.Answer(&cluster.Answer{})
+	return nil
+}
+
+// An owner that was given up for a while is the only one that knows of its last turns, when they went to its own callees.
+// When it is back the rotation goes on after these, unless others have dealt turns meanwhile.
+func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		meanwhile int // calls that others deal while it is away
+		want      []string
+	}{
+		{0, []string{"1 at b", "2 at a", "3 at a", "1 at b"}},
+		{1, []string{"1 at b", "2 at a", "1 at b", "2 at a", "3 at a"}},
+	} {
+		for _, quorum := range []int{0, 3} {
+			s := newSimNet(1)
+			s.quorum = quorum
+			a, b := s.start("a"), s.start("b")
+			s.start("c")
+			s.run(s.now.Add(4 * time.Second))
+			k := registry.RecordKey{Realm: "realm1"}
+			for i := 0; k.URI == "" || a.calls.OwnedEpoch(&a.m.Table.Slots[registry.SlotOf(k.Registration())]) == 0; i++ {
+				k.URI = fmt.Sprintf("com.example.rotate%d", i)
+			}
+			var got []string
+			for i, n := range []*simNode{b, a, a} {
+				k.Session = wamp.ID(i + 1)
+				callee := noting{name: fmt.Sprintf("%d at %s", i+1, n.replica), got: &got}
+				n.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+				s.run(s.now.Add(100 * time.Millisecond))
+			}
+			answers, failures := 0, 0
+			call := func(n *simNode) {
+				if w := n.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
+					t.Fatalf("quorum %d: a call waits", quorum)
+				}
+				s.run(s.now.Add(100 * time.Millisecond))
+			}
+			before := s.ownership // by the claims of the start
+			call(a)
+			call(a)
+			a.work(4*time.Second, toilMute)
+			s.run(s.now.Add(3 * time.Second))
+			if s.ownership == before {
+				t.Fatalf("quorum %d: the owner was not given up: this test does not show what it should", quorum)
+			}
+			for range c.meanwhile {
+				call(b)
+			}
+			s.run(s.now.Add(5 * time.Second))
+			call(a)
+			call(a)
+			if !slices.Equal(got, c.want) {
+				t.Errorf("quorum %d, %d calls meanwhile: turns went to %q, want %q", quorum, c.meanwhile, got, c.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,325 @@
+package simulation
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var swarmMembers = flag.Int("swarm.members", 30, "how many members TestManyMembers starts")
+
+// A cluster of many members comes together, registers, loses a tenth at once and settles: all
+// within a time that does not get out of hand with the number of members, on the clock of the
+// cluster and on that of the machine that runs it.
+func TestManyMembers(t *testing.T) {
+	t.Parallel()
+	members := *swarmMembers
+	lost, procedures := members/10, 20*members
+	began := time.Now()
+	s := newSwarm(1)
+	for i := range members {
+		s.at(time.Duration(i)*2*time.Second/time.Duration(members), func() { s.start(fmt.Sprintf("r%d", i)) })
+	}
+	s.run(2 * time.Second)
+	start := s.now
+	s.await(t, 5*time.Second, "own all slots once", s.settled)
+	t.Logf("%d members: settled %v after the last started, %d messages, %d MB", members, s.now.Sub(start), s.messages, s.bytes>>20)
+
+	confirmed := 0
+	start = s.now
+	for i := range procedures {
+		n := s.nodes[s.random.IntN(len(s.nodes))]
+		k := registry.RecordKey{Realm: "realm1", URI: fmt.Sprintf("com.example.p%d", i%(procedures/2)), Session: wamp.ID(i + 1)}
+		n.step(func(m *control.Machine) {
+			requestPlace(m, k, registry.RoundRobin, nil, func(_ wamp.ID, err error) {
+				if err != nil {
+					t.Errorf("registering %s: %v", k.URI, err)
+				}
+				confirmed++
+			})
+		})
+	}
+	s.await(t, 2*time.Second, "confirm all registrations", func() bool { return confirmed == procedures })
+	t.Logf("%d registrations confirmed after %v, %d messages", procedures, s.now.Sub(start), s.messages)
+
+	start = s.now
+	for range lost {
+		s.crash(s.nodes[s.random.IntN(len(s.nodes))])
+	}
+	s.await(t, 5*time.Second, "own all slots once, with the lists of those that live", func() bool { return s.settled() && s.agree() })
+	kept := 0
+	for _, n := range s.nodes {
+		kept += len(n.m.Table.Registrations(n.m.Self))
+	}
+	if seen := s.nodes[0].callees(); seen != kept {
+		t.Errorf("%d callees are known, %d are there", seen, kept)
+	}
+	t.Logf("settled %v after the loss of %d, %d messages, %d MB; %v in all", s.now.Sub(start), lost, s.messages, s.bytes>>20, time.Since(began))
+}
+
+// swarm is a cluster of machines on one clock, with a network that only delays. It is not as wicked
+// as simNet and can take many more members.
+type swarm struct {
+	random   *rand.Rand
+	now      time.Time
+	queue    simQueue
+	seq      uint64
+	nodes    []*swarmNode
+	messages int
+	bytes    int
+}
+
+type swarmNode struct {
+	s     *swarm
+	id    member.ID
+	m     *control.Machine
+	dead  bool
+	links map[member.ID]*swarmNode
+}
+
+func newSwarm(seed uint64) *swarm {
+	return &swarm{random: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_700_000_000, 0)}
+}
+
+func (s *swarm) at(d time.Duration, f func()) {
+	s.seq++
+	s.queue.push(simEvent{s.now.Add(d).UnixNano(), s.seq, f})
+}
+
+func (s *swarm) within(d time.Duration) time.Duration {
+	return time.Duration(s.random.Int64N(int64(d)))
+}
+
+func (s *swarm) run(d time.Duration) {
+	until := s.now.Add(d)
+	for len(s.queue) > 0 && s.queue[0].at < until.UnixNano() {
+		e := s.queue.pop()
+		s.now = time.Unix(0, e.at)
+		e.do()
+	}
+	s.now = until
+}
+
+func (s *swarm) await(t *testing.T, most time.Duration, what string, so func() bool) {
+	t.Helper()
+	for end := s.now.Add(most); !so(); s.run(10 * time.Millisecond) {
+		if !s.now.Before(end) {
+			t.Fatalf("%d members do not %s within %v", len(s.nodes), what, most)
+		}
+	}
+}
+
+func (s *swarm) start(name string) {
+	self := registry.NewMember(member.ID(name+".1"), name)
+	n := &swarmNode{s: s, id: self.ID, links: map[member.ID]*swarmNode{}}
+	n.m = control.New(self, registry.New(), slog.New(slog.DiscardHandler), s.random.Int64N)
+	for _, other := range s.nodes {
+		for _, pair := range [][2]*swarmNode{{n, other}, {other, n}} {
+			pair[0].later(s.within(30*time.Millisecond), func() {
+				pair[0].step(func(m *control.Machine) { m.MemberJoined(pair[1].id, string(pair[1].id)) })
+			})
+		}
+		s.at(30*time.Millisecond+s.within(50*time.Millisecond), func() { s.connect(n, other) })
+	}
+	s.nodes = append(s.nodes, n)
+	n.later(100*time.Millisecond+s.within(50*time.Millisecond), func() { n.step((*control.Machine).AllowReady) })
+	var tick func()
+	tick = func() {
+		n.step((*control.Machine).Tick)
+		n.later(core.TickInterval, tick)
+	}
+	n.later(s.within(core.TickInterval), tick)
+}
+
+func (s *swarm) connect(a, b *swarmNode) {
+	if a.dead || b.dead {
+		return
+	}
+	a.links[b.id], b.links[a.id] = b, a
+	a.step(func(m *control.Machine) { m.LinkUp(b.id, string(b.id)) })
+	b.step(func(m *control.Machine) { m.LinkUp(a.id, string(a.id)) })
+}
+
+// crash ends a node; the others learn of it from their links, and a second later from gossip.
+func (s *swarm) crash(n *swarmNode) {
+	n.dead = true
+	s.nodes = slices.DeleteFunc(s.nodes, func(o *swarmNode) bool { return o == n })
+	for _, o := range s.nodes {
+		delete(o.links, n.id)
+		o.later(s.within(5*time.Millisecond), func() { o.step(func(m *control.Machine) { m.LinkDown(n.id) }) })
+		o.later(1200*time.Millisecond+s.within(700*time.Millisecond), func() { o.step(func(m *control.Machine) { m.MemberLeft(n.id) }) })
+	}
+}
+
+func (n *swarmNode) later(d time.Duration, f func()) {
+	n.s.at(d, func() {
+		if !n.dead {
+			f()
+		}
+	})
+}
+
+// step does what Node.step does. What a step sends to a member arrives together, after half a
+// millisecond and behind what was sent to it before.
+func (n *swarmNode) step(f func(*control.Machine)) {
+	n.m.SetTime(n.s.now)
+	f(n.m)
+	for {
+		out := n.m.TakeOutput()
+		for _, f := range out.Transfers {
+			n.later(0, func() {
+				f.AddRegistrations(n.m.Table, n.m.Self)
+				n.step(func(m *control.Machine) { m.FinishTransfer(f) })
+			})
+		}
+		slices.SortStableFunc(out.Messages, func(a, b control.Envelope) int { return cmp.Compare(a.To.ID, b.To.ID) })
+		for i := 0; i < len(out.Messages); {
+			to := n.links[out.Messages[i].To.ID]
+			var wire [][]byte
+			for id := out.Messages[i].To.ID; i < len(out.Messages) && out.Messages[i].To.ID == id; i++ {
+				b, err := control.Append(nil, out.Messages[i].Message)
+				if err != nil {
+					panic(err)
+				}
+				wire = append(wire, b)
+				n.s.bytes += len(b)
+			}
+			if n.s.messages += len(wire); to != nil {
+				to.later(500*time.Microsecond, func() { to.take(n, wire) })
+			}
+		}
+		for _, done := range out.Callbacks {
+			done()
+		}
+		if len(out.Fences) == 0 {
+			return
+		}
+		for _, fence := range out.Fences {
+			n.later(time.Millisecond, func() { n.step(func(m *control.Machine) { m.FenceDone(fence) }) })
+		}
+	}
+}
+
+func (n *swarmNode) take(from *swarmNode, wire [][]byte) {
+	var msgs []control.Message
+	for _, b := range wire {
+		m, err := control.Parse(b)
+		if err != nil {
+			panic(err)
+		}
+		msgs = append(msgs, m)
+	}
+	for len(msgs) > 0 {
+		n.step(func(m *control.Machine) { msgs = m.Receive(from.id, msgs) })
+	}
+}
+
+// settled: every member owns what it should, and every slot has one owner.
+func (s *swarm) settled() bool {
+	owners := make([]int, registry.SlotCount)
+	for _, n := range s.nodes {
+		if !n.m.Settled() {
+			return false
+		}
+		for i := range owners {
+			if n.m.Table.Slots[i].Active.Load() != 0 {
+				owners[i]++
+			}
+		}
+	}
+	return !slices.ContainsFunc(owners, func(n int) bool { return n != 1 })
+}
+
+// agree: all hold the same lists, and those of nobody else.
+func (s *swarm) agree() bool {
+	return !slices.ContainsFunc(s.nodes, func(n *swarmNode) bool {
+		return n.m.ListHash() != s.nodes[0].m.ListHash() || slices.ContainsFunc(n.m.Peers, func(p *control.Peer) bool { return !p.Linked && !p.Gone })
+	})
+}
+
+func (n *swarmNode) callees() int {
+	callees := 0
+	n.m.Table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) { callees += len(p.Callees().Entries) })
+	return callees
+}
+
+// BenchmarkList100k is what a list of a hundred thousand registrations costs a replica that gets it
+// whole, and the memory that it takes there.
+func BenchmarkList100k(b *testing.B) {
+	const count = 100_000
+	f := &control.WholeList{Version: count}
+	for i := range count {
+		f.Records = append(f.Records, registry.Record{
+			Key:   registry.RecordKey{Realm: "realm1", URI: fmt.Sprintf("com.example.building.device%06d.read", i), Session: wamp.ID(i/10 + 1)},
+			Stamp: uint64(1_700_000_000_000_000 + i), Invoke: registry.RoundRobin,
+		})
+	}
+	wire, err := control.Append(nil, f)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Run("encode", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			if _, err := control.Append(wire[:0], f); err != nil {
+				b.Fatal(err)
+			}
+		}
+		b.ReportMetric(float64(len(wire))/count, "B/registration")
+	})
+	b.Run("decode", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			if _, err := control.Parse(wire); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+	b.Run("apply", func(b *testing.B) {
+		b.ReportAllocs()
+		var kept *control.Machine
+		before := heapInUse()
+		for b.Loop() {
+			kept = swarmPair(b, wire)
+		}
+		b.ReportMetric(float64(heapInUse()-before)/count, "heap-B/registration")
+		if n := kept.Table.ProcedureCount.Load(); n != count {
+			b.Fatalf("%d procedures", n)
+		}
+	})
+}
+
+// swarmPair gives a machine that has taken a list from another member.
+func swarmPair(b *testing.B, wire []byte) *control.Machine {
+	m := control.New(registry.NewMember("a.1", "a"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
+	m.SetTime(time.Now())
+	m.LinkUp("b.1", "b")
+	msg, err := control.Parse(wire)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for msgs := []control.Message{&control.Greet{State: control.Ready}, msg}; len(msgs) > 0; {
+		msgs = m.Receive("b.1", msgs)
+	}
+	m.TakeOutput()
+	return m
+}
+
+func heapInUse() uint64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.HeapAlloc
+}

@@ -1,0 +1,271 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// simFailover is a world with the faults of simWorld, whose callees are hot standbys. Instead of making calls,
+// it asks every replica every few milliseconds whether it would deliver one. That includes replicas that are
+// paused, as they may read a call before their next step.
+type simFailover struct {
+	*simWorld
+	services    []*simService
+	last        map[string]simActivation // by URI
+	activations int
+	leases      int
+	switchovers map[*simNode]int // without an answer
+}
+
+type simActivation struct {
+	service *simService
+	term    uint64
+}
+
+// simService is a session that registers all procedures.
+type simService struct {
+	node      *simNode
+	session   wamp.ID
+	instance  string
+	closed    bool
+	busyUntil time.Time
+	// leasedUntil is when its background job stops.
+	leasedUntil time.Time
+}
+
+func (*simService) WaitRoom(context.Context) error { return nil }
+
+func (c *simService) Unfinished(wamp.ID, time.Time) handover.Work {
+	if c.closed || !c.node.net.now.Before(c.busyUntil) {
+		return handover.Work{}
+	}
+	return handover.Work{Oldest: 1, Newest: 1}
+}
+
+var simStandbys = []struct {
+	uri       string
+	invoke    registry.Policy
+	exclusive bool
+	prefer    []string
+}{
+	{"first", registry.First, true, nil}, {"last", registry.Last, true, nil}, {"single", registry.Single, true, nil},
+	{"prefer", registry.First, true, []string{"i0", "i1"}}, {"lax", registry.First, false, []string{"i2"}}, {"lax.single", registry.Single, false, nil},
+}
+
+func playFailover(seed uint64, options ...simOption) *simFailover {
+	w := &simFailover{simWorld: newSimWorld(seed), last: map[string]simActivation{}, switchovers: map[*simNode]int{}}
+	s := w.net
+	w.size, s.quorum = min(w.size, 5), 0
+	if seed%4 != 0 {
+		s.quorum, w.trouble.join, w.trouble.storm = w.size, 0, 0
+	}
+	for _, o := range options {
+		o(w.simWorld)
+	}
+	s.declare = map[registry.ProcedureKey]registry.Declaration{}
+	for _, p := range simStandbys {
+		s.declare[registry.ProcedureKey{Realm: "realm1", URI: p.uri}] = registry.Declaration{Invoke: p.invoke, Failover: &registry.Failover{
+			Exclusive: p.exclusive, Prefer: p.prefer, ReturnWithin: 500 * time.Millisecond, FailbackAfter: 300 * time.Millisecond, FinishWithin: time.Second,
+		}}
+	}
+	declareServices(s.declare)
+	for range w.size {
+		w.start()
+	}
+	s.run(s.now.Add(1500 * time.Millisecond))
+	w.end = s.now.Add(8 * time.Second)
+	quiet := w.end.Add(2 * healed)
+	for i := range 4 {
+		w.connect(fmt.Sprint("i", i))
+	}
+	w.every(300*time.Millisecond, w.end, w.someChange)
+	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeExclusive)
+	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeServices)
+	w.cause(w.trouble, w.end)
+	s.run(w.end)
+	if s.flaw != registry.FlawNone { // these show during the faults
+		return w
+	}
+	w.calm()
+	s.run(quiet)
+	w.judgeQuiet()
+	return w
+}
+
+func (w *simFailover) connect(instance string) {
+	n := w.idle()
+	if n == nil {
+		return
+	}
+	w.session++
+	c := &simService{node: n, session: w.session, instance: instance}
+	w.services = append(w.services, c)
+	w.net.note("%s connects to %s as session %d", instance, n.id, c.session)
+	n.revoked = func(k registry.RecordKey) { n.step(func(m *control.Machine) { m.Unregister(k, func() {}) }) }
+	detail, _ := cbor.Marshal(&control.SessionDetail{Details: wamp.MustDict(wamp.CBOR, map[string]any{"instance": instance}).Raw})
+	n.step(func(m *control.Machine) {
+		m.InsertOwn(registry.Record{Key: registry.RecordKey{Kind: registry.SessionRecord, Realm: "realm1", Session: c.session}, Detail: cbor.ByteString(detail)}, nil)
+		for _, p := range simStandbys {
+			m.Register(registry.RecordKey{Realm: "realm1", URI: p.uri, Session: c.session}, p.invoke, 0, c, func(wamp.ID, error) {})
+		}
+		for _, uri := range w.serviceURIs() {
+			m.Register(registry.RecordKey{Realm: "realm1", URI: uri, Session: c.session}, registry.First, 0, c, func(wamp.ID, error) {})
+		}
+		m.EndStep()
+	})
+	if c.session%2 == 0 {
+		w.keepLease(c)
+	}
+}
+
+func (c *simService) repeat(f func(*control.Machine, wamp.ID) bool) {
+	for more := true; more; {
+		c.node.step(func(m *control.Machine) { more = f(m, c.session) })
+	}
+}
+
+func (w *simFailover) someChange() {
+	s := w.net
+	open := slices.DeleteFunc(slices.Clone(w.services), func(c *simService) bool { return c.closed || c.node.dead || c.node.paused || c.node.toils() })
+	if len(open) < 3 {
+		w.connect(fmt.Sprint("i", s.random.IntN(5)))
+		return
+	}
+	c := open[s.random.IntN(len(open))]
+	n, change := c.node, s.random.IntN(5)
+	s.note("change %d of session %d", change, c.session)
+	c.busyUntil = s.now.Add(s.between(0, 100*time.Millisecond))
+	switch change {
+	case 0:
+		c.repeat((*control.Machine).SendAway)
+		fallthrough
+	case 1:
+		c.closed = true
+		c.repeat((*control.Machine).CloseSession)
+		s.after(s.between(0, 700*time.Millisecond), func() { w.connect(c.instance) })
+	case 2:
+		n.step(func(m *control.Machine) { m.SetUnreachable(c.session, true) })
+		n.later(s.between(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetUnreachable(c.session, false) }) })
+	default:
+		w.switchovers[n]++
+		id := registry.RegistrationID("realm1", registry.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
+		n.step(func(m *control.Machine) {
+			m.Switchover(control.Switchover{Registration: id}, func(control.Switched) { w.switchovers[n]-- })
+		})
+	}
+}
+
+// admitted returns the callees that would get a call of a procedure now.
+func (w *simFailover) admitted(uri string) (all []simActivation) {
+	for _, n := range w.net.nodes {
+		p, ok := n.m.Table.Find(registry.ProcedureKey{Realm: "realm1", URI: uri})
+		if !ok || n.dead {
+			continue
+		}
+		for _, e := range p.Callees().Entries {
+			if e.Handle == nil {
+				continue
+			}
+			if term, ok := n.m.Table.Admits(p, e.Stamp, n.Now); ok {
+				all = append(all, simActivation{service: e.Handle.(*simService), term: term})
+			}
+		}
+	}
+	return all
+}
+
+func (w *simFailover) judgeExclusive() {
+	for _, p := range simStandbys {
+		if !p.exclusive || w.net.quorum == 0 {
+			continue
+		}
+		all, last := w.admitted(p.uri), w.last[p.uri]
+		switch {
+		case len(all) > 1:
+			w.net.fail("P8: sessions %d and %d both get calls of %s", all[0].service.session, all[1].service.session, p.uri)
+		case len(all) == 0, all[0].service == last.service && all[0].term == last.term:
+		case all[0].term <= last.term:
+			w.net.fail("P8: session %d has term %d of %s after term %d", all[0].service.session, all[0].term, p.uri, last.term)
+		default:
+			w.net.note("session %d is active for %s in term %d", all[0].service.session, p.uri, all[0].term)
+			w.last[p.uri] = all[0]
+			w.activations++
+		}
+	}
+}
+
+// judgeQuiet checks that each procedure has one active callee after the faults, and that nothing is left over.
+func (w *simFailover) judgeQuiet() {
+	for _, n := range w.ready() {
+		if open := w.switchovers[n]; open != 0 {
+			w.net.fail("%d switchovers at %s have no answer", open, n.id)
+		}
+		w.judgeQuietServices(n)
+		for _, p := range simStandbys {
+			v, all := n.view(p.uri), w.admitted(p.uri)
+			if len(v.Entries) == 0 {
+				continue
+			}
+			if e := v.Holder(); len(all) != 1 || e == nil || e.Session != all[0].service.session || v.Find((*registry.Entry).Left) != nil || len(v.Rivals()) > 0 {
+				for _, e := range v.Entries {
+					w.net.note("session %d at %s: %+v", e.Session, e.Member.ID, e.Standing())
+				}
+				w.net.fail("after quiet %d callees get calls of %s, or the list at %s is not at rest", len(all), p.uri, n.id)
+			}
+		}
+	}
+}
+
+// TestSimulationOfFailover checks P8, and that every procedure comes to rest with one active callee.
+func TestSimulationOfFailover(t *testing.T) {
+	t.Parallel()
+	seeds, activations := *simSeeds, 0
+	leases := 0
+	if seeds == simDefaultSeeds {
+		seeds = min(seeds, 12)
+	}
+	for seed := *simFirst; seed < *simFirst+uint64(seeds) && (*simGoOn || !t.Failed()); seed++ {
+		w := playFailover(seed)
+		activations += w.activations
+		leases += w.leases
+		if w.net.failed != nil {
+			trace := playFailover(seed, func(w *simWorld) { w.net.tracing = true }).net.trace
+			t.Errorf("%s\n%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"), seed)
+		}
+	}
+	t.Logf("%d activations of exclusive procedures, %d renewals of leases", activations, leases)
+	if seeds > 1 && min(activations, leases) < seeds {
+		t.Error("too few activations or leases")
+	}
+}
+
+func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
+	for name, flaw := range map[string]registry.Flaw{
+		"a term outlasts its majority": registry.FlawEndlessTerm, "members vote for every claim": registry.FlawBlindVote,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for seed := range uint64(200) {
+				w := playFailover(seed, majority(simTrouble{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				if err := w.net.failed; err != nil && strings.Contains(err.Error(), "both get calls") {
+					t.Logf("seed %d: %v", seed, err)
+					return
+				}
+			}
+			t.Error("not noticed")
+		})
+	}
+}

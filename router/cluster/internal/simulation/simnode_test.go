@@ -1,0 +1,377 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// simNode is one member: what a Node is around the machine, and the process around that.
+type simNode struct {
+	net     *simNet
+	id      member.ID
+	replica string
+	m       *control.Machine
+	calls   *calls.Router
+	core    *core.Core
+	realm   *cluster.Realm
+	born    time.Time
+	links   map[member.ID]*simLink
+	dialing map[member.ID]bool
+	knows   map[*simNode]bool // whom gossip holds alive
+	dead    bool
+
+	// Its clock is ahead by skew, and gains drift every second.
+	skew, drift time.Duration
+
+	// While it is paused timers that are due and what arrives wait.
+	paused      bool
+	pauses      int
+	stopped     time.Time // by the last pause
+	woke        time.Time // from it
+	timers      []func()
+	inbox       []simInput
+	planned     []simInput // what it takes one after the other, until a pause puts it into the inbox
+	inputs      int
+	slow        time.Duration // how long an input may wait
+	slowest     time.Duration // how long one might so far
+	busy        time.Time     // until when the inputs before keep it
+	toil        time.Time     // until when one step keeps its machine; calls go on
+	toiling     simToil
+	gentle      bool // it leaves in order
+	died        time.Time
+	served      time.Time // when it was first seen ready
+	restartedAs *simNode
+
+	// pending are the calls that callees here have not answered.
+	pending []simPending
+	revoked func(k registry.RecordKey)
+
+	// callbacks and revocations are the output of the current step.
+	callbacks   []func()
+	revocations []registry.RecordKey
+	// encoded is the last control message that was sent. Most go to all members.
+	lastMessage control.Message
+	encoded     []byte
+}
+
+// simInput is something that a paused member finds when it wakes.
+type simInput struct {
+	number int // as they came
+	do     func()
+	broken bool // a link that broke
+	call   bool // came on the connection for calls
+	free   bool // it needs no step of the machine
+}
+
+type simPending struct {
+	callee cluster.Callee
+	caller cluster.Caller
+}
+
+// Now is the member's own clock.
+func (n *simNode) Now() time.Time {
+	return n.net.now.Add(n.skew + time.Duration(n.net.now.Sub(n.born).Seconds()*float64(n.drift)))
+}
+
+func (n *simNode) AfterFunc(d time.Duration, f func()) { n.later(d, f) }
+
+// later is for what a crash of the node ends.
+func (n *simNode) later(d time.Duration, f func()) {
+	n.net.after(d, func() {
+		switch {
+		case n.dead:
+		case n.paused:
+			n.timers = append(n.timers, f)
+		default:
+			n.input(f)
+		}
+	})
+}
+
+// input is anything that a process must run for to take it.
+func (n *simNode) input(f func()) { n.take(simInput{do: f}) }
+
+func (n *simNode) take(in simInput) {
+	if in.number == 0 {
+		n.inputs++
+		in.number = n.inputs
+	}
+	switch {
+	case n.dead:
+	case n.paused:
+		n.inbox = append(n.inbox, in)
+	case in.free && n.toils():
+		in.do()
+	case n.slow > 0 || n.busy.After(n.net.now):
+		at := n.net.now
+		if n.slow > 0 {
+			at = at.Add(n.net.between(0, n.slow))
+		}
+		if at.Before(n.busy) {
+			at = n.busy
+		}
+		n.busy = at
+		n.planned = append(n.planned, in)
+		pauses := n.pauses
+		n.net.at(at, func() {
+			if n.dead || n.pauses != pauses {
+				return
+			}
+			n.planned = n.planned[1:]
+			in.do()
+		})
+	default:
+		in.do()
+	}
+}
+
+// simToil is what becomes of the heartbeats of a member whose machine is busy.
+type simToil uint8
+
+const (
+	toilHeard simToil = iota // they go out, and it reads the answers
+	toilDeaf                 // they go out, and what the others say waits
+	toilMute                 // none goes out
+)
+
+func (n *simNode) toils() bool { return n.toil.After(n.net.now) }
+
+// work makes the next step of the machine take a while.
+func (n *simNode) work(d time.Duration, how simToil) {
+	if n.dead || n.paused || n.slow > 0 || n.busy.After(n.net.now) {
+		return
+	}
+	n.net.note("%s is busy for %v, its heartbeats: %d", n.id, d, how)
+	n.toil, n.toiling = n.net.now.Add(d), how
+	n.busy = n.toil
+	n.net.refresh()
+	n.net.at(n.toil, func() {
+		n.net.disturbed(n)
+		n.net.refresh()
+	})
+}
+
+// pause stops the process. The others go on sending, and notice after a while that nothing comes.
+func (n *simNode) pause() {
+	n.net.note("pause %s", n.id)
+	n.paused, n.stopped, n.toil = true, n.net.now, time.Time{}
+	n.pauses++
+	n.inbox, n.planned = append(n.inbox, n.planned...), nil
+	n.net.refresh()
+	n.net.parted()
+	n.net.mourn(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
+}
+
+// wake lets it run on: first the timers that are due, then what came meanwhile. A link that the
+// other side gave up is noticed behind what came on it, or at once, when something is written; the
+// connection for calls may be read after the one for control.
+func (n *simNode) wake() {
+	if n.dead || !n.paused {
+		return
+	}
+	n.net.note("wake %s", n.id)
+	n.paused, n.woke = false, n.net.now
+	timers, inbox := n.timers, n.inbox
+	n.timers, n.inbox = nil, nil
+	slices.SortFunc(inbox, func(a, b simInput) int { return cmp.Compare(a.number, b.number) }) // some came before the pause
+	if n.net.chance(2) {
+		inbox = first(inbox, func(in simInput) bool { return !in.call && !in.broken })
+	}
+	if n.net.chance(2) {
+		inbox = first(inbox, func(in simInput) bool { return in.broken })
+	}
+	n.busy = n.net.now
+	for _, f := range timers {
+		n.soon(simInput{do: f})
+	}
+	for _, in := range inbox {
+		n.soon(in)
+	}
+	n.net.refresh()
+	n.net.rejoin(20*time.Millisecond, 800*time.Millisecond)
+}
+
+// first gives some inputs first, and then the others.
+func first(inputs []simInput, which func(simInput) bool) []simInput {
+	var these, others []simInput
+	for _, in := range inputs {
+		if which(in) {
+			these = append(these, in)
+		} else {
+			others = append(others, in)
+		}
+	}
+	return append(these, others...)
+}
+
+// soon is an input that comes after all that was there before.
+func (n *simNode) soon(in simInput) {
+	n.busy = n.busy.Add(n.net.between(1, 50*time.Microsecond))
+	n.take(in)
+}
+
+// start starts a member of a replica, under a name that was not used before.
+func (s *simNet) start(replica string) *simNode {
+	return s.startAs(replica, member.ID(fmt.Sprintf("%s.%08x", replica, s.random.Uint32())))
+}
+
+func (s *simNet) startAs(replica string, id member.ID) *simNode {
+	self := registry.NewMember(id, replica)
+	t := registry.New()
+	t.Flaw = s.flaw
+	n := &simNode{
+		net: s, id: id, replica: replica, born: s.now,
+		links: map[member.ID]*simLink{}, dialing: map[member.ID]bool{}, knows: map[*simNode]bool{},
+	}
+	if s.skew > 0 {
+		n.skew = s.between(-s.skew, s.skew)
+		n.drift = s.between(-5*time.Millisecond, 5*time.Millisecond)
+	}
+	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, Pending: func(f func(cluster.Callee, cluster.Caller)) {
+		for _, c := range slices.Clone(n.pending) {
+			f(c.callee, c.caller)
+		}
+	}})
+	n.m = n.core.Machine
+	n.calls = n.core.Calls
+	n.calls.Random = s.random.IntN
+	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
+		if err := m.Check(); err != nil {
+			s.fail("the waiting calls of %s: %v", id, err)
+		}
+	})
+	n.m.MaxStepSize, n.m.MaxScan = 1+s.random.IntN(8), 20*s.random.IntN(2)
+	n.realm = cluster.Simulated(n.core).Realm("realm1")
+	s.nodes = append(s.nodes, n)
+	s.note("start %s", id)
+	if s.starting != nil {
+		s.starting(n)
+	}
+	if s.declare != nil {
+		n.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
+	}
+	if s.quorum > 0 {
+		n.step(func(m *control.Machine) { m.SetQuorum(s.quorum) })
+	}
+	var tick func()
+	tick = func() {
+		n.step((*control.Machine).Tick)
+		n.later(s.tickEvery, tick)
+	}
+	n.later(s.between(0, s.tickEvery), tick)
+	var beat func()
+	beat = func() {
+		if !n.dead {
+			n.echoes()
+			s.after(link.HeartbeatInterval/4, beat)
+		}
+	}
+	beat()
+	s.join(n)
+	return n
+}
+
+// crash ends a process at once. What it sent last may or may not arrive. Its kernel resets its
+// connections, unless that is silent as well.
+func (s *simNet) crash(n *simNode, silent bool) {
+	if n.dead {
+		return
+	}
+	s.note("crash %s, silent %v", n.id, silent)
+	n.dead = true
+	n.timers, n.inbox = nil, nil
+	for _, other := range s.nodes {
+		l := other.links[n.id]
+		if l == nil || l.to != n {
+			continue
+		}
+		l.pair.broken = s.now.Add(s.between(0, 2*time.Millisecond))
+		if !silent && !s.cut(n, other) {
+			l.noticeAt(l.pair.broken.Add(s.between(0, time.Millisecond)))
+		}
+	}
+	s.refresh()
+	s.parted()
+	if n.gentle {
+		s.mourn(n, n.pauses, 0, 300*time.Millisecond)
+	} else {
+		s.mourn(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
+	}
+}
+
+func (n *simNode) onFrame(from *simLink, f *wire.Frame) {
+	if f.Kind == wire.KindFenced { // it needs a step of the machine
+		own := f.Copy()
+		n.input(func() { n.core.ReceiveFrame(from.member, own) })
+		return
+	}
+	n.core.ReceiveFrame(from.member, f)
+}
+
+func (n *simNode) step(f func(*control.Machine)) { n.core.Step(f) }
+
+// Go implements core.Driver.
+func (n *simNode) Go(f func()) { n.later(n.net.between(0, 5*time.Millisecond), f) }
+
+// Output implements core.Driver.
+func (n *simNode) Output(out control.Output) {
+	n.callbacks = append(n.callbacks, out.Callbacks...)
+	n.revocations = append(n.revocations, out.Revoked...)
+}
+
+// AfterStep implements core.Driver.
+func (n *simNode) AfterStep(control.Output) {
+	callbacks := n.callbacks
+	revocations := n.revocations
+	n.callbacks = nil
+	n.revocations = nil
+	n.lastMessage = nil
+	for _, f := range callbacks {
+		f()
+	}
+	for _, k := range revocations {
+		n.later(n.net.between(0, time.Millisecond), func() { n.revoked(k) })
+	}
+}
+
+// encode returns the bytes of a control message.
+func (n *simNode) encode(m control.Message) []byte {
+	if m == n.lastMessage {
+		return n.encoded
+	}
+	encoded, err := control.Append(nil, m)
+	if err != nil {
+		n.net.fail("message: %v", err)
+	}
+	n.lastMessage = m
+	n.encoded = encoded
+	if o, ok := m.(*control.Owned); ok {
+		n.net.ownership += len(o.Slots)
+	}
+	return encoded
+}
+
+// view is the list of a procedure as this member has it.
+func (n *simNode) view(uri string) *registry.CalleeList {
+	if p, ok := n.m.Table.Procedures.Get(registry.RegistrationID("realm1", registry.Exact, uri)); ok {
+		return p.Callees()
+	}
+	return registry.NoCallees
+}
+
+func (n *simNode) has(uri string, session wamp.ID) bool {
+	return slices.ContainsFunc(n.view(uri).Entries, func(e registry.Entry) bool { return e.Session == session })
+}

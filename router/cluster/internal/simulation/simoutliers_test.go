@@ -1,0 +1,122 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// In some worlds procedures have outlier detection, and callees that fail every call for a while.
+
+// simOutliers is what is declared there. Ejections are longer than it takes a cluster to settle, and
+// shorter than the quiet after all trouble.
+var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * settling / 2, Most: 3 * settling}
+
+// simEjection is a time in which a callee is ejected. to is zero until its replica ends it.
+type simEjection struct{ from, to time.Time }
+
+// withOutliers is a simOption.
+func withOutliers(w *simWorld) {
+	w.outliers = true
+	w.net.declare = maps.Clone(w.net.declare)
+	for _, what := range simProcedures {
+		if slices.Contains([]string{"sim.rotate.c", "sim.last", "sim.random", "sim.local"}, what.uri) {
+			key := registry.ProcedureKey{Realm: "realm1", URI: what.uri}
+			d := w.net.declare[key]
+			d.Invoke, d.Outliers = what.invoke, &simOutliers
+			w.net.declare[key] = d
+		}
+	}
+}
+
+// fails reports whether the callee fails a call now: every third one does for a second.
+func (c *simCallee) fails() bool {
+	age := c.w.net.now.Sub(c.asked)
+	return c.w.outliers && c.session%3 == 0 && age > 200*time.Millisecond && age < 1200*time.Millisecond && c.w.net.now.Before(c.w.end)
+}
+
+// record is what the dealer does at the end of a call.
+func (c *simCallee) record(period uint32, failed bool) {
+	if !failed {
+		c.health.Answered(period)
+		return
+	}
+	c.failures++
+	c.node.realm.CallFailed(&c.health, period, registry.RegistrationID("realm1", registry.Exact, c.uri), c.session)
+}
+
+// eject ejects a callee, and records that.
+func (w *simWorld) eject(n *simNode, callee *registry.Record, until time.Time) {
+	found := n.core.Eject(callee, until)
+	at := slices.IndexFunc(w.of[callee.Key.URI], func(c *simCallee) bool { return c.session == callee.Key.Session })
+	if !found || at < 0 {
+		return
+	}
+	c := w.of[callee.Key.URI][at]
+	w.net.note("session %d of %s is ejected until %v", c.session, c.uri, until)
+	if until.IsZero() {
+		c.ejections[len(c.ejections)-1].to = w.net.now
+		return
+	}
+	w.stats.Ejected++
+	if c.failures == 0 || len(c.ejections) == 0 && c.failures < simOutliers.Failures {
+		w.net.fail("session %d of %s was ejected after %d failures", c.session, c.uri, c.failures)
+	}
+	c.ejections = append(c.ejections, simEjection{from: w.net.now})
+}
+
+// ejectedBetween reports whether a member may have held the callee for ejected between two times.
+func (c *simCallee) ejectedBetween(from, to time.Time) bool {
+	return slices.ContainsFunc(c.ejections, func(e simEjection) bool {
+		return !e.from.After(to) && (e.to.IsZero() || e.to.Add(settling).After(from))
+	})
+}
+
+// judgeEjected checks that an ejected callee gets no call that another one could have had.
+func (w *simWorld) judgeEjected(c *simCallee, call *simCall, d *cluster.Delivery) {
+	s := w.net
+	if len(c.ejections) == 0 || len(d.Tried) > 0 || call.displaced || call.lost > 0 {
+		return
+	}
+	last := c.ejections[len(c.ejections)-1]
+	if known := last.from.Add(settling); !last.to.IsZero() || call.begun.Before(known) || !w.settled(c.node) {
+		return
+	}
+	for _, o := range w.of[c.uri] {
+		if o != c && o.there() && o.confirmed.Before(call.begun.Add(-settling)) && !o.ejectedBetween(call.begun, s.now) &&
+			len(o.busy) == 0 && o.node.m.State == control.Ready && w.settled(o.node) {
+			s.fail("a call of %s at %s went to session %d at %s, which is ejected, and not to %d at %s", c.uri, call.node.id, c.session, c.node.id, o.session, o.node.id)
+		}
+	}
+}
+
+// settled reports whether a member has had good links to all others for a while.
+func (w *simWorld) settled(n *simNode) bool {
+	return !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { return o != n && !w.net.linked(n, o, settling) })
+}
+
+// judgeEjections checks, when all trouble has been over for a while, that the members agree on who is
+// ejected, and that no ejection lasts too long.
+func (w *simWorld) judgeEjections() {
+	for _, n := range w.ready() {
+		for _, what := range simProcedures {
+			for _, e := range n.view(what.uri).Entries {
+				at := slices.IndexFunc(w.of[what.uri], func(c *simCallee) bool { return c.session == e.Session })
+				c := w.of[what.uri][at]
+				var last simEjection
+				if len(c.ejections) > 0 {
+					last = c.ejections[len(c.ejections)-1]
+				}
+				lasts := !last.from.IsZero() && last.to.IsZero()
+				if lasts != (e.EjectedUntil != 0) || lasts && w.net.now.Sub(last.from) > simOutliers.Most+settling/2 {
+					w.net.fail("after quiet %s has session %d of %s at %s ejected until %d; it is since %v, until %v",
+						n.id, e.Session, what.uri, e.Member.ID, e.EjectedUntil, last.from, last.to)
+				}
+			}
+		}
+	}
+}

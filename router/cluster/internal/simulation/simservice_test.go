@@ -1,0 +1,142 @@
+package simulation
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// simServices are exclusive services. Each has the procedures simServiceProcedures below its name.
+var (
+	simServices          = map[string]registry.Policy{"billing": registry.First, "mail": registry.Single}
+	simServiceProcedures = []string{".a", ".b", ".c"}
+)
+
+const (
+	// simLeased is the procedure through which callees take the lease of their service.
+	simLeased        = "billing.a"
+	simLeaseDuration = 2 * time.Second
+)
+
+func declareServices(declared map[registry.ProcedureKey]registry.Declaration) {
+	for name, invoke := range simServices {
+		d := registry.Declaration{Invoke: invoke, Override: true, Service: name, Failover: &registry.Failover{
+			Exclusive: true, Prefer: []string{"i1*"}, ReturnWithin: 500 * time.Millisecond, FailbackAfter: 300 * time.Millisecond,
+			FinishWithin: time.Second, LeaseDuration: simLeaseDuration,
+		}}
+		declared[registry.ServiceKey("realm1", name)] = d
+		d.Covers = new(d)
+		declared[registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: name + "."}] = d
+	}
+}
+
+// serviceURIs returns the procedures of all services, in a random order.
+func (w *simFailover) serviceURIs() (uris []string) {
+	for name := range simServices {
+		for _, procedure := range simServiceProcedures {
+			uris = append(uris, name+procedure)
+		}
+	}
+	slices.Sort(uris)
+	w.net.random.Shuffle(len(uris), func(i, j int) { uris[i], uris[j] = uris[j], uris[i] })
+	return uris
+}
+
+// keepLease renews the lease of a callee until its session or its replica ends. Its job runs on until leasedUntil then.
+func (w *simFailover) keepLease(c *simService) {
+	n := c.node
+	key := registry.ProcedureKey{Realm: "realm1", URI: simLeased}
+	sent := w.net.now
+	answered := func(l control.Leased) {
+		switch {
+		case c.closed:
+			return
+		case l.Error != nil:
+		case l.Held && !l.Recalled:
+			c.leasedUntil = sent.Add(l.Duration)
+			w.leases++
+		default:
+			c.leasedUntil = time.Time{}
+			n.later(0, func() { n.step(func(m *control.Machine) { m.ReleaseLease(key, c.session) }) })
+		}
+		pause := 20 * time.Millisecond
+		w.net.after(pause, func() { w.keepLease(c) })
+	}
+	n.later(w.net.between(0, 5*time.Millisecond), func() {
+		if !c.closed {
+			n.step(func(m *control.Machine) {
+				m.Lease(control.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
+			})
+		}
+	})
+}
+
+// judgeServices checks that one session gets the calls of a service, in one term, and none while another has its lease.
+func (w *simFailover) judgeServices() {
+	if w.net.quorum == 0 {
+		return
+	}
+	for _, name := range []string{"billing", "mail"} {
+		var all []simActivation
+		for _, procedure := range simServiceProcedures {
+			all = append(all, w.admitted(name+procedure)...)
+		}
+		all = slices.Compact(all)
+		if len(all) == 0 {
+			continue
+		}
+		active, last := all[0], w.last[name]
+		switch {
+		case len(all) > 1:
+			w.net.fail("P8: the service %s is split: session %d in term %d, session %d in term %d",
+				name, active.service.session, active.term, all[1].service.session, all[1].term)
+		case active != last && active.term <= last.term:
+			w.net.fail("P8: session %d has term %d of the service %s after term %d", active.service.session, active.term, name, last.term)
+		}
+		w.last[name] = active
+		for _, c := range w.services {
+			if strings.HasPrefix(simLeased, name) && c != active.service && w.net.now.Before(c.leasedUntil) {
+				w.net.fail("P8: session %d is active while session %d has the lease", active.service.session, c.session)
+			}
+		}
+	}
+}
+
+// judgeQuietServices checks that one session serves all procedures of each service that has an instance.
+func (w *simFailover) judgeQuietServices(n *simNode) {
+	for _, name := range []string{"billing", "mail"} {
+		election := n.view(registry.ServiceKey("realm1", name).URI)
+		holder := election.Holder()
+		if len(election.Entries) > 0 && holder == nil || election.Find((*registry.Entry).Left) != nil || len(election.Rivals()) > 0 {
+			w.net.fail("after quiet the service %s is not at rest at %s", name, n.id)
+		}
+		for _, procedure := range simServiceProcedures {
+			v, all := n.view(name+procedure), w.admitted(name+procedure)
+			if len(v.Entries) > 0 && holder == nil || v.SameSession(holder) != nil && (len(all) != 1 || all[0].service.session != holder.Session) {
+				w.net.fail("after quiet %s does not follow its service at %s", name+procedure, n.id)
+			}
+		}
+	}
+}
+
+func TestSimulationNoticesFlawsOfServices(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
+	for failure, flaw := range map[string]registry.Flaw{"is split": registry.FlawSplitService, "has the lease": registry.FlawIgnoredLease} {
+		t.Run(failure, func(t *testing.T) {
+			t.Parallel()
+			for seed := range uint64(50) {
+				w := playFailover(seed, majority(simTrouble{split: 4 * time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				if err := w.net.failed; err != nil && strings.Contains(err.Error(), failure) {
+					t.Logf("seed %d: %v", seed, err)
+					return
+				}
+			}
+			t.Error("not noticed")
+		})
+	}
+}

@@ -1,0 +1,49 @@
+package wire
+
+import (
+	"encoding/binary"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// The reason why a callee is skipped is encoded in the two highest bits of its stamp. A stamp is in
+// microseconds since 1970, and does not use them.
+const (
+	skipGone = iota
+	skipTried
+	skipLimited
+	skipBusy
+	skipShift = 62
+)
+
+// PackSkips encodes the callees that a call skips.
+func PackSkips(s *registry.Skip) []byte {
+	if len(s.Gone)+len(s.Tried)+len(s.Limited)+len(s.Busy) == 0 {
+		return nil
+	}
+	var b []byte
+	for why, stamps := range [...][]uint64{skipGone: s.Gone, skipTried: s.Tried, skipLimited: s.Limited, skipBusy: s.Busy} {
+		for _, stamp := range stamps {
+			b = binary.BigEndian.AppendUint64(b, stamp|uint64(why)<<skipShift)
+		}
+	}
+	return b
+}
+
+// UnpackSkips decodes what packSkips has encoded.
+func UnpackSkips(s *registry.Skip, b []byte) {
+	for ; len(b) >= 8; b = b[8:] {
+		v := binary.BigEndian.Uint64(b)
+		stamp := v &^ (3 << skipShift)
+		switch v >> skipShift {
+		case skipGone:
+			s.Gone = append(s.Gone, stamp)
+		case skipTried:
+			s.Tried = append(s.Tried, stamp)
+		case skipLimited:
+			s.Limited = append(s.Limited, stamp)
+		case skipBusy:
+			s.Busy = append(s.Busy, stamp)
+		}
+	}
+}

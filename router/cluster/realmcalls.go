@@ -1,0 +1,88 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// This file has the methods of a Realm that concern calls. Package calls implements them.
+
+// Call sends a call to a callee. It returns nil if the call is on its way, or waits in the queue of
+// its procedure. The answer goes to c.Caller, perhaps before Call returns.
+//
+// It returns a Waiter if the call must be copied and there is no memory. The caller must wait for it
+// and call Call again with the same c. A call that finds no memory for long is answered with an error.
+func (r *Realm) Call(c *Call) Waiter {
+	return r.node.calls.Call(r.name, c)
+}
+
+// Continue sends a further piece of a progressive call (a CALL with the same request) to its callee
+// on another replica. call is the last number that Caller.Sent received. If it returns a Waiter,
+// the caller must wait for it and call Continue again. A piece of a call that is over is dropped.
+func (r *Realm) Continue(call uint64, c *Call) Waiter {
+	return r.node.calls.Continue(call, c)
+}
+
+// Cancel interrupts a call at its callee on another replica. call is the last number that
+// Caller.Sent received. No further answer is expected, except with Kill. If the call waits, or no
+// callee has received it yet, it ends here. With Kill it is answered then.
+func (r *Realm) Cancel(call uint64, i *Interruption) {
+	r.node.calls.Cancel(call, i)
+}
+
+// Reroute returns a call from a callee here that has answered that it is not available (WAMP
+// advanced profile, "Call Rerouting"). The call is sent to another callee. The delivery must own
+// what it points to.
+func (r *Realm) Reroute(d *Delivery) {
+	r.node.calls.Reroute(r.name, d)
+}
+
+// Return returns a call that waited for a callee here that is leaving. The callee has not received
+// it, so the call can be sent to any other one. The delivery must own what it points to.
+func (r *Realm) Return(d *Delivery) {
+	r.node.calls.Return(r.name, d)
+}
+
+// Retry routes a call of an idempotent procedure again, after an answer that was marked as Lost. It
+// never blocks and may be called from any goroutine. c and what it points to must not change until
+// the call has ended. The lost callee has used its turn of a rotation, so the call gets the next
+// one. If no callee takes the call within 10 s, the answer is wamp.error.canceled, since the lost
+// callee may have executed the call.
+func (r *Realm) Retry(c *Call) {
+	r.node.calls.Retry(r.name, c)
+}
+
+// Ended handles that a callee here has more room than before. It must be called for registrations
+// whose deliveries have Reports. via is the connection that the answer came in on, or nil.
+func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
+	r.node.calls.Ended(via, registration, session)
+}
+
+// CallFailed records that a callee here has failed a call: it did not answer in time, or answered
+// that it is not available. period is that of the health when the call was delivered. The callee may
+// hold its own locks.
+func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
+	r.node.calls.CallFailed(h, period, registration, session)
+}
+
+// AwaitCalls returns when the calls that a session has made of a procedure have reached the callees
+// of this replica, or wait for room. They may be on their way through an owner. It waits for at most
+// a second.
+func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
+	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
+}
+
+// Locate returns where a call is. call is the last number that Caller.Sent received. It reports false if the
+// call has ended, or a callee here has it.
+func (r *Realm) Locate(call uint64) (Location, bool) {
+	return r.node.calls.Locate(call)
+}
+
+// InFlight reports whether a call of a caller here is at another replica, or on its way there. call is the last
+// number that Caller.Sent received.
+func (r *Realm) InFlight(call uint64) bool {
+	at, ok := r.Locate(call)
+	return ok && !at.Waiting
+}

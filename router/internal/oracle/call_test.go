@@ -5,15 +5,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
 	// Outcomes beside the errors of the router.
-	succeeded = "ok"
+	succeeded = judge.Succeeded
 	failed    = "app.error"
-	// declined is the answer of a callee that leaves the call to another.
-	declined = "declined"
 
 	pieceEvery = 50 * ms
 )
@@ -21,31 +20,29 @@ const (
 // call is what the clients saw of a job. A nested job is called once for each delivery of its parent.
 type call struct {
 	*job
+	record      *judge.Call
 	id          int
 	from        *session
 	life        span // from CALL to its answer
 	canceled    time.Duration
 	outcome     string
 	message     string
-	results     int // progressive ones
 	invocations []*invocation
 }
 
 // invocation lasts until the callee answers, is interrupted or leaves.
 type invocation struct {
 	*registration
-	call            *call
-	request         wamp.ID
-	life            span
-	pieces, results int
-	answer          string // empty if the work was not completed
+	seen    *judge.Invocation
+	call    *call
+	request wamp.ID
+	life    span
+	results int
+	answer  string // empty if the work was not completed
 }
 
 // ended returns when the caller stopped waiting.
 func (c *call) ended() time.Duration { return min(c.life.to, c.from.life.to) }
-
-// wasDeclined reports whether a callee has declined the call.
-func (c *call) wasDeclined() bool { return c.declines > 0 && len(c.invocations) > 0 }
 
 func (c *call) String() string {
 	text := fmt.Sprintf("call %d of %v to %s, sent %v", c.id, c.from, c.procedure.uri, c.life.from)
@@ -77,6 +74,13 @@ func (c *call) String() string {
 func (s *session) call(j *job, then func()) {
 	r := s.run
 	c := &call{job: j, id: len(r.calls), from: s, life: span{r.now(), forever}, canceled: forever}
+	c.record = &judge.Call{
+		Of: c, Number: c.id, Caller: &s.record, Procedure: r.recordOf(j.procedure), Key: j.key,
+		Pieces: j.pieces, Streams: j.stream > 0, Life: judge.Since(r.now()),
+	}
+	if j.deadline() != forever {
+		c.record.Timeout = j.deadline()
+	}
 	r.calls, r.lastEvent = append(r.calls, c), r.now()
 	m := &wamp.Message{Type: wamp.Call, URI: j.uri(), Dict: s.dict(j.options()), Payload: s.payload(uint64(c.id), 0, j.size)}
 	s.ask(m, func(m *wamp.Message, args []any) {
@@ -97,6 +101,8 @@ func (s *session) call(j *job, then func()) {
 		r.after(j.cancel, func() {
 			if c.ended() == forever {
 				c.canceled, r.lastEvent = r.now(), r.now()
+				c.record.CancelMode = j.mode
+				c.record.CanceledAt = r.now()
 				s.send(&wamp.Message{Type: wamp.Cancel, Request: request, Dict: s.dict(map[string]any{"mode": j.mode})})
 			}
 		})
@@ -122,17 +128,21 @@ func (j *job) options() map[string]any {
 
 func (c *call) receive(m *wamp.Message, args []any) {
 	r := c.from.run
-	if m.Type == wamp.Result && (number(args[0]) != c.id || number(args[1]) != c.results) && c.canceled == forever {
-		r.failf("result", "result %v of call %v arrived in place of result %d: %v", args[1], args[0], c.results, c)
+	progress, _ := m.Dict.Bool("progress")
+	if m.Type == wamp.Result {
+		if number(args[0]) != c.id {
+			r.failf("result", "a result of call %v arrived: %v", args[0], c)
+		}
+		r.rules.Result(c.record, number(args[1]), progress)
 	}
-	if progress, _ := m.Dict.Bool("progress"); progress {
-		c.results++
+	if progress {
 		return
 	}
 	c.life.to, c.outcome, r.lastEvent = r.now(), succeeded, r.now()
 	if m.Type == wamp.Error {
 		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprint(args)
 	}
+	r.rules.Answered(c.record, c.outcome, r.now())
 }
 
 func (s *session) invoked(m *wamp.Message, args []any) {
@@ -149,10 +159,11 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 		inv.begin()
 	}
 	more, _ := m.Dict.Bool("progress")
-	if inv.call != c || piece != inv.pieces || len(args[2].(string)) != c.size || more != (piece < c.pieces) {
-		r.failf("pieces", "piece %d arrived in place of %d: %v", piece, inv.pieces, c)
+	if inv.call != c || len(args[2].(string)) != c.size {
+		r.failf("pieces", "piece %d has the wrong content: %v", piece, c)
 	}
-	if inv.pieces++; !more {
+	r.rules.Piece(inv.seen, piece, more)
+	if !more {
 		inv.work()
 	}
 }
@@ -172,22 +183,20 @@ func (inv *invocation) begin() {
 	s.invocations[inv.request], r.lastEvent = inv, r.now()
 	inv.call.invocations, r.invocations = append(inv.call.invocations, inv), append(r.invocations, inv)
 	s.checkRoster(inv.call.from, "a call")
+	inv.seen = r.rules.Invoked(inv.call.record, inv.record, r.now())
 	inv.open++
 	if inv.procedure.concurrency > 0 { // answers in transit may use up the rest
 		inv.roomSince = r.now()
 	}
-	if limit := inv.procedure.concurrency; inv.open == limit {
+	if inv.open == inv.procedure.concurrency {
 		inv.roomSince = forever
-	} else if limit > 0 && inv.open > limit {
-		r.failf("concurrency", "%v has %d invocations with %v", s, inv.open, inv.call)
 	}
 }
 
 func (inv *invocation) work() {
 	s, c := inv.callee, inv.call
 	if len(c.invocations) <= c.declines {
-		inv.end()
-		inv.answer = declined
+		inv.end(judge.Declined)
 		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: wamp.ErrUnavailable})
 		return
 	}
@@ -222,12 +231,12 @@ func (inv *invocation) progress() {
 
 func (inv *invocation) complete() {
 	switch s := inv.callee; {
-	case !inv.end():
+	case inv.life.to != forever:
 	case inv.call.fails:
-		inv.answer = failed
+		inv.end(failed)
 		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: failed})
 	default:
-		inv.answer = succeeded
+		inv.end(succeeded)
 		s.send(&wamp.Message{Type: wamp.Yield, Request: inv.request, Payload: s.payload(uint64(inv.call.id), inv.results, 0)})
 	}
 }
@@ -236,17 +245,18 @@ func (s *session) interrupted(m *wamp.Message) {
 	inv := s.invocations[m.Request]
 	if inv == nil {
 		s.run.failf("protocol", "%v got INTERRUPT for %d, which it never had", s, m.Request)
-	} else if mode, _ := m.Dict.Str("mode"); inv.end() && mode == "kill" {
+	} else if mode, _ := m.Dict.Str("mode"); inv.end("") && mode == "kill" {
 		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrCanceled})
 	}
 }
 
 // end reports false if the invocation has ended before.
-func (inv *invocation) end() bool {
-	if inv.life.to != forever {
+func (inv *invocation) end(answer string) bool {
+	r := inv.callee.run
+	if !inv.seen.End(r.now(), answer) {
 		return false
 	}
-	r := inv.callee.run
+	inv.answer = answer
 	inv.open--
 	inv.life.to, inv.roomSince, r.lastEvent = r.now(), min(inv.roomSince, r.now()), r.now()
 	return true

@@ -1,8 +1,8 @@
 // Package oracle tests that three replicas answer as one does.
 //
 // A seed generates an application. It runs three times on whole routers in virtual time: on one
-// replica, on three, and on three with drains, kills, pauses and splits. Each run is checked against
-// the rules for calls in docs/guarantees.md, from what its clients saw. The first two runs must also
+// replica, on three, and on three with drains, kills, pauses and splits. Package judge checks each run
+// against docs/guarantees.md, from what its clients saw. The first two runs must also
 // agree wherever the outcome does not depend on a race.
 //
 // The seed decides the application and the faults. It does not decide the order of goroutines or the

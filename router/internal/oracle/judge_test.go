@@ -4,15 +4,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // judge checks the history of a run.
 func (r *run) judge() {
 	for _, c := range r.calls {
-		r.checkOutcome(c)
-		r.checkPromptness(c)
-		r.checkInvocations(c)
+		r.rules.CheckCall(c.record, r.now())
 	}
 	for _, s := range r.sessions {
 		for _, ping := range s.pings {
@@ -21,59 +21,116 @@ func (r *run) judge() {
 			}
 		}
 	}
-	r.checkOrder()
-	r.checkSelection()
+	for _, p := range r.procedures {
+		r.checkRotation(p)
+	}
 	r.checkTraffic()
 }
 
-// late reports whether an effect took longer than slack, not counting faults and stalls of the sessions.
-func (r *run) late(cause, effect time.Duration, sessions ...*session) bool {
-	for ; cause+slack < min(effect, r.now()); cause += slack {
-		if !r.delayed(span{cause, cause + slack}, sessions...) {
-			return true
+// newJudge returns the judge of the run, with the exceptions that follow from its faults and its plan.
+func (r *run) newJudge() *judge.Judge {
+	exceptions := judge.Exceptions{
+		Unreachable: func(c *judge.Call, reg *judge.Registration, during judge.Span) bool {
+			return r.unreachable(callOf(c), reg.Of.(*registration), spanOf(during))
+		},
+		Avoided:        func(inv *judge.Invocation, _ *judge.Registration) bool { return !r.steady(callOf(inv.Call).procedure) },
+		CalleesChanged: func(p *judge.Procedure, _ judge.Span) bool { return !r.steady(r.procedureOf(p.URI)) },
+		Delayed: func(during judge.Span, records ...*judge.Session) bool {
+			var sessions []*session
+			for _, s := range records {
+				sessions = append(sessions, s.Of.(*session))
+			}
+			return r.delayed(spanOf(during), sessions...)
+		},
+		Throttled:  func(c *judge.Call) bool { return callOf(c).from.floods },
+		CallerLost: func(c *judge.Call) bool { return r.callerLost(callOf(c)) },
+		CallLost:   func(c *judge.Call) bool { return r.mayBeLost(callOf(c)) },
+		InvocationLost: func(inv *judge.Invocation) bool {
+			callee := inv.Registration.Callee.Of.(*session)
+			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
+		},
+		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) },
+		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
+		OrderGivenUp: func(inv *judge.Invocation) bool {
+			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
+		},
+		// Clients cannot see whether a call has waited. The simulation can, and checks the order across procedures.
+		Waited: func(*judge.Invocation) bool { return true },
+	}
+	return &judge.Judge{
+		Exceptions: exceptions, Slack: slack, Transit: transit,
+		Report: func(v judge.Violation) { r.failf(v.Rule, "%s: %s", v.Promise, v.Text) },
+	}
+}
+
+func callOf(c *judge.Call) *call { return c.Of.(*call) }
+
+func spanOf(s judge.Span) span { return span{s.From, s.To} }
+
+func (p *plan) procedureOf(uri string) *procedure {
+	return p.procedures[slices.IndexFunc(p.procedures, func(p *procedure) bool { return p.uri == uri })]
+}
+
+// recordOf returns the judge's record of a procedure.
+func (r *run) recordOf(p *procedure) *judge.Procedure {
+	if r.records[p] == nil {
+		r.records[p] = &judge.Procedure{
+			URI: p.uri, Invoke: p.invoke, Hold: p.hold, Idempotent: p.idempotent, Failover: p.failover,
+			ByKey: p.selection == "Key", KeyWaits: p.keyWaits,
 		}
 	}
-	return false
+	return r.records[p]
 }
 
-// checkOutcome checks that a call is answered, and that an error has a cause.
-func (r *run) checkOutcome(c *call) {
-	explained, rule := false, c.outcome
-	switch c.outcome {
-	case "":
-		killed := r.during(span{c.life.from, c.ended()}, kill)
-		crossed := r.sentAway(c) && (c.from.floods || !r.late(c.life.from, c.from.life.to, c.from))
-		explained, rule = !c.from.open() && (c.from.left || c.from.expired || killed || crossed || r.missedGoodbye(c)), "unanswered"
-	case succeeded, failed:
-		explained = slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.answer == c.outcome })
-	case wamp.ErrTimeout:
-		explained = c.life.to-c.life.from >= c.deadline()
-	case wamp.ErrCanceled:
-		resent := c.procedure.idempotent && c.pieces == 0 && c.results == 0
-		explained = c.canceled != forever || r.mayBeLost(c) && (!resent || r.withoutCallee(c) > resendWait || r.declinedByAll(c))
-	case wamp.ErrNoSuchProcedure:
-		explained = r.withoutCallee(c) > c.procedure.hold
-	case wamp.ErrUnavailable:
-		explained = r.sentAway(c) || c.wasDeclined() && c.canceled != forever && c.mode == "kill" // the answer of its callee
-	case wamp.ErrNoAvailableCallee:
-		explained = r.declinedByAll(c)
+// late reports whether an effect took longer than slack, not counting faults and stalls of a session.
+func (r *run) late(cause, effect time.Duration, s *session) bool {
+	return r.rules.Late(cause, effect, r.now(), &s.record)
+}
+
+// callerLost reports whether the session of a caller ended in a way that leaves a call without an answer.
+func (r *run) callerLost(c *call) bool {
+	killed := r.during(span{c.life.from, c.ended()}, kill)
+	crossed := r.sentAway(c) && (c.from.floods || !r.late(c.life.from, c.from.life.to, c.from))
+	return !c.from.open() && (c.from.left || c.from.expired || killed || crossed || r.missedGoodbye(c))
+}
+
+// unreachable reports whether the replica of a caller may not have reached a callee at some time in a span.
+func (r *run) unreachable(c *call, reg *registration, when span) bool {
+	s := reg.callee
+	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
+	return unaware || s.at != c.from.at && r.during(when, pause, split)
+}
+
+// steady reports whether the routers chose from the same callees of a procedure during the whole run.
+func (r *run) steady(p *procedure) bool {
+	return len(r.outages) == 0 && p.stable() && !r.ejected[p]
+}
+
+// checkRotation checks that the calls without a key are spread evenly while the callees do not change.
+func (r *run) checkRotation(p *procedure) {
+	rotates := p.invoke == "roundrobin" && !p.localRotation && p.concurrency == 0 && (p.selection == "" || p.selection == "Key")
+	if !rotates || !r.steady(p) || r.calleeStalled(p, span{0, forever}) {
+		return
 	}
-	if !explained {
-		r.failf(rule, "%v", c)
+	var ops []history.Op
+	callees := r.registrations[p]
+	for i := range callees {
+		ops = append(ops, history.Op{Kind: history.Register, Callee: int64(i + 1), Start: -2, End: -1})
 	}
-}
-
-// declinedByAll reports whether each callee that may get a call has declined it.
-func (r *run) declinedByAll(c *call) bool {
-	return c.wasDeclined() && (c.procedure.failover || !r.hasOtherCallee(c))
-}
-
-// hasOtherCallee reports whether a callee that never got a call could be reached when the call ended.
-func (r *run) hasOtherCallee(c *call) bool {
-	when := around(c.life.to, slack)
-	return !r.delayed(when, c.from) && slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
-		return r.reaches(c, reg, when) && !slices.ContainsFunc(c.invocations, func(inv *invocation) bool { return inv.registration == reg })
-	})
+	for _, c := range r.calls {
+		switch {
+		case c.procedure != p:
+		case len(c.invocations) == 0 || c.size > 10_000 || c.declines > 0:
+			return // it may have used a turn, or passed over a full connection
+		case c.key == "":
+			inv := c.invocations[0]
+			callee := slices.Index(callees, inv.registration) + 1
+			ops = append(ops, history.Op{Kind: history.Call, Callee: int64(callee), Start: int64(c.life.from), End: int64(inv.life.from)})
+		}
+	}
+	if difference, _ := judge.Spread(ops); difference > 1 {
+		r.failf("rotation", "P2: one callee of %s got %d more calls without a key than another", p.uri, difference)
+	}
 }
 
 // sentAway reports whether a call was not executed because a drain was about to end its session.
@@ -122,88 +179,14 @@ func (r *run) mayBeSent(c *call, when span) bool {
 		}))
 }
 
-// reaches reports whether the replica of a caller could reach a callee during all of a span.
-func (r *run) reaches(c *call, reg *registration, when span) bool {
-	s := reg.callee
-	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
-	return reg.life.from < when.from && reg.life.to > when.to && !unaware && (s.at == c.from.at || !r.during(when, pause, split))
-}
-
-// withoutCallee returns how long the procedure of a call may have had no reachable callee.
-func (r *run) withoutCallee(c *call) (without time.Duration) {
-	const step = 10 * ms
-	for t := c.life.from; t < c.life.to+step; t += step {
-		when := around(t, 3*step)
-		if !slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool { return r.reaches(c, reg, when) }) {
-			without += step
-		}
-	}
-	return without
-}
-
-// checkPromptness checks that nothing holds up a timeout, a CANCEL or an answer.
-func (r *run) checkPromptness(c *call) {
-	involved := []*session{c.from}
-	for _, reg := range r.registrations[c.procedure] {
-		involved = append(involved, reg.callee)
-	}
-	if n := len(c.invocations); n > 0 {
-		if inv := c.invocations[n-1]; inv.answer != "" && c.outcome == inv.answer && r.late(inv.life.to, c.ended(), c.from) {
-			r.failf("slow answer", "%v", c)
-		}
-	}
-	if c.from.floods {
-		return
-	}
-	if r.late(c.canceled, c.ended(), involved...) {
-		r.failf("slow cancel", "%v", c)
-	}
-	sending := around(c.life.from, 0)
-	if c.stream+c.pieces == 0 && !r.delayed(sending, c.from) && r.late(c.life.from+c.deadline(), c.ended(), c.from) {
-		r.failf("slow timeout", "%v", c)
-	}
-}
-
-// checkInvocations checks that a call is executed once, and not after its caller has stopped waiting.
-func (r *run) checkInvocations(c *call) {
-	for i, inv := range c.invocations {
-		lost := inv.callee.left || inv.callee.expired || r.broken(c.life)
-		if i < len(c.invocations)-1 && inv.answer != declined && (!c.procedure.idempotent || !lost) {
-			r.failf("twice", "%v", c)
-		}
-		skipped := c.mode == "skip" && c.canceled != forever
-		if !skipped && r.late(c.ended(), inv.life.to, inv.callee) {
-			r.failf("no interrupt", "%v", c)
-		}
-	}
-}
-
-// checkOrder checks that the calls of a caller to a procedure arrive at each callee in order.
-func (r *run) checkOrder() {
-	type pair struct {
-		from *session
-		to   *registration
-		key  string // a key that waits holds up no other
-	}
-	latest := map[pair]*call{}
-	for _, inv := range r.invocations {
-		c, between := inv.call, pair{inv.call.from, inv.registration, inv.call.key}
-		later := latest[between]
-		switch {
-		case later == nil || later.id <= c.id:
-			latest[between] = c
-		case c.procedure.idempotent && r.mayBeLost(c), c.wasDeclined() && inv != c.invocations[0]: // it is sent again
-		case c.procedure.shared() && len(c.procedure.callees) > 1 && r.crossed(c, later):
-		case !r.during(span{c.life.from, inv.life.from}, pause, split):
-			r.failf("order", "%v; arrived behind %v", c, later)
-		}
-	}
-}
-
 // crossed reports whether a later call was sent to one callee while another may have been returning the
 // earlier one: at its concurrency, because it left, or after a second without reading.
 func (r *run) crossed(earlier, later *call) bool {
-	p, waited := earlier.procedure, span{earlier.life.from, earlier.invocations[0].life.from}
+	p := earlier.procedure
+	if !p.shared() || len(p.callees) <= 1 {
+		return false
+	}
+	waited := span{earlier.life.from, earlier.invocations[0].life.from}
 	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
 		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited)
 	})
@@ -212,41 +195,6 @@ func (r *run) crossed(earlier, later *call) bool {
 	}
 	return r.cluster.Size() > 1 && later.life.from-earlier.life.from < transit &&
 		!r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee)
-}
-
-// checkSelection checks first, last, keys and rotations while the callees do not change.
-func (r *run) checkSelection() {
-	for _, p := range r.procedures {
-		callees := r.registrations[p]
-		if len(r.outages) > 0 || !p.stable() || r.ejected[p] {
-			continue
-		}
-		homes, turns := map[string]*registration{}, make([]int, len(callees))
-		exact := p.invoke == "roundrobin" && !p.localRotation && p.concurrency == 0 && (p.selection == "" || p.selection == "Key")
-		for _, c := range r.calls {
-			if c.procedure != p {
-				continue
-			}
-			if len(c.invocations) == 0 || c.size > 10_000 || c.declines > 0 {
-				exact = false // it may have used a turn, or passed over a full connection
-			}
-			for _, inv := range c.invocations[:min(1, len(c.invocations))] {
-				at := slices.Index(callees, inv.registration)
-				if p.invoke == "first" && at != 0 || p.invoke == "last" && at != len(callees)-1 {
-					r.failf("policy", "%v", c)
-				}
-				if home := homes[c.key]; c.key == "" {
-					turns[at]++
-				} else if home != nil && home != inv.registration && (p.concurrency == 0 || p.keyWaits) {
-					r.failf("key", "the key was at %v: %v", home.callee, c)
-				}
-				homes[c.key] = inv.registration
-			}
-		}
-		if exact && !r.calleeStalled(p, span{0, forever}) && slices.Max(turns)-slices.Min(turns) > 1 {
-			r.failf("rotation", "the callees of %s got %v calls without a key", p.uri, turns)
-		}
-	}
 }
 
 // checkTraffic checks that payloads are not sent again and again. One may pass an owner, be refused

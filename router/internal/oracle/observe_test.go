@@ -96,7 +96,7 @@ func (r *run) checkEjections() {
 			if !slices.ContainsFunc(state.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil != 0 }) {
 				continue
 			}
-			p := r.procedures[slices.IndexFunc(r.procedures, func(p *procedure) bool { return p.uri == state.URI })]
+			p := r.procedureOf(state.URI)
 			if !r.ejected[p] && r.healthy(p) {
 				r.failf("ejected", "at %v a healthy callee of %s is ejected", r.now(), p.uri)
 			}

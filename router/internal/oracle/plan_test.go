@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -12,7 +13,7 @@ import (
 const (
 	ms = time.Millisecond
 	// forever is the time of what has not happened, and the work of a call that ends only by INTERRUPT.
-	forever = 1000 * time.Hour
+	forever = judge.Forever
 )
 
 // span is an interval, measured from the start of the application.

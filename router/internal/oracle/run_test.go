@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 )
 
@@ -28,8 +29,6 @@ const (
 	recovery = 4 * time.Second
 	// drainTime is when a drain with the default timeout may begin to end sessions with open calls.
 	drainTime = 18 * time.Second
-	// resendWait is how long an idempotent call that was lost waits for another callee.
-	resendWait = 10 * time.Second
 	// stuckAfter ends a run in which nothing happens any more.
 	stuckAfter = 12 * time.Second
 	// joinEvery separates the programs at the start, which fixes the order of callees.
@@ -55,6 +54,8 @@ type run struct {
 	ejected       map[*procedure]bool
 	lastEvent     time.Duration
 	payloadBytes  int
+	rules         *judge.Judge
+	records       map[*procedure]*judge.Procedure
 	findings      map[string][]string // by rule
 }
 
@@ -65,10 +66,13 @@ type outage struct {
 }
 
 func newRun(p *plan) *run {
-	return &run{
+	r := &run{
 		plan: p, current: map[*program]*session{}, unsent: map[*program][]*job{},
 		registrations: map[*procedure][]*registration{}, ejected: map[*procedure]bool{}, findings: map[string][]string{},
+		records: map[*procedure]*judge.Procedure{},
 	}
+	r.rules = r.newJudge()
+	return r
 }
 
 // execute runs a plan in virtual time.

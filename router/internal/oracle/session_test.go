@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -21,6 +22,7 @@ const (
 type session struct {
 	*program
 	run     *run
+	record  judge.Session
 	socket  *socket
 	at      int // the replica
 	id      wamp.ID
@@ -40,6 +42,7 @@ type session struct {
 
 // registration lasts from REGISTERED until UNREGISTER or the end of the session.
 type registration struct {
+	record    *judge.Registration
 	callee    *session
 	procedure *procedure
 	life      span
@@ -165,6 +168,7 @@ func number(v any) int {
 func (s *session) welcome(id wamp.ID) {
 	r := s.run
 	s.id, r.current[s.program] = id, s
+	s.record.Of = s
 	r.sessions = append(r.sessions, s)
 	if r.roster && len(s.offers) > 0 {
 		for _, topic := range []string{onJoin, onLeave, lastWords} {
@@ -212,13 +216,30 @@ func (s *session) register(o offer) {
 		}
 		id, reg := m.ID, &registration{callee: s, procedure: p, life: span{r.now(), forever}, roomSince: r.now()}
 		s.registrations[id], r.registrations[p] = reg, append(r.registrations[p], reg)
+		reg.confirm()
 		if o.until > 0 {
 			r.after(o.until-r.now(), func() {
-				reg.life.to = min(reg.life.to, r.now())
+				reg.end()
 				s.ask(&wamp.Message{Type: wamp.Unregister, ID: id}, func(*wamp.Message, []any) { delete(s.registrations, id) })
 			})
 		}
 	})
+}
+
+// confirm reports REGISTERED to the judge.
+func (reg *registration) confirm() {
+	r := reg.callee.run
+	p := r.recordOf(reg.procedure)
+	reg.record = &judge.Registration{
+		Of: reg, Callee: &reg.callee.record, Procedure: p, Position: uint64(len(p.Registrations)),
+		Concurrency: reg.procedure.concurrency, Life: judge.Since(r.now()),
+	}
+	p.Registrations = append(p.Registrations, reg.record)
+}
+
+func (reg *registration) end() {
+	reg.life.to = min(reg.life.to, reg.callee.run.now())
+	reg.record.Life.To = reg.life.to
 }
 
 func (s *session) ping() {
@@ -271,12 +292,13 @@ func (s *session) end() {
 		return
 	}
 	s.life.to, r.lastEvent = r.now(), r.now()
+	s.record.Ended = r.now()
 	delete(r.current, s.program)
 	for _, reg := range s.registrations {
-		reg.life.to = min(reg.life.to, r.now())
+		reg.end()
 	}
 	for _, inv := range s.invocations {
-		inv.end()
+		inv.end("")
 	}
 	if s.left || r.over.Load() {
 		return

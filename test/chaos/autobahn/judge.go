@@ -1,5 +1,7 @@
 package autobahn
 
+import "github.com/wamp-operator/wamp-operator/internal/judge"
+
 // Overlaps returns the calls that began while another callee executed one. calls are in the order of their start.
 func Overlaps(calls []Call) (overlaps []Call) {
 	busyUntil := map[int]int64{}
@@ -18,15 +20,11 @@ func Overlaps(calls []Call) (overlaps []Call) {
 // Terms returns the number of terms, and the calls that were delivered without a term, after a larger one of
 // their procedure, or in the term of another callee. calls are in the order of their start.
 func Terms(calls []Call) (terms int, wrong []Call) {
-	latest := map[string]Call{}
+	var seen judge.Terms[int]
 	for _, c := range calls {
-		switch last := latest[c.URI]; {
-		case c.Term > last.Term:
-			latest[c.URI] = c
-			terms++
-		case c.Term == 0, c.Term < last.Term, c.Callee != last.Callee:
+		if seen.Observe(c.URI, judge.Activation[int]{Callee: c.Callee, Term: c.Term}) != nil {
 			wrong = append(wrong, c)
 		}
 	}
-	return terms, wrong
+	return seen.Count, wrong
 }

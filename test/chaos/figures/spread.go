@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
-	"github.com/wamp-operator/wamp-operator/test/chaos/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
 // spread calls one procedure from all replicas, with several calls in flight, while the list is stable.

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
 )
 
 // registerAgain is how long a callee waits until it registers again what was refused.

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
 )
 
 // stand is a client of a Churn in one session.

@@ -7,6 +7,6 @@
 // follows each lane while it runs (judge.Rotation). Callees also note the number of each call,
 // so that one that is delivered twice is found out.
 //
-// Churn (churn.go) makes short histories of procedures of every policy, for judge.Linearizable. A
+// Churn (churn.go) makes short histories of procedures of every policy, for linearizable.Check. A
 // Standby (standby.go) measures how soon another callee takes over.
 package load

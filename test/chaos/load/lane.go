@@ -7,10 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
-	"github.com/wamp-operator/wamp-operator/test/chaos/judge"
 )
 
 const (
@@ -33,7 +32,7 @@ type lane struct {
 	mu       sync.Mutex
 	judge    judge.Rotation
 	finished bool
-	known    known
+	records  laneRecords
 	latest   [96]history.Op // of which the judge was told, a ring
 	told     int
 	evidence []history.Op // that led to the first fault
@@ -42,9 +41,6 @@ type lane struct {
 	open     bool         // it has not ended
 	late     bool         // it has not ended within the bound
 	timer    *time.Timer
-
-	deliveries sync.Mutex
-	delivered  window
 }
 
 // LaneURI is the procedure of a lane.
@@ -61,7 +57,7 @@ func (l *lane) add(op history.Op) {
 // tell tells the judge, and keeps what led to the first fault.
 func (l *lane) tell(op history.Op) {
 	l.judge.Add(op)
-	l.known.add(op)
+	l.records.add(op)
 	l.latest[l.told%len(l.latest)] = op
 	l.told++
 	if l.evidence == nil && l.judge.Faults().PassedOver > 0 {
@@ -147,7 +143,7 @@ func (l *lane) end(callee int64, err error) {
 		failed := op
 		failed.Procedure, failed.Replica = l.uri, l.caller.replica()
 		t.fail(failed)
-		if op.Error == wamp.ErrNoSuchProcedure && l.known.certain(op.Start) {
+		if l.records.denied(op) {
 			t.deny(failed)
 		}
 	default: // lost with the connection
@@ -191,15 +187,14 @@ func (l *lane) isOpen() bool {
 
 // deliver notes that a callee got a call.
 func (l *lane) deliver(number uint64) {
-	l.deliveries.Lock()
-	fresh := l.delivered.see(number)
-	l.deliveries.Unlock()
+	l.mu.Lock()
+	again, wrong := l.records.deliver(number, l.idempotent)
+	l.mu.Unlock()
 	switch {
-	case fresh:
-	case l.idempotent: // the first delivery used a turn, too, and the judge sees no answer of it
+	case wrong:
+		l.w.Tally.twice.Add(1)
+	case again: // the first delivery used a turn, too, and the judge sees no answer of it
 		l.w.Tally.redelivered.Add(1)
 		l.add(history.Op{Kind: history.Call, Start: l.w.now(), End: history.Never})
-	default:
-		l.w.Tally.twice.Add(1)
 	}
 }

@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
-	"github.com/wamp-operator/wamp-operator/test/chaos/judge"
+	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
 )
 
 const patience = 20 * time.Second
@@ -87,7 +88,7 @@ func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 		t.Fatalf("histories: %+v", histories)
 	}
 	for _, h := range histories {
-		v, err := judge.Linearizable(h.Ops, judge.Options{})
+		v, err := linearizable.Check(h.Ops, linearizable.Options{})
 		if err != nil || len(v.Wrong) > 0 {
 			t.Errorf("%v, %v", v, err)
 		}
@@ -191,21 +192,24 @@ func TestEvidenceOfTheFirstFaultIsKept(t *testing.T) {
 
 // An answer that there is no procedure is held against the router only when there certainly was one.
 func TestWhoIsKnownToBeThere(t *testing.T) {
-	var k known
-	if k.certain(1) {
+	var k laneRecords
+	certain := func(start int64) bool {
+		return k.denied(history.Op{Kind: history.Call, Start: start, End: start + 1, Error: judge.NoSuchProcedure})
+	}
+	if certain(1) {
 		t.Error("nobody has registered")
 	}
 	k.add(history.Op{Kind: history.Register, Replica: "a", Start: 5, End: 10, Callee: 1})
 	k.add(history.Op{Kind: history.Trouble, Replica: "a", Start: 20, End: history.Never})
-	if k.certain(9) || k.certain(25) {
+	if certain(9) || certain(25) {
 		t.Error("REGISTERED was not read yet, or the replica is in trouble")
 	}
 	k.add(history.Op{Kind: history.Trouble, Replica: "a", Start: 20, End: 30})
-	if k.certain(29) || !k.certain(31) {
+	if certain(29) || !certain(31) {
 		t.Error("the trouble is over at 30")
 	}
 	k.add(history.Op{Kind: history.Unregister, Replica: "a", Start: 40, Callee: 1})
-	if k.certain(35) {
+	if certain(35) {
 		t.Error("it may have left")
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
 )
 
 // With LanesConfig.Services the callees are callers too. Each calls BackendURI before it answers a call

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
-	"github.com/wamp-operator/wamp-operator/test/chaos/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
 // Tally counts how calls ended.

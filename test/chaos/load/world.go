@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
 )
 
 // Realm is where everything happens.

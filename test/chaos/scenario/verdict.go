@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
-	"github.com/wamp-operator/wamp-operator/test/chaos/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
 )
 
 // verdictPatience is for the history of one procedure.
@@ -77,7 +77,7 @@ func (r *Run) judgeHistories(stalls []stall) error {
 		if r.scenario.Majority {
 			ops = withoutMinority(ops)
 		}
-		v, fail := judge.Linearizable(ops, judge.Options{Timeout: verdictPatience, Sides: h.Sides, Dir: r.line.Dir})
+		v, fail := linearizable.Check(ops, linearizable.Options{Timeout: verdictPatience, Sides: h.Sides, Dir: r.line.Dir})
 		r.line.Histories += v.Procedures
 		r.line.Operations += v.Operations
 		r.line.Undecided += len(v.Undecided)

@@ -1,4 +1,4 @@
-package judge
+package linearizable
 
 import (
 	"cmp"
@@ -7,8 +7,11 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
+
+// span is an interval in the nanoseconds of a history.
+type span struct{ start, end int64 }
 
 // registration is what is known of one before its history is judged.
 type registration struct {

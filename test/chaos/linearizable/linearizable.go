@@ -1,4 +1,4 @@
-package judge
+package linearizable
 
 import (
 	"cmp"
@@ -10,10 +10,10 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
-// Options say how histories are judged by Linearizable.
+// Options say how histories are judged by Check.
 type Options struct {
 	// Timeout is for each procedure; 0 is 10 s. A procedure that takes longer counts as Undecided.
 	Timeout time.Duration
@@ -50,7 +50,7 @@ func (w Wrong) String() string {
 	return text
 }
 
-// Linearizable decides for each procedure whether there is an order of what happened to it that one
+// Check decides for each procedure whether there is an order of what happened to it that one
 // dealer in one process could have gone through, in which each operation takes effect at one moment
 // between its Start and its End.
 //
@@ -70,7 +70,7 @@ func (w Wrong) String() string {
 // Time and memory grow fast with the length of a history and with what is in flight at once: give
 // each procedure some dozens of operations, and take many procedures. A procedure may have 64
 // registrations.
-func Linearizable(ops []history.Op, o Options) (Verdict, error) {
+func Check(ops []history.Op, o Options) (Verdict, error) {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	var v Verdict
 	trouble := troubles(ops)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
 // tape writes histories by hand: one operation after the other, each taking one unit of time.

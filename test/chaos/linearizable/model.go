@@ -1,4 +1,4 @@
-package judge
+package linearizable
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
 // Errors that tell something certain about the list.

@@ -1,15 +1,16 @@
-package judge
+package linearizable
 
 import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/history"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
 
 // script writes a history as lines of "START END REPLICA WHAT", where END is - when no answer came.
@@ -227,7 +228,7 @@ func TestLinearizable(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
-			v, err := Linearizable(script(t, test.lines), Options{Dir: dir})
+			v, err := Check(script(t, test.lines), Options{Dir: dir})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -254,11 +255,11 @@ func TestLinearizablePerSide(t *testing.T) {
 		1 2 b register 2 single
 		3 4 a call 1
 		3 4 b call 2`)
-	v, err := Linearizable(ops, Options{Sides: map[string]string{"a": "left", "b": "right"}})
+	v, err := Check(ops, Options{Sides: map[string]string{"a": "left", "b": "right"}})
 	if err != nil || len(v.Wrong) > 0 || v.Procedures != 2 {
 		t.Errorf("%+v, %v", v, err)
 	}
-	if v, err = Linearizable(ops, Options{}); err != nil || len(v.Wrong) != 1 {
+	if v, err = Check(ops, Options{}); err != nil || len(v.Wrong) != 1 {
 		t.Errorf("as a whole: %+v, %v", v, err)
 	}
 }
@@ -271,7 +272,7 @@ func TestLinearizableOfRandomRuns(t *testing.T) {
 		ops = append(ops, randomRun(seed)...)
 	}
 	begun := time.Now()
-	v, err := Linearizable(ops, Options{Timeout: 5 * time.Second})
+	v, err := Check(ops, Options{Timeout: 5 * time.Second})
 	if err != nil || len(v.Wrong) > 0 || len(v.Undecided) > 5 {
 		t.Errorf("%v, undecided %v, %v", v.Wrong, v.Undecided, err)
 	}
@@ -330,4 +331,27 @@ func randomRun(seed uint64) (ops []history.Op) {
 		ops = append(ops, op)
 	}
 	return ops
+}
+
+// rotation is a dealer that is right, unless it is told to err.
+type rotation struct {
+	callees []int64
+	next    int
+}
+
+func (r *rotation) turn() int64 {
+	if r.next >= len(r.callees) {
+		r.next = 0
+	}
+	r.next++
+	return r.callees[r.next-1]
+}
+
+func (r *rotation) leave(i int) int64 {
+	id := r.callees[i]
+	r.callees = slices.Delete(r.callees, i, i+1)
+	if i < r.next {
+		r.next--
+	}
+	return id
 }

@@ -1,0 +1,334 @@
+package judge
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+)
+
+const ms = time.Millisecond
+
+// scene writes a history with one caller. Each event takes a millisecond.
+type scene struct {
+	Judge
+	now    time.Duration
+	caller Session
+	p      *Procedure
+	calls  []*Call
+	broken []string
+}
+
+func (s *scene) tick() time.Duration {
+	s.now += ms
+	return s.now
+}
+
+func (s *scene) wait(d time.Duration) { s.now += d }
+
+func (s *scene) register(p *Procedure, callee *Session) *Registration {
+	r := &Registration{Callee: callee, Procedure: p, Position: uint64(len(p.Registrations)), Life: Since(s.tick())}
+	p.Registrations = append(p.Registrations, r)
+	s.CheckSingle(r)
+	return r
+}
+
+func (s *scene) callee() *Registration { return s.register(s.p, &Session{}) }
+
+func (s *scene) call() *Call {
+	c := &Call{Number: len(s.calls), Caller: &s.caller, Procedure: s.p, Life: Since(s.tick())}
+	s.calls = append(s.calls, c)
+	return c
+}
+
+func (s *scene) keyed(key string) *Call {
+	c := s.call()
+	c.Key = key
+	return c
+}
+
+func (s *scene) invoke(c *Call, r *Registration) *Invocation { return s.Invoked(c, r, s.tick()) }
+
+func (s *scene) answer(c *Call, outcome string) { s.Answered(c, outcome, s.tick()) }
+
+func (s *scene) complete(inv *Invocation) {
+	inv.End(s.tick(), Succeeded)
+	s.answer(inv.Call, Succeeded)
+}
+
+func (s *scene) serve(c *Call, r *Registration) { s.complete(s.invoke(c, r)) }
+
+func (s *scene) cancel(c *Call, mode string) {
+	c.CancelMode = mode
+	c.CanceledAt = s.tick()
+}
+
+func always[A any](A) bool { return true }
+
+func alwaysFor[A, B any](A, B) bool { return true }
+
+func unreachable(s *scene) { s.Unreachable = func(*Call, *Registration, Span) bool { return true } }
+
+func delayed(s *scene) { s.Delayed = func(Span, ...*Session) bool { return true } }
+
+func swapped(s *scene) {
+	r := s.callee()
+	first := s.call()
+	s.serve(s.call(), r)
+	s.serve(first, r)
+}
+
+// brokenHistories each break one rule. excuse, if there is one, sets the exception that makes the history right.
+var brokenHistories = []struct {
+	name   string
+	want   string
+	play   func(*scene)
+	excuse func(*scene)
+}{
+	{"a call after UNREGISTERED", "P1 unregistered", func(s *scene) {
+		r := s.callee()
+		r.Unregistered = true
+		s.serve(s.call(), r)
+	}, nil},
+	{"a registered callee is not found", "P1 " + NoSuchProcedure, func(s *scene) {
+		s.callee()
+		s.answer(s.call(), NoSuchProcedure)
+	}, unreachable},
+	{"no callee is found although one replaced the other", "P1 " + NoSuchProcedure, func(s *scene) {
+		old := s.callee()
+		s.wait(time.Second)
+		c := s.call()
+		s.callee()
+		s.wait(time.Second)
+		old.Life.To = s.tick()
+		s.answer(c, NoSuchProcedure)
+	}, unreachable},
+	{"a call is not held", "P1 " + NoSuchProcedure, func(s *scene) {
+		s.p.Hold = time.Second
+		c := s.call()
+		s.wait(950 * ms)
+		s.answer(c, NoSuchProcedure)
+	}, func(s *scene) { s.Drift = 0.1 }},
+	{"the first callee is passed over", "P3 policy", func(s *scene) {
+		s.p.Invoke = "first"
+		s.callee()
+		second := s.callee()
+		s.serve(s.call(), second)
+	}, func(s *scene) { s.Avoided = alwaysFor }},
+	{"the last callee is passed over", "P3 policy", func(s *scene) {
+		s.p.Invoke = "last"
+		first := s.callee()
+		s.callee()
+		s.serve(s.call(), first)
+	}, unreachable},
+	{"two callees are single", "P3 single", func(s *scene) {
+		s.p.Invoke = "single"
+		s.callee()
+		s.callee()
+	}, func(s *scene) { s.Apart = alwaysFor }},
+	{"a key moves", "P3 key", func(s *scene) {
+		s.p.ByKey = true
+		s.serve(s.keyed("alice"), s.callee())
+		s.serve(s.keyed("alice"), s.callee())
+	}, func(s *scene) { s.CalleesChanged = alwaysFor }},
+	{"a call after the session has closed", "P4 closed", func(s *scene) {
+		r := s.callee()
+		r.Callee.Ended = s.tick()
+		s.serve(s.call(), r)
+	}, nil},
+	{"a standby does not take over", "P4 " + NoAvailableCallee, func(s *scene) {
+		s.callee()
+		s.answer(s.call(), NoAvailableCallee)
+	}, func(s *scene) { s.NoRoute = always }},
+	{"a declined call is not offered to the other callee", "P4 " + NoAvailableCallee, func(s *scene) {
+		s.callee()
+		s.wait(time.Second)
+		c := s.call()
+		s.invoke(c, s.callee()).End(s.tick(), Declined)
+		s.answer(c, NoAvailableCallee)
+	}, unreachable},
+	{"no answer", "P5 unanswered", func(s *scene) { s.call() }, func(s *scene) { s.CallerLost = always }},
+	{"two answers", "P5 answers", func(s *scene) {
+		c := s.call()
+		s.serve(c, s.callee())
+		s.answer(c, Canceled)
+	}, nil},
+	{"a result after the answer", "P5 answers", func(s *scene) {
+		c := s.call()
+		s.serve(c, s.callee())
+		s.Result(c, 0, true)
+	}, nil},
+	{"a result that no callee gave", "P5 ok", func(s *scene) { s.answer(s.call(), Succeeded) }, nil},
+	{"a call is lost without a fault", "P5 " + Canceled, func(s *scene) { s.answer(s.call(), Canceled) }, func(s *scene) { s.CallLost = always }},
+	{"a lost idempotent call is not sent again", "P5 " + Canceled, func(s *scene) {
+		s.p.Idempotent = true
+		s.CallLost = always
+		s.callee()
+		s.answer(s.call(), Canceled)
+	}, func(s *scene) { s.GivenUp = always }},
+	{"an early timeout", "P5 " + TimedOut, func(s *scene) {
+		c := s.call()
+		c.Timeout = time.Second
+		s.answer(c, TimedOut)
+	}, nil},
+	{"a late timeout", "P5 slow timeout", func(s *scene) {
+		c := s.call()
+		c.Timeout = time.Second
+		s.wait(2 * time.Second)
+		s.answer(c, TimedOut)
+	}, func(s *scene) { s.Throttled = always }},
+	{"a late cancellation", "P5 slow cancel", func(s *scene) {
+		c := s.call()
+		s.cancel(c, "kill")
+		s.wait(time.Second)
+		s.answer(c, Canceled)
+	}, delayed},
+	{"a late answer", "P5 slow answer", func(s *scene) {
+		c := s.call()
+		s.invoke(c, s.callee()).End(s.tick(), Succeeded)
+		s.wait(time.Second)
+		s.answer(c, Succeeded)
+	}, delayed},
+	{"no INTERRUPT", "P5 no interrupt", func(s *scene) {
+		c := s.call()
+		s.invoke(c, s.callee())
+		s.cancel(c, "killnowait")
+		s.answer(c, Canceled)
+		s.wait(time.Second)
+	}, delayed},
+	{"two deliveries", "P5 twice", func(s *scene) {
+		s.InvocationLost = always
+		c := s.call()
+		s.invoke(c, s.callee()).End(s.tick(), "")
+		s.serve(c, s.callee())
+	}, func(s *scene) { s.p.Idempotent = true }},
+	{"two deliveries of an idempotent call without a loss", "P5 twice", func(s *scene) {
+		s.p.Idempotent = true
+		c := s.call()
+		s.invoke(c, s.callee()).End(s.tick(), "")
+		s.serve(c, s.callee())
+	}, func(s *scene) { s.InvocationLost = always }},
+	{"more invocations than the concurrency", "P5 concurrency", func(s *scene) {
+		r := s.callee()
+		r.Concurrency = 1
+		first := s.invoke(s.call(), r)
+		s.serve(s.call(), r)
+		s.complete(first)
+	}, nil},
+	{"a refusal outside of a minority", "P6 " + Unavailable, func(s *scene) { s.answer(s.call(), Unavailable) }, func(s *scene) { s.Refused = always }},
+	{"calls are swapped", "P7 order", swapped, func(s *scene) { s.Redirected = alwaysFor }},
+	{"calls that waited in one queue are swapped", "P7 order", func(s *scene) {
+		s.Waited = always
+		swapped(s)
+	}, func(s *scene) { s.OrderGivenUp = always }},
+	{"calls of two procedures of a callee are swapped", "P7 order", func(s *scene) {
+		r := s.callee()
+		first := s.call()
+		s.p = &Procedure{URI: "other"}
+		s.serve(s.call(), s.register(s.p, r.Callee))
+		s.serve(first, r)
+	}, func(s *scene) { s.Waited = always }},
+	{"a piece is missing", "P7 pieces", func(s *scene) {
+		c := s.call()
+		c.Pieces = 2
+		inv := s.invoke(c, s.callee())
+		s.Piece(inv, 0, true)
+		s.Piece(inv, 2, false)
+		s.complete(inv)
+	}, nil},
+	{"a progressive result is missing", "P7 result", func(s *scene) {
+		c := s.call()
+		inv := s.invoke(c, s.callee())
+		s.Result(c, 0, true)
+		s.Result(c, 2, false)
+		s.complete(inv)
+	}, nil},
+}
+
+// brokenRules plays a history, and returns the rules that it breaks.
+func brokenRules(parts ...func(*scene)) []string {
+	s := &scene{p: &Procedure{URI: "com.example.add", Invoke: "roundrobin"}}
+	s.Slack = 100 * ms
+	s.Report = func(v Violation) { s.broken = append(s.broken, v.Promise+" "+v.Rule) }
+	for _, play := range parts {
+		play(s)
+	}
+	for _, c := range s.calls {
+		s.CheckCall(c, s.now)
+	}
+	return s.broken
+}
+
+func TestBrokenHistories(t *testing.T) {
+	for _, test := range brokenHistories {
+		t.Run(test.name, func(t *testing.T) {
+			if got := brokenRules(test.play); !slices.Equal(got, []string{test.want}) {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+			if test.excuse == nil {
+				return
+			}
+			if got := brokenRules(test.excuse, test.play); len(got) > 0 {
+				t.Errorf("with its exception: got %q, want no violation", got)
+			}
+		})
+	}
+}
+
+func TestRightHistory(t *testing.T) {
+	got := brokenRules(func(s *scene) {
+		s.answer(s.call(), NoSuchProcedure)
+		s.p.Invoke = "first"
+		first := s.callee()
+		second := s.callee()
+		declined := s.call()
+		s.invoke(declined, first).End(s.tick(), Declined)
+		skipped := s.call()
+		s.invoke(skipped, first)
+		s.cancel(skipped, "skip")
+		s.answer(skipped, Canceled)
+		first.Life.To = s.tick()
+		s.serve(s.call(), second)
+		s.serve(declined, second)
+		s.wait(time.Second)
+	})
+	if len(got) > 0 {
+		t.Errorf("got %q, want no violation", got)
+	}
+}
+
+func TestTerms(t *testing.T) {
+	type active = Activation[string]
+	var terms Terms[string]
+	for i, step := range []struct {
+		name   string
+		active []active
+		want   string
+	}{
+		{"billing", nil, ""},
+		{"billing", []active{{"a", 5}, {"a", 5}}, ""},
+		{"billing", []active{{"b", 7}}, ""},
+		{"mail", []active{{"a", 1}}, ""},
+		{"billing", []active{{"a", 5}}, "term"},
+		{"billing", []active{{"a", 7}}, "term"},
+		{"billing", []active{{"b", 7}, {"a", 8}}, "exclusive"},
+		{"audit", []active{{"", 0}}, "term"},
+	} {
+		violation, _ := errors.AsType[Violation](terms.Observe(step.name, step.active...))
+		if violation.Rule != step.want {
+			t.Errorf("step %d: got %q, want %q", i, violation.Rule, step.want)
+		}
+	}
+	if terms.Count != 3 {
+		t.Errorf("got %d terms, want 3", terms.Count)
+	}
+}
+
+func TestCheckLease(t *testing.T) {
+	if CheckLease("b", "a", time.Second) == nil {
+		t.Error("a callee is active during the lease of another one, and that is not reported")
+	}
+	if err := errors.Join(CheckLease("a", "a", time.Second), CheckLease("b", "a", 0)); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,45 @@
+package judge
+
+// destination is where the calls of a session keep their order: a callee, or one of its registrations and a key.
+type destination struct {
+	callee       *Session
+	registration *Registration
+	key          string
+}
+
+// noteOrder records which later calls of the caller have arrived before this one.
+func (inv *Invocation) noteOrder() {
+	c := inv.Call
+	inv.overtakenInQueue = c.arrive(destination{registration: inv.Registration, key: c.Key})
+	inv.overtakenAtCallee = c.arrive(destination{callee: inv.Registration.Callee})
+}
+
+// arrive returns the latest call of the same caller that has arrived at a destination, if that is a later one.
+func (c *Call) arrive(at destination) *Call {
+	caller := c.Caller
+	if latest := caller.latest[at]; latest != nil && latest.Number > c.Number {
+		return latest
+	}
+	if caller.latest == nil {
+		caller.latest = map[destination]*Call{}
+	}
+	caller.latest[at] = c
+	return nil
+}
+
+// CheckOrder checks that a call arrived at its callee before the later calls of its caller.
+func (j *Judge) CheckOrder(inv *Invocation) {
+	later := inv.overtakenInQueue
+	if later == nil && inv.overtakenAtCallee != nil && !applies(j.Waited, inv) {
+		later = inv.overtakenAtCallee
+	}
+	if later == nil || j.sentAgain(inv) || appliesTo(j.Redirected, inv, later) || applies(j.OrderGivenUp, inv) {
+		return
+	}
+	j.failf("P7", "order", "%v; arrived behind %v", inv.Call, later)
+}
+
+// sentAgain reports whether a callee had declined the call, or it may have been lost and sent again.
+func (j *Judge) sentAgain(inv *Invocation) bool {
+	return inv.followsDecline() || inv.Call.Procedure.Idempotent && applies(j.CallLost, inv.Call)
+}

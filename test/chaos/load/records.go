@@ -1,0 +1,77 @@
+package load
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+)
+
+// laneRecords keeps the judge's records of a lane. The zero value is ready for use. The lane's lock guards it.
+type laneRecords struct {
+	procedure judge.Procedure
+	caller    judge.Session
+	// callees and receiver stand for all callees and their registrations in deliveries.
+	callees  judge.Session
+	receiver judge.Registration
+	// calls has the latest calls that were delivered, by their number modulo its length.
+	calls [64]*judge.Call
+	// troubledUntil is when the trouble of each replica ended, or history.Never while it lasts.
+	troubledUntil map[string]int64
+}
+
+// add records a registration, its end, or trouble.
+func (l *laneRecords) add(op history.Op) {
+	p := &l.procedure
+	switch op.Kind {
+	case history.Register:
+		p.Registrations = append(p.Registrations, &judge.Registration{Of: op, Procedure: p, Life: judge.Since(time.Duration(op.End))})
+	case history.Unregister:
+		p.Registrations = slices.DeleteFunc(p.Registrations, func(r *judge.Registration) bool { return r.Of.(history.Op).Callee == op.Callee })
+	case history.Trouble:
+		if l.troubledUntil == nil {
+			l.troubledUntil = map[string]int64{}
+		}
+		l.troubledUntil[op.Replica] = op.End
+	}
+}
+
+// breaks reports whether check finds a broken rule.
+func (l *laneRecords) breaks(check func(*judge.Judge)) bool {
+	broken := false
+	j := judge.Judge{Report: func(judge.Violation) { broken = true }}
+	j.Unreachable = func(_ *judge.Call, r *judge.Registration, during judge.Span) bool {
+		until, troubled := l.troubledUntil[r.Of.(history.Op).Replica]
+		return troubled && until >= int64(during.From)
+	}
+	// The caller repeats an idempotent call itself when its connection breaks.
+	j.InvocationLost = func(*judge.Invocation) bool { return true }
+	check(&j)
+	return broken
+}
+
+// denied reports whether a call ended in wamp.error.no_such_procedure although a callee could be reached.
+func (l *laneRecords) denied(op history.Op) bool {
+	c := &judge.Call{Caller: &l.caller, Procedure: &l.procedure, Life: judge.Since(time.Duration(op.Start))}
+	return l.breaks(func(j *judge.Judge) {
+		j.Answered(c, op.Error, time.Duration(op.End))
+		j.CheckProcedureFound(c)
+	})
+}
+
+// deliver records that a callee got a call. again reports that one had it before, and wrong that this breaks P5.
+func (l *laneRecords) deliver(number uint64, idempotent bool) (again, wrong bool) {
+	l.procedure.Idempotent = idempotent
+	l.receiver.Callee = &l.callees
+	slot := &l.calls[number%uint64(len(l.calls))]
+	c := *slot
+	if c == nil || c.Number != int(number) {
+		c = &judge.Call{Number: int(number), Caller: &l.caller, Procedure: &l.procedure}
+	}
+	if *slot == nil || (*slot).Number < c.Number {
+		*slot = c
+	}
+	wrong = l.breaks(func(j *judge.Judge) { j.CheckOnce(j.Invoked(c, &l.receiver, 0)) })
+	return len(c.Invocations) > 1, wrong
+}

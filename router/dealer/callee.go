@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/ring"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -80,7 +81,7 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	switch {
 	case reg.room() <= 0 && d.Flags&cluster.Queue == 0:
 		return cluster.ErrLimit
-	case reg.busy() || !reg.confirmed || d.Early:
+	case reg.busy() || !reg.confirmed && !flaw.Is(flaw.EarlyInvocation) || d.Early:
 		return cl.enqueue(reg, d, payload)
 	}
 	return cl.invoke(reg, d, payload)
@@ -292,7 +293,7 @@ func (cl *Client) Error(m *wamp.Message) {
 		inv.span.End(strings.Clone(m.URI))
 	}
 	cl.recordAnswer(&inv, m.URI)
-	back := m.URI == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open()
+	back := m.URI == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
 	if back {
 		cl.detach(&inv.copy.delivery)
 	}
@@ -345,7 +346,7 @@ func (cl *Client) GoodbyeSent() {
 
 // abandon removes all invocations and queued calls. Called with mu held.
 func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
-	for _, inv := range cl.invocations.All() {
+	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
 		lost = append(lost, inv.caller)
 		if inv.caller.Open() {
 			inv.countForEntry(inv.age(), true)

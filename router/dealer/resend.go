@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // maxLosses is how often a call to an idempotent procedure may be lost with its callee before its
@@ -98,7 +99,7 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 	if s == nil {
 		return false
 	}
-	if !c.deliverable() {
+	if !c.deliverable() || flaw.Is(flaw.NoResend) {
 		s.memory.release()
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -59,7 +60,7 @@ func (s *Session) beginChangeWait() *changeWait {
 	c := &s.changes
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.open.Load() == 0 || c.timedOut.Load() {
+	if c.open.Load() == 0 || c.timedOut.Load() || flaw.Is(flaw.NoInbox) {
 		return nil
 	}
 	if c.wait == nil {

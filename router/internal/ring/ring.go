@@ -1,7 +1,11 @@
 // Package ring stores requests in progress by their ids, which mostly increase by one.
 package ring
 
-import "iter"
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
 
 const (
 	least = 8    // slots of a ring that holds anything
@@ -165,6 +169,22 @@ func (r *Ring[K, V]) All() iter.Seq2[K, V] {
 		}
 		for id, v := range r.stragglers {
 			if !yield(id, v) {
+				return
+			}
+		}
+	}
+}
+
+// Ascending is All in the order of the ids. It copies the values first.
+func (r *Ring[K, V]) Ascending() iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) {
+		sorted := make([]slot[K, V], 0, r.Len())
+		for id, v := range r.All() {
+			sorted = append(sorted, slot[K, V]{id, v})
+		}
+		slices.SortFunc(sorted, func(a, b slot[K, V]) int { return cmp.Compare(a.id, b.id) })
+		for _, s := range sorted {
+			if !yield(s.id, s.value) {
 				return
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 const (
@@ -86,6 +88,9 @@ func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	at = len(a.claims)
 	for at > 0 && a.claims[at-1].since.After(added.since) {
 		at--
+	}
+	if flaw.Is(flaw.UnfairArbiter) {
+		at = 0
 	}
 	a.claims = slices.Insert(a.claims, at, added)
 }

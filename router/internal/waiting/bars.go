@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // BarLife is how long a bar lasts after the last call that it was raised for. Its recall may be lost.
@@ -56,7 +58,7 @@ func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (
 
 // Check returns why the call with this number must be returned, or 0.
 func (b *Bars) Check(w Way, call uint64) Reason {
-	if b.n.Load() == 0 {
+	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
 		return 0
 	}
 	b.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -31,7 +32,7 @@ func (q *Queue) chainedCallee(c *Call) *registry.Entry {
 // chain moves a call to the chain of a callee, or out of its chain if that is nil.
 func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	var key chainKey
-	if callee != nil && c.Caller != nil {
+	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoChains) {
 		key = chainKey{c.Caller, callee.Session}
 	}
 	if key == c.chain {

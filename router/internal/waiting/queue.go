@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -109,7 +110,7 @@ func (q *Queue) gather() bool {
 	m := q.m
 	done := q.gathered == q.procedure || m.gathered == q.procedure
 	q.gathered = q.procedure
-	if done || q.procedure == nil || q.Key.Match == registry.Exact {
+	if done || q.procedure == nil || q.Key.Match == registry.Exact || flaw.Is(flaw.NoGathering) {
 		return false
 	}
 	m.gathered = q.procedure
@@ -212,7 +213,7 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
 	var t *ticket
 	set := &q.shared
-	if verdict.Callee != nil {
+	if verdict.Callee != nil && (!flaw.Is(flaw.SharedLane) || !c.Request.Keyed(q.callees)) {
 		t = q.takeTicket(verdict.Callee, verdict.Reason)
 		set = &t.lanes
 	} else if !q.Saturated(c) && !q.takeTickets(c, verdict.Reason) {

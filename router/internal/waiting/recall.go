@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 const (
@@ -122,6 +123,9 @@ func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 // connection. At another callee it could arrive behind later calls of its caller. The callee may never read
 // again, so the calls of a queue are released OrderWait after the last one was bound.
 func (q *Queue) bind(c *Call, stamp uint64) {
+	if flaw.Is(flaw.NoBind) {
+		return
+	}
 	t := q.byStamp[stamp]
 	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
 		return
@@ -200,7 +204,7 @@ func (q *Queue) recalling() bool {
 		return false
 	}
 	r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return !p.Through.Up.Load() || !p.To.Up.Load() })
-	if len(r.pending) > 0 && q.m.now.Before(r.until) {
+	if len(r.pending) > 0 && q.m.now.Before(r.until) && !flaw.Is(flaw.NoRecall) {
 		return true
 	}
 	q.m.router.LiftBars(q.ID, r.last)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // ticket is the state of a queue for a callee that had no room. While it exists, calls are sent to the
@@ -255,7 +256,7 @@ func (q *Queue) useTickets() bool {
 // scheduleRenewals schedules the tickets that must be repeated.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
-	if now.Before(q.renewAt) {
+	if now.Before(q.renewAt) || flaw.Is(flaw.NoRenewal) {
 		return
 	}
 	q.renewAt = now.Add(PollInterval)

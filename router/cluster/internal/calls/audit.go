@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -36,6 +37,9 @@ func (x *Router) auditLater() {
 
 // audit ends the invocations of callers whose replica is lost, and asks about the others.
 func (x *Router) audit() {
+	if flaw.Is(flaw.NoAudit) {
+		return
+	}
 	a := &x.audits
 	a.mu.Lock()
 	defer a.mu.Unlock()

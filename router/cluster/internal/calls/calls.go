@@ -69,9 +69,10 @@ type Router struct {
 	// skipped. It is called when the owner deals the turn, and when the callee's replica delivers
 	// it.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
-	// Displaced is called, if a test sets it, for each call that has lost its place among the calls
-	// of its session, because it was returned or waits.
+	// Displaced is called, if a test sets it, for each call that stays in a queue.
 	Displaced func(Caller)
+	// Returned is called, if a test sets it, for each call that has come back. See waitingRoom.requeue.
+	Returned func(Caller, waiting.Refusal)
 }
 
 // Clock is the source of time. Tests replace it.

@@ -4,6 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -31,6 +32,9 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	}
 	if !ok {
 		return false
+	}
+	if flaw.Is(flaw.NoRemoteCancel) {
+		return true
 	}
 	if c.forwarder == nil || c.forwarder == c.at {
 		peer.Send(c.at, x.cancelFrame(call, c.procedure, nil, i))

@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
@@ -94,6 +95,9 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 		}
 		last.Dealt = next
 		*cursor = e.Stamp
+		if flaw.Is(flaw.StuckRotation) {
+			*cursor = 0
+		}
 		if x.Observe != nil {
 			x.Observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
 		}

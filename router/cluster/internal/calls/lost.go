@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -119,6 +120,9 @@ func (x *Router) cancelMissing(at, owner *registry.Member, f *wire.Frame, last u
 
 // answerLostWhere answers the calls that which selects, because they were lost with a member.
 func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCall) bool) {
+	if flaw.Is(flaw.NoLostAnswers) {
+		return
+	}
 	x.open.each(func(call uint64, c openCall) {
 		if !which(call, &c) {
 			return

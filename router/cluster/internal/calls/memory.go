@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
@@ -48,7 +49,7 @@ func (r *routing) own() Waiter {
 	if !shared {
 		content = r.size()
 	}
-	if r.must {
+	if r.must || flaw.Is(flaw.UnboundedMemory) {
 		r.caller.Memory().Force(overhead + content)
 	} else if full := r.caller.Memory().Take(overhead + content); full != nil {
 		return full
@@ -100,7 +101,7 @@ func (r *routing) freeMemory() {
 		r.buffer.Free()
 		r.buffer = nil
 	}
-	if taken := r.overhead + r.content; taken > 0 {
+	if taken := r.overhead + r.content; taken > 0 && !flaw.Is(flaw.LeakedMemory) {
 		r.caller.Memory().Give(taken)
 		r.overhead = 0
 		r.content = 0

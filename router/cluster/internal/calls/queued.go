@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
@@ -95,6 +96,9 @@ func (x *Router) holdTime(r *routing) time.Duration {
 
 // mayHold reports whether a call has some of its hold left. If it has waited, its room must be locked.
 func (x *Router) mayHold(r *routing) bool {
+	if flaw.Is(flaw.NoHold) {
+		return false
+	}
 	if r.wait == nil {
 		return x.holdTime(r) > 0
 	}

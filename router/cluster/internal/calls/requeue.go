@@ -17,8 +17,8 @@ import (
 // the call. The room must be locked.
 func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	x := w.x
-	if x.Displaced != nil {
-		x.Displaced(r.caller)
+	if x.Returned != nil {
+		x.Returned(r.caller, refusal)
 	}
 	// After a split, an owner that has just met this replica may not have every list yet.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil

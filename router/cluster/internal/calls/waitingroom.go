@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -145,7 +146,7 @@ func (w *waitingRoom) offer(via *backlog.Via, input func()) {
 
 // othersWait reports whether a new call could overtake one that waits.
 func (x *Router) othersWait(r *routing) bool {
-	if x.rooms.queueCount.Load() == 0 {
+	if x.rooms.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
 		return false
 	}
 	if x.hasQueue(r.procedure) || r.order != nil && r.order.queued.Chained.Load() > 0 {
@@ -181,6 +182,9 @@ func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 		if r.order != nil {
 			r.wait.Caller = &r.order.queued
 		}
+	}
+	if flaw.Is(flaw.LostPosition) {
+		r.wait.Number = w.x.last.Add(1)
 	}
 	r.state = stateQueued
 	r.wait.Request = r

@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -197,6 +198,7 @@ func (w *simWorld) adopt(n *simNode) *simNode {
 		w.observe(n, p, t, passed, delivered)
 	}
 	n.calls.Displaced = w.displaced
+	n.calls.Returned = func(c cluster.Caller, _ waiting.Refusal) { w.displaced(c) }
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 	return n

@@ -8,7 +8,7 @@ type EventLoopMode string
 const (
 	// EventLoopAuto uses the event loop unless a CPU limit or GOMAXPROCS gives the router more than 4 processors.
 	EventLoopAuto EventLoopMode = "Auto"
-	// EventLoopEnabled uses it with any number of processors.
+	// EventLoopEnabled uses the event loop with any number of processors.
 	EventLoopEnabled EventLoopMode = "Enabled"
 	// EventLoopDisabled reads each connection in a goroutine.
 	EventLoopDisabled EventLoopMode = "Disabled"

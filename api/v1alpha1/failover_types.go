@@ -2,12 +2,12 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Failover configures how a standby takes over from the active callee. With invoke single, first or last,
-// the active callee stays active until there is a cause for a change, and in a planned change it finishes
-// its calls before the next one begins.
+// Failover configures how a standby takes over from the active callee. With invoke single, first or last, the active
+// callee stays active until it fails or a change is requested. In a planned change, it finishes its calls before the
+// next callee becomes active.
 //
-// The instance of a callee is the pod of its ServiceAccount token, else authextra.instance of its HELLO,
-// else the parameter instance of its URL.
+// The instance name of a callee is the pod name in its ServiceAccount token. Without a token, the name is taken from
+// authextra.instance in HELLO, or else from the parameter instance in the URL.
 type Failover struct {
 	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
 	// long. A callee that is merely busy is not affected. A duration from 2s to 1h.
@@ -18,8 +18,8 @@ type Failover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('2s') && duration(self) <= duration('1h')",message="must be a duration between 2s and 1h, for example 3s"
 	UnreachableAfter *metav1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
-	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
-	// duration from 1s to 1h. If unset, only limits.keepAlive applies.
+	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+	// the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -30,10 +30,10 @@ type Failover struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16",message="must be between 1 and 16"
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
-	// ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes
-	// over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
-	// unset or 0s, no place is kept.
+	// returnWithin is how long routers wait for an instance to reconnect after its router has stopped or its token has
+	// expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+	// meanwhile. After a crash, the standby takes over at once. A stopping router waits no longer than its
+	// drainTimeout. A duration from 0s to 5m. If unset or 0s, routers do not wait.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -57,8 +57,8 @@ type Failover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
-	// wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
-	// duration from 100ms to 5m.
+	// wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
+	// the next callee becomes active anyway. A duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string
@@ -73,9 +73,9 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
-	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
-	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
+	// becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
+	// takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
 	// +optional
 	Exclusive bool `json:"exclusive,omitempty"`
 }
@@ -84,7 +84,7 @@ type Failover struct {
 type ActiveCause string
 
 const (
-	// CauseRegistered means that the callee is the first one, or the newest one of invoke last.
+	// CauseRegistered means that the first callee has registered or, with invoke last, a newer callee has registered.
 	CauseRegistered ActiveCause = "Registered"
 	// CauseCalleeLeft means that the previous callee unregistered, or its session ended.
 	CauseCalleeLeft ActiveCause = "CalleeLeft"
@@ -94,17 +94,17 @@ const (
 	CauseUnreachable ActiveCause = "Unreachable"
 	// CauseEjected means that outlierDetection ejected the previous callee.
 	CauseEjected ActiveCause = "Ejected"
-	// CauseRecovered means that a callee that was passed over gets the calls again.
+	// CauseRecovered means that a callee that was unreachable or ejected gets the calls again.
 	CauseRecovered ActiveCause = "Recovered"
 	// CauseDrain means that the router of the previous callee is stopping.
 	CauseDrain ActiveCause = "Drain"
-	// CauseNotReturned means that the previous callee did not return within returnWithin.
+	// CauseNotReturned means that the previous callee did not reconnect within returnWithin.
 	CauseNotReturned ActiveCause = "NotReturned"
 	// CauseSwitchover means that a switchover was requested.
 	CauseSwitchover ActiveCause = "Switchover"
-	// CauseFailback means that a preferred instance has been there for failbackAfter.
+	// CauseFailback means that a preferred instance has been registered and healthy for failbackAfter.
 	CauseFailback ActiveCause = "Failback"
-	// CauseInstanceDrained means that an entry of traffic with percent 0 matches the previous callee.
+	// CauseInstanceDrained means that the previous callee was drained by an entry of traffic with percent 0.
 	CauseInstanceDrained ActiveCause = "InstanceDrained"
 )
 
@@ -114,7 +114,8 @@ type LeaseState string
 const (
 	// LeaseHeld means that the active callee has a lease.
 	LeaseHeld LeaseState = "Held"
-	// LeaseRecalled means that a change of the active callee waits for the lease to be released or to expire.
+	// LeaseRecalled means that routers have asked the active callee to release its lease, so that another callee can
+	// become active.
 	LeaseRecalled LeaseState = "Recalled"
 )
 

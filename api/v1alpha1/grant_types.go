@@ -1,7 +1,8 @@
 package v1alpha1
 
 // AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
-// authorizer. Routers call it without a permission, with arguments from the clients of those realms.
+// authorizer. Routers then call the procedure with data from the clients of those realms, whatever the permissions of
+// this realm.
 type AuthGrant struct {
 	// procedure is the exact URI of the granted procedure.
 	// +required

@@ -51,7 +51,7 @@ func ParseKeys(content []byte) ([][]byte, error) {
 			keys = append(keys, key)
 		}
 		if len(keys) > maxKeys {
-			return nil, &KeyFileError{number, fmt.Sprintf("there are more than %d keys: remove those that no replica uses any more", maxKeys)}
+			return nil, &KeyFileError{number, fmt.Sprintf("there are more than %d keys: remove those that no router uses any more", maxKeys)}
 		}
 	}
 	if len(keys) == 0 {

@@ -59,7 +59,8 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('4Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="must be between 4Ki and 4Gi"
 	OutboundHard *resource.Quantity `json:"outboundHard,omitempty"`
 	// writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-	// 10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
+	// 10s. A slow client may still be reading from a proxy's buffer, so the router waits this long again for each 80
+	// KiB that it has sent, up to 8 MiB.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -86,7 +87,7 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	CallsInFlight *int32 `json:"callsInFlight,omitempty"`
 	// callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
-	// Defaults to 32Mi. Further calls wait until there is room. One call always fits.
+	// Defaults to 32Mi. Further calls wait until there is room. A single call is accepted even if it is larger.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Gi')) <= 0",message="must be between 64Ki and 4Gi"
 	CallMemory *resource.Quantity `json:"callMemory,omitempty"`
@@ -98,8 +99,8 @@ type Limits struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	Subscriptions *int32 `json:"subscriptions,omitempty"`
-	// sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0,
-	// no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
+	// sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0, no
+	// limit. Anonymous sessions are not counted. Simultaneous log-ins at different routers can exceed the limit.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	SessionsPerPrincipal *int32 `json:"sessionsPerPrincipal,omitempty"`

@@ -40,7 +40,7 @@ type RotationScope string
 const (
 	// RotationCluster uses one rotation for the whole cluster.
 	RotationCluster RotationScope = "Cluster"
-	// RotationReplica means that each replica rotates over all callees independently.
+	// RotationReplica means that each router rotates over all callees independently.
 	RotationReplica RotationScope = "Replica"
 )
 
@@ -53,7 +53,7 @@ const (
 	SelectByKey SelectionRule = "Key"
 	// SelectLocalFirst prefers callees that are connected to the caller's router.
 	SelectLocalFirst SelectionRule = "LocalFirst"
-	// SelectLeastBusy chooses the callee with the fewest calls for its concurrency.
+	// SelectLeastBusy chooses the callee with the fewest open calls relative to its concurrency.
 	SelectLeastBusy SelectionRule = "LeastBusy"
 )
 
@@ -62,21 +62,21 @@ const (
 type BusyKeyPolicy string
 
 const (
-	// BusyKeySpill sends the call to the next callee for its key.
+	// BusyKeySpill sends the call to another callee.
 	BusyKeySpill BusyKeyPolicy = "Spill"
 	// BusyKeyWait makes the call wait for the callee of its key.
 	BusyKeyWait BusyKeyPolicy = "Wait"
 )
 
-// PartitionPolicy is the behavior of replicas during a network partition.
+// PartitionPolicy is the behavior of routers during a network partition.
 // +kubebuilder:validation:Enum=Available;Majority
 type PartitionPolicy string
 
 const (
 	// PartitionAvailable keeps every side serving. Invocation policies hold within each side.
 	PartitionAvailable PartitionPolicy = "Available"
-	// PartitionMajority allows registrations and cluster-wide rotations only on a side with more than half of the
-	// replicas. Other replicas are not ready.
+	// PartitionMajority allows registrations and roundrobin calls only on a side with more than half of the routers.
+	// The other routers are not ready.
 	PartitionMajority PartitionPolicy = "Majority"
 )
 

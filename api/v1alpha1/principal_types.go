@@ -66,8 +66,8 @@ type Principal struct {
 	// header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
 	// +optional
 	ServiceAccount *ServiceAccountCredential `json:"serviceAccount,omitempty"`
-	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
-	// this principal's wampcra is valid only for sessions.
+	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
+	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
 	// +optional
 	HTTP *HTTPCredentials `json:"http,omitempty"`
 }
@@ -187,12 +187,12 @@ type CertificateCredential struct {
 	Names []string `json:"names,omitempty"`
 }
 
-// Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm,
-// the authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method).
-// It returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra).
-// For wampcra it also returns secret, or the derived key with salt, iterations and keylen. For ticket it must check
-// details.ticket, and for cryptosign details.authextra.pubkey; the router verifies the signature. An error, or no
-// answer within 5 seconds, refuses the client.
+// Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm, the
+// authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method). It
+// returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra). For
+// wampcra it also returns secret, or the derived key with salt, iterations and keylen. For the method ticket, the
+// procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
+// that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
 type Authenticator struct {
 	// methods lists the authentication methods that the procedure handles.
 	// +required

@@ -33,7 +33,7 @@ const MaxRouterCallees = 1000
 // exact when it is absent. A procedure that nobody has registered has no callees.
 type RouterCallees struct {
 	RouterProcedureState `json:",inline"`
-	// Sessions tells of the callees' sessions, in the order of Callees.
+	// Sessions describes the callees' sessions, in the order of Callees.
 	Sessions []RouterSessionState `json:"sessions,omitempty"`
 	// Omitted is how many callees beyond MaxRouterCallees there are.
 	Omitted int `json:"omitted,omitempty"`
@@ -43,7 +43,7 @@ type RouterCallees struct {
 	LastTurn uint64 `json:"lastTurn,omitempty"`
 }
 
-// RouterSessionState says who is behind a session. It is empty when the replica does not know yet.
+// RouterSessionState identifies the client of a session. It is empty if the router does not know the session yet.
 type RouterSessionState struct {
 	AuthID   string `json:"authid,omitempty"`
 	AuthRole string `json:"authrole,omitempty"`

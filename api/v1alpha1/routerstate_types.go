@@ -8,9 +8,9 @@ package v1alpha1
 // procedures are in it that a WampProcedure declares, and with procedures=none no procedures. Services
 // are listed like procedures, except with procedures=none.
 type RouterState struct {
-	// Complete says that procedures and services not listed here do not exist.
+	// Complete reports whether this line lists all procedures and services, and not only those that changed.
 	Complete bool `json:"complete,omitempty"`
-	// Router is the replica that speaks.
+	// Router describes the router that wrote this line.
 	Router *RouterReplicaState `json:"router,omitempty"`
 	// Procedures are registrations as this replica knows them, cluster-wide; one without
 	// callees is gone.
@@ -43,7 +43,7 @@ type RouterReplicaState struct {
 	// Keys are fingerprints of the keys of gossip and links that it accepts, the one it uses first:
 	// the first 16 hexadecimal digits of their SHA-256. Empty when these are in the clear.
 	Keys []string `json:"keys,omitempty"`
-	// KeysError says why the key file is not in use as it is now; empty when it is.
+	// KeysError is the reason why the router cannot use the current key file. It is empty if the file is in use.
 	KeysError string `json:"keysError,omitempty"`
 	// Waiting is what the replica waits for before it serves with the others; empty when it does.
 	Waiting string `json:"waiting,omitempty"`
@@ -53,8 +53,8 @@ type RouterReplicaState struct {
 	// UnknownTokenKeys has, by issuer, when a token last came whose key the replica does not have, in
 	// seconds since 1970. The operator reads the keys of the issuer again when the time changes.
 	UnknownTokenKeys map[string]int64 `json:"unknownTokenKeys,omitempty"`
-	// CPUShortage says how the CPU limit of the replica has held it back within the last ten minutes, if
-	// that was enough to make its heartbeats late. It is empty otherwise.
+	// CPUShortage describes how much the router was throttled by its CPU limit in the last ten minutes. It is empty
+	// unless the throttling delayed heartbeats.
 	CPUShortage string `json:"cpuShortage,omitempty"`
 	// Features are the parts of the API that this router supports and that routers before 0.4.0 ignore.
 	Features []RouterFeature `json:"features,omitempty"`
@@ -68,11 +68,11 @@ type RouterLookupState struct {
 	Unreached []string `json:"unreached,omitempty"`
 }
 
-// RouterDocumentsState tells which documents a replica serves.
+// RouterDocumentsState describes the documents that a router serves.
 type RouterDocumentsState struct {
-	// Hash is what HashDocuments gives for the files that are served.
+	// Hash is the result of HashDocuments for the files that are served.
 	Hash string `json:"hash"`
-	// Error says why newer files are not served, with file and line; empty when they are.
+	// Error is the reason why the newest files were refused, with file and line. It is empty if they are served.
 	Error string `json:"error,omitempty"`
 	// Warnings is what does not keep the documents from being served: a line for each principal
 	// that cannot log in, because its Secret is missing, say, and for each field of procedures that

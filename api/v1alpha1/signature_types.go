@@ -2,8 +2,8 @@ package v1alpha1
 
 // HTTPCredentials are valid for HTTP requests only.
 type HTTPCredentials struct {
-	// signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
-	// kind with both secrets.
+	// signatures lists 1 to 4 kinds of signed requests that the principal may send. To rotate a secret, list the same
+	// kind of request twice, with the old and the new secret.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -39,7 +39,7 @@ type SignatureCredential struct {
 	// secretRef names the secret.
 	// +required
 	SecretRef SecretKeyReference `json:"secretRef"`
-	// action is the action that the requests may perform. Must be call or publish.
+	// action is the action that the requests may perform. Only call and publish are valid here.
 	// +required
 	Action Action `json:"action"`
 	// uri is the only procedure or topic for which the secret is valid. It is optional with the scheme

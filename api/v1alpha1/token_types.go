@@ -36,8 +36,8 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MinLength=1
 	AuthIDClaim string `json:"authidClaim,omitempty"`
 	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
-	// spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
-	// roles. Use dots for a nested claim, for example realm_access.roles.
+	// spaces. If the claim lists several roles, the client gets the role that it asks for in HELLO.Details.authrole, or
+	// else the one that comes first in spec.roles. Use dots for a nested claim, for example realm_access.roles.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1

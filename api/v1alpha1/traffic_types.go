@@ -1,8 +1,8 @@
 package v1alpha1
 
 // Traffic divides the calls between groups of instances. The first entry that matches an instance applies, and
-// instances that match no entry share the rest. Within a group the invocation policy holds. A group without callees
-// gives its share to the others. At most 64 entries.
+// instances that match no entry share the rest. Within a group, the invocation policy chooses the callee. If a group
+// has no callees, the other groups get its share. At most 64 entries.
 // +listType=atomic
 // +kubebuilder:validation:MaxItems=64
 // +kubebuilder:validation:XValidation:rule="self.map(t, t.percent).sum() <= 100",message="the percentages must not add up to more than 100"
@@ -16,9 +16,9 @@ type TrafficShare struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	Instances string `json:"instances"`
-	// percent is the share of the whole group, from 0 to 100. 0 drains its instances: they finish their calls and get
-	// no new ones. With invoke single, first and last only 0 is allowed: an active instance hands over, and is not
-	// chosen again.
+	// percent is the share of the calls that the matching instances get together, from 0 to 100. 0 drains the
+	// instances: they finish their calls and get no new ones. With invoke single, first and last, only 0 is allowed. If
+	// the active instance is drained, a standby takes over.
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 100",message="must be between 0 and 100"
 	Percent int32 `json:"percent"`

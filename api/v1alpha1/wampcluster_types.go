@@ -199,19 +199,19 @@ type Monitoring struct {
 // MaxReplicas is the most routers one cluster has: every router keeps links to every other.
 const MaxReplicas = 64
 
-// WampClusterSpec describes a set of routers that act as one dealer.
+// WampClusterSpec describes a set of routers that act as one.
 type WampClusterSpec struct {
 	// replicas is the number of routers, from 0 to 64.
 	// +optional
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 64",message="must be between 0 and 64"
 	Replicas *int32 `json:"replicas,omitempty"`
-	// partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
-	// partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
-	// than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
-	// wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
-	// scale to less than twice the current number at a time, or the running replicas lose their majority until the new
-	// ones start.
+	// partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
+	// sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
+	// With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
+	// and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
+	// each other. With Majority, do not double the number of routers in one step, or the running routers lose their
+	// majority until the new ones start.
 	// +optional
 	// +kubebuilder:default=Available
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
@@ -236,8 +236,8 @@ type WampClusterSpec struct {
 	// time.
 	// +optional
 	Limits Limits `json:"limits,omitempty,omitzero"`
-	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
-	// of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. A realm without an entry can use
+	// all of limits.memory, except the shares that are reserved for the other realms. Changes apply without a restart.
 	// +optional
 	// +listType=map
 	// +listMapKey=realm
@@ -353,8 +353,8 @@ type WampClusterStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
-// across all of them, whichever router a client is connected to.
+// WampCluster is a set of WAMP router pods that act as one router. Registrations and invocation policies apply across
+// all of them, whichever router a client is connected to.
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wampc,categories=wamp
 // +kubebuilder:subresource:status

@@ -47,8 +47,8 @@ type WampProcedureSpec struct {
 	// +optional
 	// +kubebuilder:default=Require
 	Enforcement EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
-	// replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
+	// rotation is the scope of a roundrobin rotation. With Cluster, all routers share one rotation. With Replica, each
+	// router has its own rotation over all callees, which saves a network hop. Ignored for other policies.
 	// +optional
 	// +kubebuilder:default=Cluster
 	Rotation RotationScope `json:"rotation,omitempty"`
@@ -63,12 +63,13 @@ type WampProcedureSpec struct {
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
-	// traffic gives groups of instances a share of the calls, or drains them.
+	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+	// with 0 percent gets no new calls.
 	// +optional
 	Traffic *Traffic `json:"traffic,omitempty"`
-	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
-	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
-	// a progressive result, are not sent again.
+	// idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
+	// the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
+	// progressive result, are not sent again.
 	// +optional
 	Idempotent bool `json:"idempotent,omitempty"`
 	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
@@ -107,7 +108,7 @@ type WampProcedureSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="must be between 0 and 1000"
 	Standbys *int32 `json:"standbys,omitempty"`
 	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
-	// or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+	// or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
 	// namespace of its WampRealm.
 	// +optional
 	HTTP *HTTPService `json:"http,omitempty"`
@@ -127,8 +128,8 @@ type CalleeSelection struct {
 	// a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.
 	// +optional
 	Key *CallKey `json:"key,omitempty"`
-	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
-	// default, sends it to the next callee for that key. With Wait it waits for its own callee.
+	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. With Spill, the default,
+	// another callee takes the call. With Wait, the call waits until the key's callee is free.
 	// +optional
 	WhenBusy BusyKeyPolicy `json:"whenBusy,omitempty"`
 }
@@ -174,10 +175,10 @@ type CalleeStatus struct {
 	// unreachable is true while the callee's host does not acknowledge TCP.
 	// +optional
 	Unreachable bool `json:"unreachable,omitempty"`
-	// away is true while the callee's place is kept for failover.returnWithin.
+	// away is true while routers wait for the callee to reconnect; see failover.returnWithin.
 	// +optional
 	Away bool `json:"away,omitempty"`
-	// drained is true while an entry of traffic with percent 0 matches the callee.
+	// drained is true while the callee gets no new calls because its entry in traffic has percent 0.
 	// +optional
 	Drained bool `json:"drained,omitempty"`
 }
@@ -202,16 +203,16 @@ type WampProcedureStatus struct {
 	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
 	// +optional
 	UnreachableCallees int32 `json:"unreachableCallees,omitempty"`
-	// activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
-	// roundrobin and random, and "none" if there is no callee.
+	// activeCallee is the callee that gets the calls with single, first and last, written as its router and session id
+	// with a slash between them. It is "all" with roundrobin and random, and "none" if there is no callee.
 	// +optional
 	ActiveCallee string `json:"activeCallee,omitempty"`
 	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
 	// cases as activeCallee.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
-	// term identifies the activation of the active callee of a procedure with failover. With
-	// failover.exclusive it only grows.
+	// term is a number that changes each time a callee becomes active, if the procedure has failover. With
+	// failover.exclusive, each term is larger than the previous one.
 	// +optional
 	Term int64 `json:"term,omitempty"`
 	// lastActiveChange is the latest change of the active callee.

@@ -20,9 +20,9 @@ const (
 type Disclosure string
 
 const (
-	// DiscloseAsked discloses it on a permitted request with disclose_me or disclose_caller.
+	// DiscloseAsked discloses the identity only if a client asks for that with disclose_me or disclose_caller.
 	DiscloseAsked Disclosure = "Asked"
-	// DiscloseAlways discloses it in every call and event.
+	// DiscloseAlways discloses the identity in every call and event.
 	DiscloseAlways Disclosure = "Always"
 )
 
@@ -45,14 +45,14 @@ const (
 	DialectCrossbar Dialect = "Crossbar"
 )
 
-// IDScope is who shares the id of a registration or subscription.
+// IDScope selects whether sessions share the id of a registration or subscription.
 // +kubebuilder:validation:Enum=Shared;PerSession
 type IDScope string
 
 const (
-	// IDsShared gives all callees of a procedure one id, and all subscribers of a topic.
+	// IDsShared assigns the same id to all callees of a procedure, and the same id to all subscribers of a topic.
 	IDsShared IDScope = "Shared"
-	// IDsPerSession gives each session ids of its own.
+	// IDsPerSession assigns different ids to each session.
 	IDsPerSession IDScope = "PerSession"
 )
 
@@ -80,8 +80,8 @@ type Permission struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="must not contain duplicates"
 	Allow []Action `json:"allow"`
 	// disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
-	// in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
-	// a request with disclose_me or disclose_caller from a role that may disclose.
+	// in every call and event that this permission allows, even if they ask not to be. With Asked, the default, they
+	// are identified only if a client sets disclose_me or disclose_caller, and its role allows the action disclose.
 	// +optional
 	Disclose Disclosure `json:"disclose,omitempty"`
 }
@@ -143,9 +143,9 @@ type WampRealmSpec struct {
 	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	// +optional
 	Dialect Dialect `json:"dialect,omitempty"`
-	// ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
-	// when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
-	// one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+	// ids selects whether sessions share registration and subscription ids. With Shared, all callees of a procedure get
+	// the same id, and so do all subscribers of a topic. With PerSession, each session gets its own ids.
+	// Autobahn|Python programs that reuse their session object after a reconnect need PerSession. Defaults to
 	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
 	// +optional
 	IDs IDScope `json:"ids,omitempty"`
@@ -192,7 +192,8 @@ type WampRealmSpec struct {
 	// +kubebuilder:validation:MaxItems=64
 	Webhooks []Webhook `json:"webhooks,omitempty"`
 	// authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
-	// authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
+	// authorizer. Without a grant, routers do not call the procedure for such a WampRealm, and its conditions report
+	// RefNotPermitted. At most 16.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16

@@ -60,7 +60,7 @@ func (s *WampServiceSpec) Exclusive(policy PartitionPolicy) bool {
 	return policy == PartitionMajority && s.Invoke.HasActiveCallee()
 }
 
-// ProcedureSpec returns the settings that the service gives its procedures in a WampCluster with the given partition
+// ProcedureSpec returns the settings that the service's procedures have in a WampCluster with the given partition
 // policy, before entries of spec.procedures override them. URI and Match are empty. The result shares memory with s.
 // Call Default first.
 func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpec {

@@ -19,9 +19,9 @@ type WampServiceSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampService"
 	Realm string `json:"realm"`
-	// procedures selects the registrations that belong to the service. A procedure has the settings of the service,
-	// overridden by those of each entry that selects it: wildcards first, then prefixes from short to long, then the
-	// exact entry. From 1 to 2000 entries.
+	// procedures selects the registrations that belong to the service. An entry can override settings of the service
+	// for the procedures that it selects. If several entries set the same field, an exact entry wins, then the longest
+	// prefix, and then a wildcard. From 1 to 2000 entries.
 	// +required
 	// +listType=map
 	// +listMapKey=uri
@@ -29,8 +29,8 @@ type WampServiceSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=2000
 	Procedures []ServiceProcedure `json:"procedures"`
-	// invoke is the invocation policy of all procedures. With single, first and last they have one active instance
-	// and one term.
+	// invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
+	// procedures of the service.
 	// +optional
 	// +kubebuilder:default=first
 	Invoke InvocationPolicy `json:"invoke,omitempty"`
@@ -39,8 +39,8 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:default=Override
 	Enforcement EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation is the scope of the roundrobin rotation of each procedure. Cluster uses one rotation for all routers.
-	// Replica gives each router its own rotation over all callees, which saves a network hop. Ignored for other
+	// rotation is the scope of the roundrobin rotation of each procedure. With Cluster, all routers share one rotation.
+	// With Replica, each router has its own rotation over all callees, which saves a network hop. Ignored for other
 	// policies.
 	// +optional
 	// +kubebuilder:default=Cluster
@@ -56,7 +56,8 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:default={}
 	Failover *ServiceFailover `json:"failover,omitempty"`
-	// traffic gives groups of instances a share of the calls, or drains them.
+	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+	// with 0 percent gets no new calls.
 	// +optional
 	Traffic Traffic `json:"traffic,omitempty"`
 	// idempotent allows calls to be executed more than once. A call that is lost with its callee or router is sent
@@ -108,9 +109,9 @@ type ServiceProcedure struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self != 'wamp' && !self.startsWith('wamp.')",message="must not begin with 'wamp.', which is reserved; use a domain of your own, for example com.example.add"
 	URI string `json:"uri"`
-	// match specifies which registrations the entry selects. exact selects the exact registration of uri. prefix
-	// selects every registration whose URI begins with uri, also those of patterns. wildcard selects the exact
-	// registrations that match uri, where an empty component matches any value, and the wildcard registration of uri.
+	// match specifies which registrations the entry selects. exact selects the procedure uri. prefix selects every
+	// procedure or registered pattern whose URI begins with uri. wildcard selects every procedure that matches uri,
+	// where an empty component matches any value. It also selects a wildcard registration of uri itself.
 	// +optional
 	// +kubebuilder:default=exact
 	Match MatchPolicy `json:"match,omitempty"`
@@ -141,8 +142,8 @@ type ServiceProcedure struct {
 	Concurrency *int32 `json:"concurrency,omitempty"`
 }
 
-// ServiceFailover configures how a standby takes over a WampService. It has the fields of Failover, with defaults
-// that give a safe standby.
+// ServiceFailover configures how a standby takes over a WampService. It has the same fields as Failover, with defaults
+// that suit an active instance with a standby.
 type ServiceFailover struct {
 	// unreachableAfter ends the session of an instance, active or standby, whose host has not acknowledged TCP for
 	// this long. An instance that is merely busy is not affected. A duration from 2s to 1h.
@@ -153,8 +154,8 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('2s') && duration(self) <= duration('1h')",message="must be a duration between 2s and 1h, for example 3s"
 	UnreachableAfter *metav1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of an instance that has not answered pings for this long. It detects frozen
-	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the instance. A
-	// duration from 1s to 1h.
+	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+	// the instance's process. A duration from 1s to 1h.
 	// +optional
 	// +kubebuilder:default="10s"
 	// +kubebuilder:validation:Type=string
@@ -167,9 +168,9 @@ type ServiceFailover struct {
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 16",message="must be between 1 and 16"
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// returnWithin is how long a named instance keeps its place and its keys after a router has ended its session for
-	// a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes over at once. A duration
-	// from 0s to 5m. With 0s, no place is kept.
+	// returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
+	// has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+	// meanwhile. After a crash, the standby takes over at once. A duration from 0s to 5m. With 0s, routers do not wait.
 	// +optional
 	// +kubebuilder:default="5s"
 	// +kubebuilder:validation:Type=string
@@ -194,8 +195,8 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-	// change. When it expires, a switchover or failback is aborted; in other changes the next instance becomes
-	// active. A duration from 100ms to 5m.
+	// change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
+	// drain, the next instance becomes active anyway. A duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string
@@ -211,9 +212,10 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive makes routers deliver to one instance at a time, also while they are split or paused. Each activation
-	// has a larger term, which the instance can use as a fencing token. Requires invoke single, first or last, and
-	// partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are met.
+	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
+	// that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
+	// first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
+	// met.
 	// +optional
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
@@ -245,7 +247,8 @@ type WampServiceStatus struct {
 	// and random, and "none" if no instance is active.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
-	// term identifies the activation of the active instance. With failover.exclusive it only grows.
+	// term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
+	// than the previous one.
 	// +optional
 	Term int64 `json:"term,omitempty"`
 	// lease is Held while the active instance has a lease for background work, and Recalled while a planned change
@@ -255,8 +258,8 @@ type WampServiceStatus struct {
 	// lastActiveChange is the latest change of the active instance.
 	// +optional
 	LastActiveChange *ActiveChange `json:"lastActiveChange,omitempty"`
-	// missingProcedures lists the first 20 procedures that are not served: spec.procedures names them exactly or a
-	// standby has registered them, and the active instance has not.
+	// missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
+	// procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
@@ -275,7 +278,8 @@ type WampServiceStatus struct {
 }
 
 // WampService declares the invocation policy of all procedures of a service. With invoke single, first or last they
-// have one active instance and fail over together. A WampProcedure for one of these procedures refines its limits.
+// have one active instance and fail over together. A WampProcedure can override settings such as the timeout for one of
+// these procedures.
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wamps,categories=wamp
 // +kubebuilder:subresource:status

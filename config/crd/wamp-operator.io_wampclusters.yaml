@@ -53,8 +53,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
-          across all of them, whichever router a client is connected to.
+          WampCluster is a set of WAMP router pods that act as one router. Registrations and invocation policies apply across
+          all of them, whichever router a client is connected to.
         properties:
           apiVersion:
             description: |-
@@ -301,7 +301,7 @@ spec:
                     - type: string
                     description: |-
                       callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
-                      Defaults to 32Mi. Further calls wait until there is room. One call always fits.
+                      Defaults to 32Mi. Further calls wait until there is room. A single call is accepted even if it is larger.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -454,8 +454,8 @@ spec:
                       rule: self >= 0 && self <= 10000000
                   sessionsPerPrincipal:
                     description: |-
-                      sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0,
-                      no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
+                      sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0, no
+                      limit. Anonymous sessions are not counted. Simultaneous log-ins at different routers can exceed the limit.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -489,7 +489,8 @@ spec:
                   writeTimeout:
                     description: |-
                       writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-                      10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
+                      10s. A slow client may still be reading from a proxy's buffer, so the router waits this long again for each 80
+                      KiB that it has sent, up to 8 MiB.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -575,10 +576,10 @@ spec:
                     properties:
                       trustedSources:
                         description: |-
-                          trustedSources are the networks (or addresses) that the load balancers connect from, like
-                          192.0.2.0/28. A PROXY header from there gives the client's address, so the networks must not contain
-                          pods. Connections without a header are served as well: clients inside the Kubernetes cluster
-                          bypass the load balancer. A header from elsewhere is refused. See docs/network.md.
+                          trustedSources are the networks (or addresses) that the load balancers connect from, like 192.0.2.0/28. Routers
+                          believe the client address in any PROXY header from these networks, so the networks must not contain pods.
+                          Connections without a header are served as well: clients inside the Kubernetes cluster bypass the load balancer.
+                          A header from elsewhere is refused. See docs/network.md.
                         items:
                           maxLength: 64
                           type: string
@@ -1098,12 +1099,12 @@ spec:
               partitionPolicy:
                 default: Available
                 description: |-
-                  partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
-                  partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
-                  than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
-                  wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
-                  scale to less than twice the current number at a time, or the running replicas lose their majority until the new
-                  ones start.
+                  partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
+                  sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
+                  With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
+                  and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
+                  each other. With Majority, do not double the number of routers in one step, or the running routers lose their
+                  majority until the new ones start.
                 enum:
                 - Available
                 - Majority
@@ -2513,8 +2514,8 @@ spec:
                 type: object
               realmLimits:
                 description: |-
-                  realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
-                  of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+                  realmLimits caps the sessions and the memory of realms, at most 1024 entries. A realm without an entry can use
+                  all of limits.memory, except the shares that are reserved for the other realms. Changes apply without a restart.
                 items:
                   description: RealmLimit caps what the clients of one realm may use.
                   properties:

@@ -78,11 +78,13 @@ spec:
               authGrants:
                 description: |-
                   authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
-                  authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
+                  authorizer. Without a grant, routers do not call the procedure for such a WampRealm, and its conditions report
+                  RefNotPermitted. At most 16.
                 items:
                   description: |-
                     AuthGrant allows WampRealms of other namespaces to name a procedure of this realm as their authenticator or
-                    authorizer. Routers call it without a permission, with arguments from the clients of those realms.
+                    authorizer. Routers then call the procedure with data from the clients of those realms, whatever the permissions of
+                    this realm.
                   properties:
                     namespaces:
                       description: |-
@@ -118,12 +120,12 @@ spec:
                   not listed in principals.
                 items:
                   description: |-
-                    Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm,
-                    the authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method).
-                    It returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra).
-                    For wampcra it also returns secret, or the derived key with salt, iterations and keylen. For ticket it must check
-                    details.ticket, and for cryptosign details.authextra.pubkey; the router verifies the signature. An error, or no
-                    answer within 5 seconds, refuses the client.
+                    Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm, the
+                    authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method). It
+                    returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra). For
+                    wampcra it also returns secret, or the derived key with salt, iterations and keylen. For the method ticket, the
+                    procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
+                    that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
                   properties:
                     methods:
                       description: methods lists the authentication methods that the
@@ -235,8 +237,8 @@ spec:
                   wamp.subscription.get_events. At most 64 entries.
                 items:
                   description: |-
-                    EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every replica keeps
-                    them in memory, so they are lost with the last replica. The entries of a realm share 64 MiB evenly.
+                    EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every router keeps the
+                    events in memory, so they are lost if all routers stop at once. The entries of a realm share 64 MiB evenly.
                   properties:
                     limit:
                       default: 1000
@@ -282,9 +284,9 @@ spec:
                 type: object
               ids:
                 description: |-
-                  ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
-                  when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
-                  one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+                  ids selects whether sessions share registration and subscription ids. With Shared, all callees of a procedure get
+                  the same id, and so do all subscribers of a topic. With PerSession, each session gets its own ids.
+                  Autobahn|Python programs that reuse their session object after a reconnect need PerSession. Defaults to
                   PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
                 enum:
                 - Shared
@@ -384,13 +386,13 @@ spec:
                       type: object
                     http:
                       description: |-
-                        http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
-                        this principal's wampcra is valid only for sessions.
+                        http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
+                        is set, the principal's wampcra secret is not accepted for signed HTTP requests.
                       properties:
                         signatures:
                           description: |-
-                            signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
-                            kind with both secrets.
+                            signatures lists 1 to 4 kinds of signed requests that the principal may send. To rotate a secret, list the same
+                            kind of request twice, with the old and the new secret.
                           items:
                             description: |-
                               SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
@@ -398,7 +400,7 @@ spec:
                             properties:
                               action:
                                 description: action is the action that the requests
-                                  may perform. Must be call or publish.
+                                  may perform. Only call and publish are valid here.
                                 enum:
                                 - call
                                 - register
@@ -796,8 +798,8 @@ spec:
                           disclose:
                             description: |-
                               disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
-                              in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
-                              a request with disclose_me or disclose_caller from a role that may disclose.
+                              in every call and event that this permission allows, even if they ask not to be. With Asked, the default, they
+                              are identified only if a client sets disclose_me or disclose_caller, and its role allows the action disclose.
                             enum:
                             - Asked
                             - Always
@@ -954,8 +956,8 @@ spec:
                     roleClaim:
                       description: |-
                         roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
-                        spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
-                        roles. Use dots for a nested claim, for example realm_access.roles.
+                        spaces. If the claim lists several roles, the client gets the role that it asks for in HELLO.Details.authrole, or
+                        else the one that comes first in spec.roles. Use dots for a nested claim, for example realm_access.roles.
                       maxLength: 255
                       minLength: 1
                       type: string

@@ -18,11 +18,16 @@ In {{ join ", " $in }}.
 | `{{ .Name  }}` | {{ markdownRenderType .Type }}{{ if has "Required: {}" .Validation }}, required{{ end }} | {{ template "type_members" . }} | {{ with .Default }}`{{ . }}`{{ end }} |
 {{ end }}
 {{ end -}}
-{{ if $type.EnumValues -}}
-| value | |
+{{ if and $type.EnumValues (not (first $type.EnumValues).Doc) -}}
+{{ $values := list -}}
+{{ range $type.EnumValues }}{{ $values = append $values (printf "`%s`" .Name) }}{{ end -}}
+The values are {{ join ", " $values }}.
+
+{{ else if $type.EnumValues -}}
+| value | meaning |
 |---|---|
 {{ range $type.EnumValues -}}
-| `{{ .Name }}` | {{ regexReplaceAll "^[A-Za-z]+ " (markdownRenderFieldDoc .Doc | replace "<br />" " " | trim) "" }} |
+| `{{ .Name }}` | {{ regexReplaceAll "^[A-Za-z]+ (means that )?" (markdownRenderFieldDoc .Doc | replace "<br />" " " | trim) "" }} |
 {{ end }}
 {{ end -}}
 {{- end -}}

@@ -134,9 +134,9 @@ spec:
                 properties:
                   exclusive:
                     description: |-
-                      exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
-                      has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
-                      seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+                      exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
+                      becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
+                      takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
                     type: boolean
                   failbackAfter:
                     default: 30s
@@ -154,8 +154,8 @@ spec:
                     default: 20s
                     description: |-
                       finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
-                      wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
-                      duration from 100ms to 5m.
+                      wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
+                      the next callee becomes active anyway. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -197,10 +197,10 @@ spec:
                     x-kubernetes-list-type: atomic
                   returnWithin:
                     description: |-
-                      returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
-                      ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes
-                      over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
-                      unset or 0s, no place is kept.
+                      returnWithin is how long routers wait for an instance to reconnect after its router has stopped or its token has
+                      expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+                      meanwhile. After a crash, the standby takes over at once. A stopping router waits no longer than its
+                      drainTimeout. A duration from 0s to 5m. If unset or 0s, routers do not wait.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -221,8 +221,8 @@ spec:
                   unresponsiveAfter:
                     description: |-
                       unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
-                      processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
-                      duration from 1s to 1h. If unset, only limits.keepAlive applies.
+                      processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+                      the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -244,7 +244,7 @@ spec:
               http:
                 description: |-
                   http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
-                  or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+                  or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
                   namespace of its WampRealm.
                 properties:
                   format:
@@ -413,9 +413,9 @@ spec:
                   rule: has(self.url) != has(self.urlSecretRef)
               idempotent:
                 description: |-
-                  idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
-                  to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
-                  a progressive result, are not sent again.
+                  idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
+                  the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
+                  progressive result, are not sent again.
                 type: boolean
               invoke:
                 default: single
@@ -510,8 +510,8 @@ spec:
               rotation:
                 default: Cluster
                 description: |-
-                  rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
-                  replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
+                  rotation is the scope of a roundrobin rotation. With Cluster, all routers share one rotation. With Replica, each
+                  router has its own rotation over all callees, which saves a network hop. Ignored for other policies.
                 enum:
                 - Cluster
                 - Replica
@@ -556,8 +556,8 @@ spec:
                       rule: has(self.argument) != has(self.keyword)
                   whenBusy:
                     description: |-
-                      whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
-                      default, sends it to the next callee for that key. With Wait it waits for its own callee.
+                      whenBusy applies to a call whose key belongs to a callee that is at its concurrency. With Spill, the default,
+                      another callee takes the call. With Wait, the call waits until the key's callee is free.
                     enum:
                     - Spill
                     - Wait
@@ -594,8 +594,9 @@ spec:
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
               traffic:
-                description: traffic gives groups of instances a share of the calls,
-                  or drains them.
+                description: |-
+                  traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+                  with 0 percent gets no new calls.
                 items:
                   description: TrafficShare is the share of the calls that a group
                     of instances gets.
@@ -609,9 +610,9 @@ spec:
                       type: string
                     percent:
                       description: |-
-                        percent is the share of the whole group, from 0 to 100. 0 drains its instances: they finish their calls and get
-                        no new ones. With invoke single, first and last only 0 is allowed: an active instance hands over, and is not
-                        chosen again.
+                        percent is the share of the calls that the matching instances get together, from 0 to 100. 0 drains the
+                        instances: they finish their calls and get no new ones. With invoke single, first and last, only 0 is allowed. If
+                        the active instance is drained, a standby takes over.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
@@ -688,8 +689,8 @@ spec:
             properties:
               activeCallee:
                 description: |-
-                  activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
-                  roundrobin and random, and "none" if there is no callee.
+                  activeCallee is the callee that gets the calls with single, first and last, written as its router and session id
+                  with a slash between them. It is "all" with roundrobin and random, and "none" if there is no callee.
                 type: string
               activeInstance:
                 description: |-
@@ -709,12 +710,12 @@ spec:
                       description: authid is the authid of the callee's session.
                       type: string
                     away:
-                      description: away is true while the callee's place is kept for
-                        failover.returnWithin.
+                      description: away is true while routers wait for the callee
+                        to reconnect; see failover.returnWithin.
                       type: boolean
                     drained:
-                      description: drained is true while an entry of traffic with
-                        percent 0 matches the callee.
+                      description: drained is true while the callee gets no new calls
+                        because its entry in traffic has percent 0.
                       type: boolean
                     ejectedUntil:
                       description: ejectedUntil is when the callee's ejection by outlierDetection
@@ -861,8 +862,8 @@ spec:
                 type: string
               term:
                 description: |-
-                  term identifies the activation of the active callee of a procedure with failover. With
-                  failover.exclusive it only grows.
+                  term is a number that changes each time a callee becomes active, if the procedure has failover. With
+                  failover.exclusive, each term is larger than the previous one.
                 format: int64
                 type: integer
               unreachableCallees:

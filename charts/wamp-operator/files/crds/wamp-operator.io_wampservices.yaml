@@ -64,7 +64,8 @@ spec:
       openAPIV3Schema:
         description: |-
           WampService declares the invocation policy of all procedures of a service. With invoke single, first or last they
-          have one active instance and fail over together. A WampProcedure for one of these procedures refines its limits.
+          have one active instance and fail over together. A WampProcedure can override settings such as the timeout for one of
+          these procedures.
         properties:
           apiVersion:
             description: |-
@@ -135,9 +136,10 @@ spec:
                 properties:
                   exclusive:
                     description: |-
-                      exclusive makes routers deliver to one instance at a time, also while they are split or paused. Each activation
-                      has a larger term, which the instance can use as a fencing token. Requires invoke single, first or last, and
-                      partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are met.
+                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
+                      that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
+                      first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
+                      met.
                     type: boolean
                   failbackAfter:
                     default: 30s
@@ -155,8 +157,8 @@ spec:
                     default: 20s
                     description: |-
                       finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-                      change. When it expires, a switchover or failback is aborted; in other changes the next instance becomes
-                      active. A duration from 100ms to 5m.
+                      change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
+                      drain, the next instance becomes active anyway. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -201,9 +203,9 @@ spec:
                   returnWithin:
                     default: 5s
                     description: |-
-                      returnWithin is how long a named instance keeps its place and its keys after a router has ended its session for
-                      a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes over at once. A duration
-                      from 0s to 5m. With 0s, no place is kept.
+                      returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
+                      has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+                      meanwhile. After a crash, the standby takes over at once. A duration from 0s to 5m. With 0s, routers do not wait.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -225,8 +227,8 @@ spec:
                     default: 10s
                     description: |-
                       unresponsiveAfter ends the session of an instance that has not answered pings for this long. It detects frozen
-                      processes, and works behind proxies and sidecars. It must be longer than any handler blocks the instance. A
-                      duration from 1s to 1h.
+                      processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+                      the instance's process. A duration from 1s to 1h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -253,8 +255,8 @@ spec:
               invoke:
                 default: first
                 description: |-
-                  invoke is the invocation policy of all procedures. With single, first and last they have one active instance
-                  and one term.
+                  invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
+                  procedures of the service.
                 enum:
                 - single
                 - roundrobin
@@ -313,9 +315,9 @@ spec:
                 type: object
               procedures:
                 description: |-
-                  procedures selects the registrations that belong to the service. A procedure has the settings of the service,
-                  overridden by those of each entry that selects it: wildcards first, then prefixes from short to long, then the
-                  exact entry. From 1 to 2000 entries.
+                  procedures selects the registrations that belong to the service. An entry can override settings of the service
+                  for the procedures that it selects. If several entries set the same field, an exact entry wins, then the longest
+                  prefix, and then a wildcard. From 1 to 2000 entries.
                 items:
                   description: ServiceProcedure selects procedures of a WampService,
                     and overrides limits of the service for them.
@@ -351,9 +353,9 @@ spec:
                     match:
                       default: exact
                       description: |-
-                        match specifies which registrations the entry selects. exact selects the exact registration of uri. prefix
-                        selects every registration whose URI begins with uri, also those of patterns. wildcard selects the exact
-                        registrations that match uri, where an empty component matches any value, and the wildcard registration of uri.
+                        match specifies which registrations the entry selects. exact selects the procedure uri. prefix selects every
+                        procedure or registered pattern whose URI begins with uri. wildcard selects every procedure that matches uri,
+                        where an empty component matches any value. It also selects a wildcard registration of uri itself.
                       enum:
                       - exact
                       - prefix
@@ -419,8 +421,8 @@ spec:
               rotation:
                 default: Cluster
                 description: |-
-                  rotation is the scope of the roundrobin rotation of each procedure. Cluster uses one rotation for all routers.
-                  Replica gives each router its own rotation over all callees, which saves a network hop. Ignored for other
+                  rotation is the scope of the roundrobin rotation of each procedure. With Cluster, all routers share one rotation.
+                  With Replica, each router has its own rotation over all callees, which saves a network hop. Ignored for other
                   policies.
                 enum:
                 - Cluster
@@ -465,8 +467,8 @@ spec:
                       rule: has(self.argument) != has(self.keyword)
                   whenBusy:
                     description: |-
-                      whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
-                      default, sends it to the next callee for that key. With Wait it waits for its own callee.
+                      whenBusy applies to a call whose key belongs to a callee that is at its concurrency. With Spill, the default,
+                      another callee takes the call. With Wait, the call waits until the key's callee is free.
                     enum:
                     - Spill
                     - Wait
@@ -502,8 +504,9 @@ spec:
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
               traffic:
-                description: traffic gives groups of instances a share of the calls,
-                  or drains them.
+                description: |-
+                  traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+                  with 0 percent gets no new calls.
                 items:
                   description: TrafficShare is the share of the calls that a group
                     of instances gets.
@@ -517,9 +520,9 @@ spec:
                       type: string
                     percent:
                       description: |-
-                        percent is the share of the whole group, from 0 to 100. 0 drains its instances: they finish their calls and get
-                        no new ones. With invoke single, first and last only 0 is allowed: an active instance hands over, and is not
-                        chosen again.
+                        percent is the share of the calls that the matching instances get together, from 0 to 100. 0 drains the
+                        instances: they finish their calls and get no new ones. With invoke single, first and last, only 0 is allowed. If
+                        the active instance is drained, a standby takes over.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
@@ -643,12 +646,12 @@ spec:
                       description: authid is the authid of the callee's session.
                       type: string
                     away:
-                      description: away is true while the callee's place is kept for
-                        failover.returnWithin.
+                      description: away is true while routers wait for the callee
+                        to reconnect; see failover.returnWithin.
                       type: boolean
                     drained:
-                      description: drained is true while an entry of traffic with
-                        percent 0 matches the callee.
+                      description: drained is true while the callee gets no new calls
+                        because its entry in traffic has percent 0.
                       type: boolean
                     ejectedUntil:
                       description: ejectedUntil is when the callee's ejection by outlierDetection
@@ -724,8 +727,8 @@ spec:
                 type: string
               missingProcedures:
                 description: |-
-                  missingProcedures lists the first 20 procedures that are not served: spec.procedures names them exactly or a
-                  standby has registered them, and the active instance has not.
+                  missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
+                  procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
                 items:
                   type: string
                 maxItems: 20
@@ -748,8 +751,9 @@ spec:
                 format: int32
                 type: integer
               term:
-                description: term identifies the activation of the active instance.
-                  With failover.exclusive it only grows.
+                description: |-
+                  term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
+                  than the previous one.
                 format: int64
                 type: integer
             type: object

@@ -9,12 +9,12 @@ import (
 // AuthenticatorApplyConfiguration represents a declarative configuration of the Authenticator type for use
 // with apply.
 //
-// Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm,
-// the authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method).
-// It returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra).
-// For wampcra it also returns secret, or the derived key with salt, iterations and keylen. For ticket it must check
-// details.ticket, and for cryptosign details.authextra.pubkey; the router verifies the signature. An error, or no
-// answer within 5 seconds, refuses the client.
+// Authenticator is a procedure that authenticates clients not listed in principals. Its arguments are the realm, the
+// authid and a dictionary of details (authmethod, authextra, session, transport, and ticket for that method). It
+// returns a role name, or a dictionary with role and optionally authid and extra (WELCOME.Details.authextra). For
+// wampcra it also returns secret, or the derived key with salt, iterations and keylen. For the method ticket, the
+// procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
+// that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
 type AuthenticatorApplyConfiguration struct {
 	// methods lists the authentication methods that the procedure handles.
 	Methods []apiv1alpha1.AuthMethod `json:"methods,omitempty"`

@@ -19,8 +19,8 @@ type CalleeSelectionApplyConfiguration struct {
 	// key names the argument that is the key of a call. The option rkey of a CALL takes precedence. A key is a string,
 	// a number, a boolean or binary data; a call without one goes to the callee that invoke chooses.
 	Key *CallKeyApplyConfiguration `json:"key,omitempty"`
-	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. Spill, the
-	// default, sends it to the next callee for that key. With Wait it waits for its own callee.
+	// whenBusy applies to a call whose key belongs to a callee that is at its concurrency. With Spill, the default,
+	// another callee takes the call. With Wait, the call waits until the key's callee is free.
 	WhenBusy *apiv1alpha1.BusyKeyPolicy `json:"whenBusy,omitempty"`
 }
 

@@ -27,9 +27,9 @@ type CalleeStatusApplyConfiguration struct {
 	Address *string `json:"address,omitempty"`
 	// unreachable is true while the callee's host does not acknowledge TCP.
 	Unreachable *bool `json:"unreachable,omitempty"`
-	// away is true while the callee's place is kept for failover.returnWithin.
+	// away is true while routers wait for the callee to reconnect; see failover.returnWithin.
 	Away *bool `json:"away,omitempty"`
-	// drained is true while an entry of traffic with percent 0 matches the callee.
+	// drained is true while the callee gets no new calls because its entry in traffic has percent 0.
 	Drained *bool `json:"drained,omitempty"`
 }
 

@@ -9,8 +9,8 @@ import (
 // EventHistoryApplyConfiguration represents a declarative configuration of the EventHistory type for use
 // with apply.
 //
-// EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every replica keeps
-// them in memory, so they are lost with the last replica. The entries of a realm share 64 MiB evenly.
+// EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every router keeps the
+// events in memory, so they are lost if all routers stop at once. The entries of a realm share 64 MiB evenly.
 type EventHistoryApplyConfiguration struct {
 	// uri or pattern of the topics.
 	URI *string `json:"uri,omitempty"`

@@ -9,27 +9,27 @@ import (
 // FailoverApplyConfiguration represents a declarative configuration of the Failover type for use
 // with apply.
 //
-// Failover configures how a standby takes over from the active callee. With invoke single, first or last,
-// the active callee stays active until there is a cause for a change, and in a planned change it finishes
-// its calls before the next one begins.
+// Failover configures how a standby takes over from the active callee. With invoke single, first or last, the active
+// callee stays active until it fails or a change is requested. In a planned change, it finishes its calls before the
+// next callee becomes active.
 //
-// The instance of a callee is the pod of its ServiceAccount token, else authextra.instance of its HELLO,
-// else the parameter instance of its URL.
+// The instance name of a callee is the pod name in its ServiceAccount token. Without a token, the name is taken from
+// authextra.instance in HELLO, or else from the parameter instance in the URL.
 type FailoverApplyConfiguration struct {
 	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
 	// long. A callee that is merely busy is not affected. A duration from 2s to 1h.
 	UnreachableAfter *v1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
-	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the callee. A
-	// duration from 1s to 1h. If unset, only limits.keepAlive applies.
+	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+	// the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
 	UnresponsiveAfter *v1.Duration `json:"unresponsiveAfter,omitempty"`
 	// maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
 	// 1 to 16. Defaults to 16.
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// returnWithin is how long an instance keeps its place, its single registration and its keys after a router has
-	// ended its session for a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes
-	// over at once. A draining router keeps the place no longer than its drainTimeout. A duration from 0s to 5m. If
-	// unset or 0s, no place is kept.
+	// returnWithin is how long routers wait for an instance to reconnect after its router has stopped or its token has
+	// expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+	// meanwhile. After a crash, the standby takes over at once. A stopping router waits no longer than its
+	// drainTimeout. A duration from 0s to 5m. If unset or 0s, routers do not wait.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
 	// prefer lists instances in the order in which they should be active; other callees come after them. '*' matches
 	// any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
@@ -39,16 +39,16 @@ type FailoverApplyConfiguration struct {
 	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
-	// wait. When it expires, a switchover or failback is aborted; in other changes the next callee becomes active. A
-	// duration from 100ms to 5m.
+	// wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
+	// the next callee becomes active anyway. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
 	// no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
 	// to 5s.
 	LeaseDuration *v1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive makes routers deliver to one callee at a time, also while they are split or paused. Each activation
-	// has a larger term, which the callee can use as a fencing token. Take-over from a lost router takes one to two
-	// seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
+	// becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
+	// takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
 

@@ -7,8 +7,8 @@ package v1alpha1
 //
 // HTTPCredentials are valid for HTTP requests only.
 type HTTPCredentialsApplyConfiguration struct {
-	// signatures lists 1 to 4 kinds of signed requests that the principal may send. During a secret rotation, list a
-	// kind with both secrets.
+	// signatures lists 1 to 4 kinds of signed requests that the principal may send. To rotate a secret, list the same
+	// kind of request twice, with the old and the new secret.
 	Signatures []SignatureCredentialApplyConfiguration `json:"signatures,omitempty"`
 }
 

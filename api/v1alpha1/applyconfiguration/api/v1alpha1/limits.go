@@ -41,7 +41,8 @@ type LimitsApplyConfiguration struct {
 	// outboundSoft and messageSize. Defaults to 64Mi.
 	OutboundHard *resource.Quantity `json:"outboundHard,omitempty"`
 	// writeTimeout disconnects a client that reads none of its queued data for this long, 100ms to 10m. Defaults to
-	// 10s. A client gets this time again for each 80 KiB that its host or a proxy has accepted, up to 8 MiB.
+	// 10s. A slow client may still be reading from a proxy's buffer, so the router waits this long again for each 80
+	// KiB that it has sent, up to 8 MiB.
 	WriteTimeout *v1.Duration `json:"writeTimeout,omitempty"`
 	// keepAlive is the idle time after which a client is pinged, 1s to 1h. It is disconnected after two unanswered
 	// pings. 0s disables pings. Defaults to 30s.
@@ -54,14 +55,14 @@ type LimitsApplyConfiguration struct {
 	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.
 	CallsInFlight *int32 `json:"callsInFlight,omitempty"`
 	// callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
-	// Defaults to 32Mi. Further calls wait until there is room. One call always fits.
+	// Defaults to 32Mi. Further calls wait until there is room. A single call is accepted even if it is larger.
 	CallMemory *resource.Quantity `json:"callMemory,omitempty"`
 	// registrations is the maximum number of registrations per session; 0 means no limit. Defaults to 10000.
 	Registrations *int32 `json:"registrations,omitempty"`
 	// subscriptions is the maximum number of subscriptions per session; 0 means no limit. Defaults to 10000.
 	Subscriptions *int32 `json:"subscriptions,omitempty"`
-	// sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0,
-	// no limit. Anonymous sessions are not counted. Simultaneous log-ins at different replicas can exceed it.
+	// sessionsPerPrincipal is the maximum number of sessions per authid and realm across the cluster. Defaults to 0, no
+	// limit. Anonymous sessions are not counted. Simultaneous log-ins at different routers can exceed the limit.
 	SessionsPerPrincipal *int32 `json:"sessionsPerPrincipal,omitempty"`
 	// memory limits what a router buffers for all clients together, 16Mi to 1Ti: partly received large messages,
 	// waiting calls, outbound queues, retained events, and the cluster's registrations and subscriptions. Defaults to

@@ -21,8 +21,8 @@ type PermissionApplyConfiguration struct {
 	// one.
 	Allow []apiv1alpha1.Action `json:"allow,omitempty"`
 	// disclose controls when callers and publishers are identified to callees and subscribers. Always identifies them
-	// in every call and event that this permission allows, even if they ask not to be. Asked, the default, does so on
-	// a request with disclose_me or disclose_caller from a role that may disclose.
+	// in every call and event that this permission allows, even if they ask not to be. With Asked, the default, they
+	// are identified only if a client sets disclose_me or disclose_caller, and its role allows the action disclose.
 	Disclose *apiv1alpha1.Disclosure `json:"disclose,omitempty"`
 }
 

@@ -31,8 +31,8 @@ type PrincipalApplyConfiguration struct {
 	// serviceAccount authenticates with a Kubernetes ServiceAccount token, sent as the ticket or in the Authorization
 	// header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
 	ServiceAccount *ServiceAccountCredentialApplyConfiguration `json:"serviceAccount,omitempty"`
-	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If set,
-	// this principal's wampcra is valid only for sessions.
+	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
+	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
 	HTTP *HTTPCredentialsApplyConfiguration `json:"http,omitempty"`
 }
 

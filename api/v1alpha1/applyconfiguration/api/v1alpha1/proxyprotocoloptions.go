@@ -7,10 +7,10 @@ package v1alpha1
 //
 // ProxyProtocolOptions lists the load balancers whose PROXY headers are trusted.
 type ProxyProtocolOptionsApplyConfiguration struct {
-	// trustedSources are the networks (or addresses) that the load balancers connect from, like
-	// 192.0.2.0/28. A PROXY header from there gives the client's address, so the networks must not contain
-	// pods. Connections without a header are served as well: clients inside the Kubernetes cluster
-	// bypass the load balancer. A header from elsewhere is refused. See docs/network.md.
+	// trustedSources are the networks (or addresses) that the load balancers connect from, like 192.0.2.0/28. Routers
+	// believe the client address in any PROXY header from these networks, so the networks must not contain pods.
+	// Connections without a header are served as well: clients inside the Kubernetes cluster bypass the load balancer.
+	// A header from elsewhere is refused. See docs/network.md.
 	TrustedSources []string `json:"trustedSources,omitempty"`
 }
 

@@ -9,22 +9,22 @@ import (
 // ServiceFailoverApplyConfiguration represents a declarative configuration of the ServiceFailover type for use
 // with apply.
 //
-// ServiceFailover configures how a standby takes over a WampService. It has the fields of Failover, with defaults
-// that give a safe standby.
+// ServiceFailover configures how a standby takes over a WampService. It has the same fields as Failover, with defaults
+// that suit an active instance with a standby.
 type ServiceFailoverApplyConfiguration struct {
 	// unreachableAfter ends the session of an instance, active or standby, whose host has not acknowledged TCP for
 	// this long. An instance that is merely busy is not affected. A duration from 2s to 1h.
 	UnreachableAfter *v1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of an instance that has not answered pings for this long. It detects frozen
-	// processes, and works behind proxies and sidecars. It must be longer than any handler blocks the instance. A
-	// duration from 1s to 1h.
+	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
+	// the instance's process. A duration from 1s to 1h.
 	UnresponsiveAfter *v1.Duration `json:"unresponsiveAfter,omitempty"`
 	// maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
 	// 1 to 16.
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// returnWithin is how long a named instance keeps its place and its keys after a router has ended its session for
-	// a drain or an expired token. Its calls wait meanwhile. After a crash the standby takes over at once. A duration
-	// from 0s to 5m. With 0s, no place is kept.
+	// returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
+	// has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+	// meanwhile. After a crash, the standby takes over at once. A duration from 0s to 5m. With 0s, routers do not wait.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
 	// prefer lists instances in the order in which they should be active; other instances come after them. '*' matches
 	// any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
@@ -34,16 +34,17 @@ type ServiceFailoverApplyConfiguration struct {
 	// one. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-	// change. When it expires, a switchover or failback is aborted; in other changes the next instance becomes
-	// active. A duration from 100ms to 5m.
+	// change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
+	// drain, the next instance becomes active anyway. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless the active instance renews it. With
 	// exclusive, no other instance becomes active before the lease is released or has expired. A duration from 1s to
 	// 5m.
 	LeaseDuration *v1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive makes routers deliver to one instance at a time, also while they are split or paused. Each activation
-	// has a larger term, which the instance can use as a fencing token. Requires invoke single, first or last, and
-	// partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are met.
+	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
+	// that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
+	// first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
+	// met.
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
 

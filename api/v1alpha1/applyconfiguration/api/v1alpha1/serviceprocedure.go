@@ -14,9 +14,9 @@ import (
 type ServiceProcedureApplyConfiguration struct {
 	// uri is the URI of a procedure, or a pattern, depending on match. At most 255 characters.
 	URI *string `json:"uri,omitempty"`
-	// match specifies which registrations the entry selects. exact selects the exact registration of uri. prefix
-	// selects every registration whose URI begins with uri, also those of patterns. wildcard selects the exact
-	// registrations that match uri, where an empty component matches any value, and the wildcard registration of uri.
+	// match specifies which registrations the entry selects. exact selects the procedure uri. prefix selects every
+	// procedure or registered pattern whose URI begins with uri. wildcard selects every procedure that matches uri,
+	// where an empty component matches any value. It also selects a wildcard registration of uri itself.
 	Match *apiv1alpha1.MatchPolicy `json:"match,omitempty"`
 	// idempotent overrides spec.idempotent.
 	Idempotent *bool `json:"idempotent,omitempty"`

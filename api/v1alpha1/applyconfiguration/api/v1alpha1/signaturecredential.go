@@ -16,7 +16,7 @@ type SignatureCredentialApplyConfiguration struct {
 	Scheme *apiv1alpha1.SignatureScheme `json:"scheme,omitempty"`
 	// secretRef names the secret.
 	SecretRef *SecretKeyReferenceApplyConfiguration `json:"secretRef,omitempty"`
-	// action is the action that the requests may perform. Must be call or publish.
+	// action is the action that the requests may perform. Only call and publish are valid here.
 	Action *apiv1alpha1.Action `json:"action,omitempty"`
 	// uri is the only procedure or topic for which the secret is valid. It is optional with the scheme
 	// Crossbar, whose signature covers the URI.

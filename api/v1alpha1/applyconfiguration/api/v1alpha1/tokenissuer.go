@@ -25,8 +25,8 @@ type TokenIssuerApplyConfiguration struct {
 	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
 	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
-	// spaces. The client gets the one that it asks for in HELLO.Details.authrole, or else the one that comes first in
-	// roles. Use dots for a nested claim, for example realm_access.roles.
+	// spaces. If the claim lists several roles, the client gets the role that it asks for in HELLO.Details.authrole, or
+	// else the one that comes first in spec.roles. Use dots for a nested claim, for example realm_access.roles.
 	RoleClaim *string `json:"roleClaim,omitempty"`
 	// role is the role of clients whose token names no role of this realm. If unset, they are refused.
 	Role *string `json:"role,omitempty"`

@@ -10,9 +10,9 @@ type TrafficShareApplyConfiguration struct {
 	// instances is the name of an instance, or a pattern in which '*' matches any text, as in billing-canary-*. With
 	// the form instance@authid it applies to that principal only.
 	Instances *string `json:"instances,omitempty"`
-	// percent is the share of the whole group, from 0 to 100. 0 drains its instances: they finish their calls and get
-	// no new ones. With invoke single, first and last only 0 is allowed: an active instance hands over, and is not
-	// chosen again.
+	// percent is the share of the calls that the matching instances get together, from 0 to 100. 0 drains the
+	// instances: they finish their calls and get no new ones. With invoke single, first and last, only 0 is allowed. If
+	// the active instance is drained, a standby takes over.
 	Percent *int32 `json:"percent,omitempty"`
 }
 

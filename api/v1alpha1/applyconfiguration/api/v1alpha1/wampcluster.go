@@ -14,8 +14,8 @@ import (
 // WampClusterApplyConfiguration represents a declarative configuration of the WampCluster type for use
 // with apply.
 //
-// WampCluster is a set of WAMP router pods that act as one dealer. Registrations and invocation policies hold
-// across all of them, whichever router a client is connected to.
+// WampCluster is a set of WAMP router pods that act as one router. Registrations and invocation policies apply across
+// all of them, whichever router a client is connected to.
 type WampClusterApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`

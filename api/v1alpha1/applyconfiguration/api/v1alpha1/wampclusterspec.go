@@ -11,16 +11,16 @@ import (
 // WampClusterSpecApplyConfiguration represents a declarative configuration of the WampClusterSpec type for use
 // with apply.
 //
-// WampClusterSpec describes a set of routers that act as one dealer.
+// WampClusterSpec describes a set of routers that act as one.
 type WampClusterSpecApplyConfiguration struct {
 	// replicas is the number of routers, from 0 to 64.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// partitionPolicy is the behavior during a network partition. With Available, every side serves; when the
-	// partition heals, the newer of two callees of a single procedure is revoked. With Majority, a side without more
-	// than half of spec.replicas is not ready, and refuses registrations and cluster-wide rotations with
-	// wamp.error.unavailable. Change this field and replicas only while all replicas are connected. With Majority,
-	// scale to less than twice the current number at a time, or the running replicas lose their majority until the new
-	// ones start.
+	// partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
+	// sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
+	// With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
+	// and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
+	// each other. With Majority, do not double the number of routers in one step, or the running routers lose their
+	// majority until the new ones start.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`
@@ -33,8 +33,8 @@ type WampClusterSpecApplyConfiguration struct {
 	// limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
 	// time.
 	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
-	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. Without it every realm can use all
-	// of limits.memory, and has a share that the others cannot take. Changes apply without a restart.
+	// realmLimits caps the sessions and the memory of realms, at most 1024 entries. A realm without an entry can use
+	// all of limits.memory, except the shares that are reserved for the other realms. Changes apply without a restart.
 	RealmLimits []RealmLimitApplyConfiguration `json:"realmLimits,omitempty"`
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	AllowedNamespaces *AllowedNamespacesApplyConfiguration `json:"allowedNamespaces,omitempty"`

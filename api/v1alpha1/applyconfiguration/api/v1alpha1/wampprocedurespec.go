@@ -28,8 +28,8 @@ type WampProcedureSpecApplyConfiguration struct {
 	// enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
 	// applies the declared one.
 	Enforcement *apiv1alpha1.EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation is the scope of a roundrobin rotation. Cluster uses one rotation for all replicas. Replica gives each
-	// replica its own rotation over all callees, which saves a network hop. Ignored for other policies.
+	// rotation is the scope of a roundrobin rotation. With Cluster, all routers share one rotation. With Replica, each
+	// router has its own rotation over all callees, which saves a network hop. Ignored for other policies.
 	Rotation *apiv1alpha1.RotationScope `json:"rotation,omitempty"`
 	// selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
 	// If unset, invoke alone decides.
@@ -39,11 +39,12 @@ type WampProcedureSpecApplyConfiguration struct {
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	Failover *FailoverApplyConfiguration `json:"failover,omitempty"`
-	// traffic gives groups of instances a share of the calls, or drains them.
+	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+	// with 0 percent gets no new calls.
 	Traffic *apiv1alpha1.Traffic `json:"traffic,omitempty"`
-	// idempotent allows a call to be executed more than once. A call that is lost with its callee or replica is sent
-	// to the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered
-	// a progressive result, are not sent again.
+	// idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
+	// the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
+	// progressive result, are not sent again.
 	Idempotent *bool `json:"idempotent,omitempty"`
 	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
 	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
@@ -64,7 +65,7 @@ type WampProcedureSpecApplyConfiguration struct {
 	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	Standbys *int32 `json:"standbys,omitempty"`
 	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
-	// or roundrobin; without selection the caller's router sends the request. The WampProcedure must be in the
+	// or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
 	// namespace of its WampRealm.
 	HTTP *HTTPServiceApplyConfiguration `json:"http,omitempty"`
 }

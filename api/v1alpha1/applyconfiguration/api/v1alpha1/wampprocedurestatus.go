@@ -23,14 +23,14 @@ type WampProcedureStatusApplyConfiguration struct {
 	EjectedCallees *int32 `json:"ejectedCallees,omitempty"`
 	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
 	UnreachableCallees *int32 `json:"unreachableCallees,omitempty"`
-	// activeCallee is the callee that gets the calls with single, first and last, as replica/session. It is "all" with
-	// roundrobin and random, and "none" if there is no callee.
+	// activeCallee is the callee that gets the calls with single, first and last, written as its router and session id
+	// with a slash between them. It is "all" with roundrobin and random, and "none" if there is no callee.
 	ActiveCallee *string `json:"activeCallee,omitempty"`
 	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
 	// cases as activeCallee.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
-	// term identifies the activation of the active callee of a procedure with failover. With
-	// failover.exclusive it only grows.
+	// term is a number that changes each time a callee becomes active, if the procedure has failover. With
+	// failover.exclusive, each term is larger than the previous one.
 	Term *int64 `json:"term,omitempty"`
 	// lastActiveChange is the latest change of the active callee.
 	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`

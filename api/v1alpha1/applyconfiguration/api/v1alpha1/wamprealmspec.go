@@ -20,9 +20,9 @@ type WampRealmSpecApplyConfiguration struct {
 	// refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
 	// events, and the meta API uses Crossbar.io's result formats. See docs/migration.md for all differences.
 	Dialect *apiv1alpha1.Dialect `json:"dialect,omitempty"`
-	// ids selects the ids in REGISTERED and SUBSCRIBED. With Shared, all callees of a procedure get one id, which is new
-	// when the first one registers; the same holds for subscribers. With PerSession, no session gets an id that another
-	// one has had. Autobahn|Python programs that keep their session object over reconnects need that. Defaults to
+	// ids selects whether sessions share registration and subscription ids. With Shared, all callees of a procedure get
+	// the same id, and so do all subscribers of a topic. With PerSession, each session gets its own ids.
+	// Autobahn|Python programs that reuse their session object after a reconnect need PerSession. Defaults to
 	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
 	IDs *apiv1alpha1.IDScope `json:"ids,omitempty"`
 	// anonymous, if set, admits unauthenticated clients.
@@ -45,7 +45,8 @@ type WampRealmSpecApplyConfiguration struct {
 	// webhooks lists the URLs that events are sent to. At most 64.
 	Webhooks []WebhookApplyConfiguration `json:"webhooks,omitempty"`
 	// authGrants lists the procedures of this realm that WampRealms in other namespaces may use as an authenticator or
-	// authorizer. A reference without a grant is not called, and is reported as RefNotPermitted. At most 16.
+	// authorizer. Without a grant, routers do not call the procedure for such a WampRealm, and its conditions report
+	// RefNotPermitted. At most 16.
 	AuthGrants []AuthGrantApplyConfiguration `json:"authGrants,omitempty"`
 	// procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
 	// realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,

@@ -15,7 +15,8 @@ import (
 // with apply.
 //
 // WampService declares the invocation policy of all procedures of a service. With invoke single, first or last they
-// have one active instance and fail over together. A WampProcedure for one of these procedures refines its limits.
+// have one active instance and fail over together. A WampProcedure can override settings such as the timeout for one of
+// these procedures.
 type WampServiceApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`

@@ -16,18 +16,18 @@ type WampServiceSpecApplyConfiguration struct {
 	ClusterRef *ClusterReferenceApplyConfiguration `json:"clusterRef,omitempty"`
 	// realm is the URI of the realm, as clients send it in HELLO; a WampRealm of the same cluster must declare it.
 	Realm *string `json:"realm,omitempty"`
-	// procedures selects the registrations that belong to the service. A procedure has the settings of the service,
-	// overridden by those of each entry that selects it: wildcards first, then prefixes from short to long, then the
-	// exact entry. From 1 to 2000 entries.
+	// procedures selects the registrations that belong to the service. An entry can override settings of the service
+	// for the procedures that it selects. If several entries set the same field, an exact entry wins, then the longest
+	// prefix, and then a wildcard. From 1 to 2000 entries.
 	Procedures []ServiceProcedureApplyConfiguration `json:"procedures,omitempty"`
-	// invoke is the invocation policy of all procedures. With single, first and last they have one active instance
-	// and one term.
+	// invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
+	// procedures of the service.
 	Invoke *apiv1alpha1.InvocationPolicy `json:"invoke,omitempty"`
 	// enforcement specifies what happens to a REGISTER that asks for another policy, or for none: Override applies
 	// the declared one, Require refuses it.
 	Enforcement *apiv1alpha1.EnforcementPolicy `json:"enforcement,omitempty"`
-	// rotation is the scope of the roundrobin rotation of each procedure. Cluster uses one rotation for all routers.
-	// Replica gives each router its own rotation over all callees, which saves a network hop. Ignored for other
+	// rotation is the scope of the roundrobin rotation of each procedure. With Cluster, all routers share one rotation.
+	// With Replica, each router has its own rotation over all callees, which saves a network hop. Ignored for other
 	// policies.
 	Rotation *apiv1alpha1.RotationScope `json:"rotation,omitempty"`
 	// selection chooses the callee of a call for the policies random and roundrobin. If unset, invoke alone decides.
@@ -37,7 +37,8 @@ type WampServiceSpecApplyConfiguration struct {
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. It is always enabled.
 	Failover *ServiceFailoverApplyConfiguration `json:"failover,omitempty"`
-	// traffic gives groups of instances a share of the calls, or drains them.
+	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
+	// with 0 percent gets no new calls.
 	Traffic *apiv1alpha1.Traffic `json:"traffic,omitempty"`
 	// idempotent allows calls to be executed more than once. A call that is lost with its callee or router is sent
 	// to the next callee instead of failing with wamp.error.canceled.

@@ -24,15 +24,16 @@ type WampServiceStatusApplyConfiguration struct {
 	// activeInstance names the active instance: its instance name, else authid@address. It is "all" with roundrobin
 	// and random, and "none" if no instance is active.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
-	// term identifies the activation of the active instance. With failover.exclusive it only grows.
+	// term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
+	// than the previous one.
 	Term *int64 `json:"term,omitempty"`
 	// lease is Held while the active instance has a lease for background work, and Recalled while a planned change
 	// waits for its release. Unset if there is no lease.
 	Lease *apiv1alpha1.LeaseState `json:"lease,omitempty"`
 	// lastActiveChange is the latest change of the active instance.
 	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`
-	// missingProcedures lists the first 20 procedures that are not served: spec.procedures names them exactly or a
-	// standby has registered them, and the active instance has not.
+	// missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
+	// procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
 	MissingProcedures []string `json:"missingProcedures,omitempty"`
 	// instanceList lists the first 20 instances, in policy order.
 	InstanceList []InstanceStatusApplyConfiguration `json:"instanceList,omitempty"`

@@ -18,12 +18,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// tlsSecret returns a Secret with a new certificate, for a day, and its key.
-func (w *world) tlsSecret(name string) *corev1.Secret {
+// tlsSecret returns a Secret with a new certificate for the given hosts, valid for a day, and its key.
+func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
 	w.t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	w.Expect(err).NotTo(HaveOccurred())
 	template := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)}
+	template.DNSNames = hosts
 	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
 	w.Expect(err).NotTo(HaveOccurred())
 	key, err := x509.MarshalPKCS8PrivateKey(private)

@@ -21,6 +21,8 @@ type routers struct {
 
 	mu     sync.Mutex
 	byName map[string]*fakeRouter
+	// real has the administration address of each real router, by name. The operator reads it in place of a fake.
+	real sync.Map
 }
 
 // fakeRouter is one router: what it would report, and those who listen to it.
@@ -53,6 +55,9 @@ func newRouters(t *testing.T) *routers {
 }
 
 func (r *routers) url(t routerstate.Target) string {
+	if address, ok := r.real.Load(t.Replica); ok {
+		return "http://" + address.(string) + "/v1/state?watch=true"
+	}
 	return r.server.URL + "/" + t.Replica + "/v1/state?watch=true"
 }
 

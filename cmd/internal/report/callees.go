@@ -112,6 +112,7 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 			out.Notes = append(out.Notes, "Problem: "+problem.Summary+". "+problem.Text)
 		}
 	}
+	out.Notes = append(out.Notes, unusedTraffic(TrafficOf(c, key), live.Callees)...)
 	sessions := map[uint64]v1alpha1.RouterSessionState{}
 	lastTurn := uint64(0)
 	for replica, d := range details {

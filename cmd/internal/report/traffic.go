@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
@@ -29,6 +31,31 @@ func TrafficOf(c *routers.Cluster, key merged.ProcedureKey) []v1alpha1.TrafficSh
 		return declared.Spec.Traffic.Shares()
 	}
 	return nil
+}
+
+// unusedTraffic returns a note for each entry of traffic that applies to none of the callees, which is how a
+// mistyped instance name shows. Without callees there is nothing to compare the entries with.
+func unusedTraffic(shares []v1alpha1.TrafficShare, callees []v1alpha1.RouterCalleeState) []string {
+	if len(callees) == 0 {
+		return nil
+	}
+	used := make([]bool, len(shares))
+	for _, callee := range callees {
+		first := slices.IndexFunc(shares, func(share v1alpha1.TrafficShare) bool {
+			return instances.Match(share.Instances, callee.Instance, callee.AuthID)
+		})
+		if first >= 0 {
+			used[first] = true
+		}
+	}
+	var notes []string
+	for i, share := range shares {
+		if !used[i] {
+			notes = append(notes, fmt.Sprintf("Warning: the entry %q of spec.traffic applies to no callee. "+
+				"Check the instance name, and that no earlier entry matches the same instances.", share.Instances))
+		}
+	}
+	return notes
 }
 
 // NewTraffic sums the routers' figures of one procedure by entry.

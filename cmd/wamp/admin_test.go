@@ -41,9 +41,12 @@ type operatedCluster struct {
 	log output
 }
 
-func startOperated(t *testing.T) *operatedCluster {
+func startOperated(t *testing.T) *operatedCluster { return startServing(t, operated) }
+
+// startServing starts routers that serve the given documents.
+func startServing(t *testing.T, documents string) *operatedCluster {
 	folder := t.TempDir()
-	for name, content := range map[string]string{"wamp.yaml": operated, "token": "sesame\n"} {
+	for name, content := range map[string]string{"wamp.yaml": documents, "token": "sesame\n"} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -158,5 +161,61 @@ func TestJudgeACanary(t *testing.T) {
 	failed := regexp.MustCompile(`wamp_router_traffic_calls_total\{instances="canary-\*",match="prefix",outcome="error",[^}]*wamp_service="billing"\} [1-9]`)
 	if err != nil || !failed.Match(metrics) {
 		t.Errorf("the metrics lack the errors of the canary: %v", err)
+	}
+}
+
+func TestCalleesWarnsOfATrafficEntryWithoutEffect(t *testing.T) {
+	c := startServing(t, strings.Replace(operated, "percent: 50}", "percent: 50}, {instances: stabel-1, percent: 0}, {instances: canary-1, percent: 0}", 1))
+	answer := func(context.Context, *client.Invocation) (any, error) { return nil, nil }
+	c.join(0, "stable-1", "com.billing.pay", answer)
+	c.join(1, "canary-1", "com.billing.pay", answer)
+
+	_, out, _ := execute(t, "", "callees", "com.billing.pay")
+	for entry, want := range map[string]bool{
+		"stabel-1": true,
+		"canary-1": true, // canary-* comes first
+		"canary-*": false,
+	} {
+		if got := strings.Contains(out, `the entry "`+entry+`" of spec.traffic applies to no callee`); got != want {
+			t.Errorf("warning for %s: %t, want %t:\n%s", entry, got, want, out)
+		}
+	}
+}
+
+// closedRealms has the realm shop, which admits no client, and the realm lab, whose clients may not use the meta API.
+const closedRealms = `apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: shop}
+spec: {clusterRef: {name: dev}, realm: shop}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: lab}
+spec: {clusterRef: {name: dev}, realm: lab, anonymous: {role: guest}, roles: [{name: guest, permissions: [{uri: com.probe, allow: [call]}]}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: probe}
+spec: {clusterRef: {name: dev}, realm: lab, uri: com.probe}
+`
+
+func TestTopNeedsOnlyTheAdministrationToken(t *testing.T) {
+	startServing(t, closedRealms)
+	shows(t, "call com.probe --realm lab", "no_such_procedure")
+	for _, c := range []struct {
+		name, flags, cause string
+		showsProbe         bool
+	}{
+		{"no realm is chosen", "", "no_such_realm", true},
+		{"the role may not use the meta API", "--realm lab", "not_authorized", true},
+		{"the realm refuses the client", "--realm shop", "wamp.error.", false},
+	} {
+		code, out, stderr := execute(t, "", strings.Fields("top --count 1 --every 10ms "+c.flags)...)
+		if code != 0 || !strings.Contains(out, "no sessions or topics are shown") || !strings.Contains(out, c.cause) {
+			t.Errorf("%s: exit code %d:\n%s%s", c.name, code, out, stderr)
+		}
+		if got := strings.Contains(out, "com.probe"); got != c.showsProbe {
+			t.Errorf("%s: com.probe is shown: %t, want %t:\n%s", c.name, got, c.showsProbe, out)
+		}
 	}
 }

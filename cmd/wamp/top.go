@@ -3,10 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
@@ -17,7 +20,7 @@ import (
 type callWatch struct {
 	routers.Readers
 	cluster *routers.Cluster
-	realm   string
+	realm   string               // empty for all realms
 	of      *merged.ProcedureKey // nil for all procedures of the realm
 	window  report.TopWindow
 }
@@ -33,6 +36,10 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 		return nil, err
 	}
 	w := &callWatch{Readers: readers, cluster: c, realm: at.Realm}
+	served := slices.ContainsFunc(c.Realms, func(r v1alpha1.WampRealm) bool { return r.Spec.Realm == at.Realm })
+	if at.Realm == place.DefaultRealm && !served {
+		w.realm = "" // no realm was chosen, and the default one does not exist here
+	}
 	if uri != "" {
 		key, err := report.Choose(c, p.flagged.Realm, uri, "")
 		if err == nil && !report.Declared(c, key) {
@@ -57,10 +64,10 @@ func (w *callWatch) sample(ctx context.Context) *report.Top {
 // Next implements verbs.CallWatch.
 func (w *callWatch) Next(ctx context.Context) verbs.Table {
 	top := w.sample(ctx)
-	if w.of == nil {
-		top.Only(w.realm)
-	} else {
+	if w.of != nil {
 		top.NameInstances(w.Callees(ctx, w.cluster, *w.of))
+	} else if w.realm != "" {
+		top.Only(w.realm)
 	}
 	return top
 }

@@ -56,6 +56,23 @@ type view struct {
 	Blind string `json:"note,omitempty"`
 }
 
+// callsView is the screen of top when the administration ports can be read but the realm cannot.
+type callsView struct {
+	Calls Table `json:"calls"`
+	// Note is the reason why sessions, topics and callees are missing.
+	Note string `json:"note"`
+}
+
+func newCallsView(ctx context.Context, calls CallWatch, cause error) *callsView {
+	return &callsView{Calls: calls.Next(ctx), Note: "no sessions or topics are shown: " + cause.Error()}
+}
+
+// Write implements Table.
+func (v *callsView) Write(w io.Writer) error {
+	fmt.Fprintf(w, "%s\n\n", clean(v.Note))
+	return v.Calls.Write(w)
+}
+
 // watch counts events by topic.
 type watch struct {
 	mu     sync.Mutex
@@ -70,9 +87,11 @@ func topCommand(t *tool, name string) *cobra.Command {
 		Long: `Shows the number of sessions, the router's response time, the busiest topics and the procedures with
 the fewest callees. It subscribes to all topics, so every event of the realm is sent to this machine.
 
-With --admin it also shows the calls of the declared procedures in the last 30 seconds. With a
-procedure it shows only the calls of that procedure and of each of its callees, the slowest first,
-and does not join the realm.`,
+With --admin it also shows the calls of the declared procedures in the last 30 seconds. These need no
+log-in: if top cannot join the realm, it shows only the calls.
+
+With a procedure it shows only the calls of that procedure and of each of its callees, the slowest
+first, and does not join the realm.`,
 		Example: `  ` + name + ` top
   ` + name + ` top --count 1 -o json`,
 		Args: cobra.MaximumNArgs(1),
@@ -91,6 +110,9 @@ and does not join the realm.`,
 				return t.refresh(cmd, every, looks, func() (Table, error) { return calls.Next(cmd.Context()), nil })
 			}
 			c, err := t.lasting(cmd)
+			if err != nil && calls != nil {
+				return t.refresh(cmd, every, looks, func() (Table, error) { return newCallsView(cmd.Context(), calls, err), nil })
+			}
 			if err != nil {
 				return err
 			}
@@ -99,6 +121,9 @@ and does not join the realm.`,
 			blind := w.begin(cmd.Context(), c, t.timeout)
 			return t.refresh(cmd, every, looks, func() (Table, error) {
 				v, err := t.look(cmd, c)
+				if err != nil && calls != nil {
+					return newCallsView(cmd.Context(), calls, err), nil
+				}
 				if err != nil {
 					return nil, err
 				}

@@ -138,7 +138,7 @@ func ignoredSettings(cluster *v1alpha1.WampCluster) []string {
 	var ignored []string
 	for field, value := range reflect.ValueOf(cluster.Spec).Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if !value.IsZero() && !slices.Contains([]string{"replicas", "partitionPolicy", "egress"}, name) {
+		if !value.IsZero() && !slices.Contains([]string{"replicas", "partitionPolicy", "egress", "realmLimits"}, name) {
 			ignored = append(ignored, "spec."+name)
 		}
 	}

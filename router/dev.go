@@ -111,7 +111,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 		})
 		if err != nil {
 			d.Close()
-			return nil, fmt.Errorf("replica %s: %w", name, err)
+			return nil, fmt.Errorf("router %s: %w", name, err)
 		}
 		d.Routers = append(d.Routers, r)
 		d.restarts[r.replica()] = make(chan restart, 1)
@@ -128,10 +128,10 @@ func splitListen(address string, replicas int) (host string, port int, err error
 	}
 	port, err = strconv.Atoi(text)
 	if last := port + 10*replicas; err != nil || port < 0 || last > 65535 {
-		return "", 0, fmt.Errorf("port %q: write a number from 0 to %d, so that %d replicas find room above it", text, 65535-10*replicas, replicas)
+		return "", 0, fmt.Errorf("port %q: write a number from 0 to %d, so that the ports of all %d routers are valid", text, 65535-10*replicas, replicas)
 	}
 	if replicas < 1 {
-		return "", 0, fmt.Errorf("%d replicas: at least 1 is needed", replicas)
+		return "", 0, fmt.Errorf("%d routers: at least 1 is needed", replicas)
 	}
 	return host, port, nil
 }
@@ -164,7 +164,7 @@ func (d *Dev) Ready(ctx context.Context) error {
 			}
 			select {
 			case <-ctx.Done():
-				return fmt.Errorf("replica %s is not ready: %v, members %v", r.replica(), missing, r.node.Members())
+				return fmt.Errorf("router %s is not ready: %v; it sees %v", r.replica(), missing, r.node.Members())
 			case <-look.C:
 			}
 		}

@@ -82,7 +82,7 @@ func (r *Router) settle() {
 	ctx, cancel := context.WithTimeout(context.Background(), settleWait)
 	defer cancel()
 	if err := r.node.Settle(ctx); err != nil {
-		r.log.Warn("leaving while calls to this replica may still be in transit", "error", err)
+		r.log.Warn("leaving while calls to this router may still be in transit", "error", err)
 	}
 }
 

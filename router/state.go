@@ -66,7 +66,7 @@ func (r *Router) replica() string {
 }
 
 // stopping is why a replica that is to stop is not ready.
-const stopping = "the replica is stopping"
+const stopping = "the router is stopping"
 
 // Missing implements admin.Source: it returns why the replica is not ready.
 func (r *Router) Missing() []string {
@@ -84,7 +84,7 @@ func (r *Router) NotServing() []string {
 	}
 	var missing []string
 	if !r.hasJoined() {
-		why := "the replica has not joined the others yet"
+		why := "the router has not joined the others yet"
 		if waits := r.node.Waiting(); waits != "" && !r.node.Minority() {
 			why += ": " + waits
 		}
@@ -101,7 +101,7 @@ func (r *Router) NotServing() []string {
 		missing = append(missing, "no documents are served: "+why)
 	}
 	if r.node.Minority() {
-		missing = append(missing, fmt.Sprintf("the replica cannot reach more than half of the %d replicas: until it can, it refuses registrations and rotations (partitionPolicy: Majority)", r.quorum.Load()))
+		missing = append(missing, fmt.Sprintf("the router cannot reach more than half of the %d routers: until it can, it refuses registrations and rotations (partitionPolicy: Majority)", r.quorum.Load()))
 	}
 	return missing
 }

@@ -22,7 +22,7 @@ IMAGE_REGISTRY ?=
 DEMO_FLAGS = -repo '$(CURDIR)' -kube $(KUBE) -images $(IMAGE_DIR) -kubeconfig '$(GIVEN_KUBECONFIG)' -image-registry '$(IMAGE_REGISTRY)'
 
 .PHONY: demo
-demo: ## Show one dealer from three replicas, then from three pods where it can (PODS=no to skip them; KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
+demo: ## Show three routers that act as one, and repeat that on pods where possible (PODS=no to skip them; KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
 	@mkdir -p bin
 	@[ -e bin/demo ] || echo "Compiling the demonstration"
 	@$(MAKE) --no-print-directory kube-tool

@@ -25,8 +25,8 @@ func uiCommand(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui [CLUSTER]",
 		Short: "Show a WampCluster live in the browser",
-		Long: `Serves a page on this machine that shows the replicas, the procedures with their callees, who
-gets the next call, and take-overs as they happen; and opens it in the browser.
+		Long: `Serves a page on this machine that shows the routers, the procedures with their callees, and
+take-overs as they happen. The command opens the page in the browser.
 
 It reads through the API server, with your permissions, and only while the page is open. The
 address has a secret: whoever has it sees what you see. Ctrl-C ends it.

@@ -17,18 +17,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// readyTimeout is how long the replicas of a development cluster may take to meet.
+// readyTimeout is how long the routers of a development cluster may take to meet.
 const readyTimeout = 30 * time.Second
 
 func devCommand(logging *logFlags) *cobra.Command {
 	cfg := router.DevConfig{Replicas: 3}
 	cmd := &cobra.Command{
 		Use:   "dev [--replicas 3] [--listen 127.0.0.1:8080] [-f FILE ...]",
-		Short: "Run a cluster of replicas in one process, for development",
-		Long: `Run a cluster of several replicas in one process. They find one another over the loopback
-interface as pods do over their network, so that what works here works there. Replica i listens
-10·i ports above --listen, and its administration port is one above that. That port serves a
-page that shows replicas, callees, rotations and take-overs live.
+		Short: "Run a cluster of routers in one process, for development",
+		Long: `Run a cluster of several routers in one process. They find one another over the loopback
+interface as pods do over their network, so that what works here works there. The first router
+listens on --listen, and each further router ten ports higher. A router's administration port is one
+above its client port, and serves a page that shows routers, callees and take-overs live.
 
 -f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl apply
 takes them; they are watched. Without -f there is one realm, realm1, open to everyone. If the files
@@ -51,8 +51,8 @@ A POST request to an administration port stops one router and starts it again 10
 			return dev(cmd.Context(), cmd.OutOrStdout(), cfg)
 		},
 	}
-	cmd.Flags().Var(number{value: &cfg.Replicas, least: 1, most: 64}, "replicas", "number of replicas, at most 64")
-	cmd.Flags().StringVar(&cfg.Listen, "listen", "127.0.0.1:8080", "address of the first replica")
+	cmd.Flags().Var(number{value: &cfg.Replicas, least: 1, most: 64}, "replicas", "number of routers, at most 64")
+	cmd.Flags().StringVar(&cfg.Listen, "listen", "127.0.0.1:8080", "address of the first router")
 	cmd.Flags().StringSliceVarP(&cfg.Documents, "filename", "f", nil, "file or folder of documents; may be repeated")
 	cmd.Flags().BoolVar(&cfg.Pprof, "pprof", false, "serve /debug/pprof on the administration ports")
 	return cmd
@@ -85,8 +85,8 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 
 // introduce returns the text with the addresses and example commands.
 func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Duration) {
-	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, count(len(d.Routers), "replica"), took.Milliseconds())
-	fmt.Fprintf(out, "  %-8s %-29s %-24s %s\n", "replica", "WebSocket", "RawSocket", "administration")
+	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, count(len(d.Routers), "router"), took.Milliseconds())
+	fmt.Fprintf(out, "  %-8s %-29s %-24s %s\n", "router", "WebSocket", "RawSocket", "administration")
 	for _, r := range d.Routers {
 		fmt.Fprintf(out, "  %-8s ws://%-24s tcp://%-18s http://%s\n", r.State().Replica, r.Address()+"/ws", r.Address(), r.AdminAddress())
 	}
@@ -99,7 +99,7 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 		if len(first.Realms()) > 0 {
 			realms += " (" + strings.Join(first.Realms(), ", ") + ")"
 		}
-		fmt.Fprintf(out, "Serving %s from %s; edit and save, and it is served anew.\n", realms, strings.Join(cfg.Documents, ", "))
+		fmt.Fprintf(out, "Serving %s from %s; changes apply when you save a file.\n", realms, strings.Join(cfg.Documents, ", "))
 		if docs, err := config.LoadDocuments(cfg.Documents); err == nil {
 			describeDocuments(out, docs, cfg.OpenRealms)
 		}
@@ -107,7 +107,7 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 	fmt.Fprintf(out, `
 Try it: connect a callee to %s and register a procedure with
 {invoke: "roundrobin"}, a second callee to %s, and call the procedure
-from any replica: all replicas are one dealer. Watch it in a browser:
+from any router: the routers act as one. Watch it in a browser:
 
   http://%s/
 

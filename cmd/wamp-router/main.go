@@ -35,7 +35,7 @@ func main() {
 func command() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "wamp-router",
-		Short:         "WAMP router whose replicas act as one dealer",
+		Short:         "WAMP router that forms a cluster, in which all routers act as one",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}

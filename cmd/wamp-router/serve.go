@@ -19,11 +19,11 @@ func serveCommand(logging *logFlags) *cobra.Command {
 	var pprof bool
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE",
-		Short: "Run one replica, as in a pod",
-		Long: `Serve as one replica. FILE is a RouterConfiguration: where to listen, where the other
-replicas are, and which WampRealm, WampProcedure and WampService documents to serve. They are
+		Short: "Run one router, as in a pod",
+		Long: `Run one router. FILE is a RouterConfiguration: where to listen, where the other
+routers are, and which WampRealm, WampProcedure and WampService documents to serve. They are
 watched: valid changes are served without a restart, and invalid ones are ignored with an error in
-the log. SIGTERM drains: the replica becomes unready, finishes calls in flight and closes its sessions
+the log. SIGTERM drains: the router becomes unready, finishes calls in flight and closes its sessions
 within drainTimeout. With drainDelay it continues to admit clients for that long first.`,
 		Example: "  wamp-router serve --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("--config"),

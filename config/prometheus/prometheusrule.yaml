@@ -76,7 +76,7 @@ spec:
       annotations:
         summary: No router of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is ready.
         description: Clients cannot connect.
-        runbook: kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows what is missing. With partitionPolicy Majority, routers without a majority of the replicas are not ready.
+        runbook: kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows what is missing. With partitionPolicy Majority, a router is not ready unless it reaches more than half of the routers.
     - alert: WampClusterNotReady
       expr: wamp_operator_cluster_condition{type="Ready"} == 0
       for: 10m
@@ -92,7 +92,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The WampCluster {{ $labels.namespace }}/{{ $labels.wamp_cluster }} cannot be brought to its spec.
+        summary: The WampCluster {{ $labels.namespace }}/{{ $labels.wamp_cluster }} cannot be updated to match its spec.
         description: The problem does not go away by itself.
         runbook: The message of the condition Stalled says what has to be changed; kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows it.
     - alert: WampRoutersUnheard
@@ -132,7 +132,7 @@ spec:
       annotations:
         summary: The active callee of {{ $labels.kind }} {{ $labels.declaration }} in {{ $labels.namespace }}/{{ $labels.wamp_cluster }} keeps changing.
         description: It has left or been lost at least four times in 15 minutes. Each time, open calls fail or are repeated.
-        runbook: The events ActiveCalleeChanged of the object have each cause. For CalleeLeft, look for restarts of the pods. For Unreachable, check the network, and that no handler blocks for longer than failover.unresponsiveAfter.
+        runbook: The object's ActiveCalleeChanged events give the cause of each change. For CalleeLeft, look for restarts of the pods. For Unreachable, check the network, and that no handler blocks for longer than failover.unresponsiveAfter.
     - alert: WampRouterDown
       expr: up{wamp_cluster!=""} == 0
       for: 3m
@@ -149,7 +149,7 @@ spec:
         severity: warning
       annotations:
         summary: The router {{ $labels.pod }} in {{ $labels.namespace }} is not ready.
-        description: It gets no new clients. The other routers take them.
+        description: New clients connect to the other routers.
         runbook: /readyz on its administration port (9090) and kubectl describe wampcluster {{ $labels.wamp_cluster }} show what it waits for.
     - alert: WampClusterSplit
       expr: min by (namespace, wamp_cluster) (wamp_router_cluster_members) < count by (namespace, wamp_cluster) (wamp_router_ready)
@@ -158,8 +158,8 @@ spec:
         severity: critical
       annotations:
         summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} do not all see each other.
-        description: A router sees fewer members than there are routers. Each side serves on its own, and a rotation is exact on each side only. With partitionPolicy Majority the smaller side refuses registrations.
-        runbook: wamp_router_cluster_members by pod shows which side a router is on. NetworkPolicies have to allow port 7946 (TCP and UDP) and 7947 (TCP) between the routers. A router that lacks the current gossip key has the same effect. The sides join within seconds of the network working again.
+        description: The network between the routers is split. Each side serves on its own, with its own callees. With partitionPolicy Majority the smaller side refuses registrations.
+        runbook: wamp_router_cluster_members by pod shows which side a router is on. NetworkPolicies have to allow port 7946 (TCP and UDP) and 7947 (TCP) between the routers. A router that lacks the current gossip key also causes this alert. The sides join within seconds of the network working again.
     - alert: WampListsDiffer
       expr: |-
         max by (namespace, wamp_cluster, realm) (wamp_router_callees)
@@ -169,8 +169,8 @@ spec:
         severity: critical
       annotations:
         summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} count different callees in {{ $labels.realm }}.
-        description: The replicas have had different lists of callees for 5 minutes. Which callee gets a call depends on the replica of the caller.
-        runbook: If WampClusterSplit fires too, resolve that first. Otherwise check the condition Consistent of the WampCluster, which compares the lists. Callees that connect and disconnect all the time make the numbers differ between two scrapes; that is no fault.
+        description: The routers have had different lists of callees for 5 minutes. Which callee gets a call depends on the caller's router.
+        runbook: If WampClusterSplit fires too, resolve that first. Otherwise check the condition Consistent of the WampCluster, which compares the lists. If callees connect and disconnect all the time, this alert can be false, because the routers are scraped at different moments.
     - alert: WampDocumentsDiffer
       expr: |-
         count by (namespace, wamp_cluster) (
@@ -217,7 +217,7 @@ spec:
         severity: warning
       annotations:
         summary: Calls in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} wait because there is no callee.
-        description: Calls of procedures with hold have been waiting for two minutes. Most of them will end in an error.
+        description: Calls of procedures with hold have been waiting for two minutes. Most of these calls will fail.
         runbook: WampProcedures with the condition Available False have no callee (kubectl get wampprocedures -A). Start their callees, or find out why they do not register.
     - alert: WampCallsTimeOut
       expr: |-
@@ -291,7 +291,7 @@ spec:
         severity: warning
       annotations:
         summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served as declared ({{ $labels.reason }}).
-        description: Calls are answered, but standbys are missing, callees are unreachable or ejected, they registered with another policy, or a guarantee of a service does not hold.
+        description: Calls are still answered. Either standbys are missing, some callees are unreachable or ejected, the callees registered with another policy, or a guarantee of the service does not hold.
         runbook: kubectl wamp status and kubectl wamp callees show the details. If one callee is enough, set standbys to 0.
     - alert: WampWebhookDropsEvents
       expr: sum by (namespace, wamp_cluster, realm, webhook, outcome) (increase(wamp_router_webhook_events_total{outcome=~"rejected|expired|overflow"}[10m])) > 0
@@ -301,7 +301,7 @@ spec:
       annotations:
         summary: The webhook {{ $labels.webhook }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} drops events ({{ $labels.outcome }}).
         description: In the last 10 minutes events were rejected by the receiver, waited longer than maxAge, or found the queue full. They are not sent again.
-        runbook: wamp_router_webhook_requests_total by result and the routers' logs show how attempts end. For denied, see the condition ResolvedRefs of the WampRealm. If the receiver answers but falls behind, raise concurrency or queueLength of the webhook.
+        runbook: wamp_router_webhook_requests_total by result and the routers' logs show how attempts end. If the result is denied, see the condition ResolvedRefs of the WampRealm. If the receiver answers but falls behind, raise concurrency or queueLength of the webhook.
     - alert: WampClientsTooSlow
       expr: sum by (namespace, wamp_cluster, reason) (rate(wamp_router_connections_dropped_total{reason=~"overflow|stall"}[10m])) > 0
       for: 10m
@@ -318,8 +318,8 @@ spec:
         severity: warning
       annotations:
         summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} refuse connections ({{ $labels.reason }}).
-        description: The connection limit of a router (full) or of one address (address) is reached.
-        runbook: Add replicas, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless the listener accepts its PROXY protocol.
+        description: The reason full means that limits.connections is reached, and the reason address means that limits.connectionsPerAddress is reached.
+        runbook: Add routers, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless the listener accepts its PROXY protocol.
     - alert: WampLogInsFail
       expr: |-
         sum by (namespace, wamp_cluster, realm) (rate(wamp_router_authentications_total{result!="ok"}[10m]))

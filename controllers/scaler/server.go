@@ -67,7 +67,7 @@ func (s *Server) GetMetricSpec(ctx context.Context, ref *externalscaler.ScaledOb
 		target = float64(d.concurrency)
 		if target == 0 {
 			return nil, status.Errorf(codes.InvalidArgument,
-				"the trigger of ScaledObject %s: set %s, the calls for each replica; %s has no concurrency to take it from",
+				"the trigger of ScaledObject %s: set %s, the calls for each callee pod; %s has no concurrency to take it from",
 				t.scaledObject, keyTargetCalls, t.subject())
 		}
 	}

@@ -35,7 +35,7 @@ type trigger struct {
 	scaledObject types.NamespacedName
 	// declaration is the WampProcedure or WampService whose calls are counted.
 	declaration snapshot.ObjectKey
-	// targetCalls is the number of calls for each replica, or 0 for the concurrency of the declaration.
+	// targetCalls is the number of calls for each callee pod, or 0 for the concurrency of the declaration.
 	targetCalls float64
 	// activationCalls is the number of calls that need no replica.
 	activationCalls int
@@ -76,14 +76,14 @@ func parseTrigger(ref *externalscaler.ScaledObjectRef) (trigger, error) {
 	if text, ok := given[keyTargetCalls]; ok {
 		n, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(n > 0) || math.IsInf(n, 0) {
-			return refuse("%s is %q: set it to a number above 0, the calls for each replica", keyTargetCalls, text)
+			return refuse("%s is %q: set it to a number above 0, the calls for each callee pod", keyTargetCalls, text)
 		}
 		t.targetCalls = n
 	}
 	if text, ok := given[keyActivationCalls]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
-			return refuse("%s is %q: set it to a whole number from 0 on, the calls that need no replica", keyActivationCalls, text)
+			return refuse("%s is %q: set it to a whole number from 0 on, the calls that may wait before the first callee pod starts", keyActivationCalls, text)
 		}
 		t.activationCalls = n
 	}

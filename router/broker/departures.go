@@ -125,7 +125,7 @@ func (b *Broker) checkDeparture(id string) {
 	}
 	d.mu.Unlock()
 	if lost {
-		b.reportLoss("replica " + id + " is gone")
+		b.reportLoss("router " + id + " is gone")
 	}
 }
 

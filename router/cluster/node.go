@@ -113,7 +113,7 @@ type Node struct {
 // and may serve.
 func Start(c Config) (*Node, error) {
 	if c.Replica == "" {
-		return nil, errors.New("a replica needs a name")
+		return nil, errors.New("a router needs a name")
 	}
 	self := registry.NewMember(c.memberID(), c.Replica)
 	t := registry.New()
@@ -192,7 +192,7 @@ func (c *Config) memberID() member.ID {
 func (n *Node) startNetwork(c *Config) error {
 	ln, err := c.Fabric.Listen(c.Network.Links)
 	if err != nil {
-		return fmt.Errorf("listening for links of other replicas: %w", err)
+		return fmt.Errorf("listening for links of other routers: %w", err)
 	}
 	_, port, err := membership.SplitAddress(ln.Addr().String())
 	if err != nil {
@@ -263,13 +263,13 @@ func (n *Node) followGossip() {
 			case e.Version > 0:
 				n.step(func(m *control.Machine) { m.CheckVersion(e.ID, e.Version) })
 			case e.Dead:
-				n.logger.Info("member left or died", "member", e.ID)
+				n.logger.Info("router left or died", "member", e.ID)
 				n.links.Forget(e.ID)
 				n.step(func(m *control.Machine) { m.MemberLeft(e.ID) })
 			case e.Address == n.address:
-				n.logger.Info("ignoring an earlier run of this replica, which gossip has not found dead yet", "member", e.ID)
+				n.logger.Info("ignoring an earlier run of this router, which gossip has not found dead yet", "member", e.ID)
 			default:
-				n.logger.Info("member joined", "member", e.ID, "links", e.Address)
+				n.logger.Info("router joined", "member", e.ID, "links", e.Address)
 				n.step(func(m *control.Machine) { m.MemberJoined(e.ID, e.Replica) })
 				n.links.Connect(e.ID, e.Replica, e.Address)
 			}
@@ -304,7 +304,7 @@ func (n *Node) Waiting() string {
 	if why := n.m.WaitingFor(); why != "" || !n.table.InMinority.Load() {
 		return why
 	}
-	return "a majority of the replicas is not reachable"
+	return "a majority of the routers is not reachable"
 }
 
 // GossipAddress returns the address that others can use to join this replica.
@@ -337,7 +337,7 @@ func (n *Node) Drain(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("giving slots to other replicas: %w", ctx.Err())
+			return fmt.Errorf("giving slots to other routers: %w", ctx.Err())
 		case <-time.After(tickInterval):
 		}
 	}

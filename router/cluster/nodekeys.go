@@ -5,8 +5,8 @@ import (
 )
 
 var (
-	errClear = errors.New("gossip and links have not been encrypted since this replica started: restart it to use keys")
-	errNoKey = errors.New("gossip and links stay encrypted until this replica restarts: keep at least one key")
+	errClear = errors.New("gossip and links have not been encrypted since this router started: restart it to use keys")
+	errNoKey = errors.New("gossip and links stay encrypted until this router restarts: keep at least one key")
 )
 
 // SetKeys replaces the keys of gossip and links without a restart. The first key encrypts from now

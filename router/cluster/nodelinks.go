@@ -17,7 +17,7 @@ func (n *Node) serveLink(l *link.Link) {
 	used := &nodeLink{Link: l, table: n.table}
 	used.events = events.NewLink(used)
 	m := n.useLink(used)
-	n.logger.Info("linked to member", "member", l.To, "protocol", l.Version())
+	n.logger.Info("linked to router", "member", l.To, "protocol", l.Version())
 	var f wire.Frame
 	err := l.Run(link.Handler{
 		Messages: func(received [][]byte) error { return n.onMessages(m, received) },
@@ -34,7 +34,7 @@ func (n *Node) serveLink(l *link.Link) {
 		Throttled: n.throttled,
 	})
 	used.events.Close()
-	n.logger.Info("link to member broke", "member", l.To, "error", err)
+	n.logger.Info("link to router broke", "member", l.To, "error", err)
 	n.unlink(used)
 }
 

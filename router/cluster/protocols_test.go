@@ -79,7 +79,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 					names[0] = "speaks version 4" // memberlist does not report the name of the older member
 				}
 				for _, name := range names {
-					if got := strings.Count(log.String(), "refused a member"); got == 0 || got > len(young) || !strings.Contains(log.String(), name) {
+					if got := strings.Count(log.String(), "refused a router"); got == 0 || got > len(young) || !strings.Contains(log.String(), name) {
 						t.Errorf("%s logged %d lines of it and %s:\n%s", who, got, name, log)
 					}
 				}

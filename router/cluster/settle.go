@@ -20,8 +20,8 @@ func (n *Node) Settle(ctx context.Context) error {
 	case <-settled:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("waiting for the other replicas to route elsewhere: %w", ctx.Err())
+		return fmt.Errorf("waiting for the other routers to route elsewhere: %w", ctx.Err())
 	case <-n.ctx.Done():
-		return fmt.Errorf("waiting for the other replicas to route elsewhere: %w", n.ctx.Err())
+		return fmt.Errorf("waiting for the other routers to route elsewhere: %w", n.ctx.Err())
 	}
 }

@@ -43,7 +43,7 @@ func (n *Node) waitToServe() {
 		}
 		if why := n.gossip.Search.Waiting(); why != "" && why != said && time.Since(saidAt) >= waitingLogInterval {
 			said, saidAt = why, time.Now()
-			n.logger.Info("this replica does not serve yet", "waiting", why)
+			n.logger.Info("this router does not serve yet", "waiting", why)
 		}
 		pause := tickInterval
 		if time.Since(start) < time.Second {

@@ -66,7 +66,7 @@ func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, 
 func validatePeers(p *v1alpha1.RouterPeers) error {
 	var errs field.ErrorList
 	if p.Replicas < 1 {
-		errs = append(errs, field.Invalid(field.NewPath("replicas"), p.Replicas, "write how many replicas there should be, 1 or more"))
+		errs = append(errs, field.Invalid(field.NewPath("replicas"), p.Replicas, "write how many routers there should be, 1 or more"))
 	}
 	for i, address := range p.Join {
 		if at, err := netip.ParseAddrPort(address); err != nil || at.Port() == 0 {

@@ -20,7 +20,7 @@ func TestLoadPeers(t *testing.T) {
 		"later":     {content: peersHead + "replicas: 3\nzone: a\n", unknown: "zone"},
 		"empty":     {content: "", wrong: "the file is empty"},
 		"no kind":   {content: "replicas: 3\n", wrong: "write kind: RouterPeers"},
-		"no number": {content: peersHead + "replica: 3\n", wrong: "write how many replicas", unknown: "replica"},
+		"no number": {content: peersHead + "replica: 3\n", wrong: "write how many routers", unknown: "replica"},
 		"a name":    {content: peersHead + "replicas: 3\njoin: [routers]\n", wrong: "peers.yaml:4: join[0]: \"routers\" is not valid"},
 		"no port":   {content: peersHead + "replicas: 3\njoin: [10.0.0.1]\n", wrong: "write an IP address and the port"},
 	} {
@@ -79,7 +79,7 @@ func TestWatchPeers(t *testing.T) {
 		want    any
 	}{
 		{peersHead + "replicas: 3\n", int32(3)},
-		{peersHead + "replicas: 0\n", path + ":3: replicas: \"0\" is not valid: write how many replicas there should be, 1 or more"},
+		{peersHead + "replicas: 0\n", path + ":3: replicas: \"0\" is not valid: write how many routers there should be, 1 or more"},
 		{peersHead + "replicas: 3\n", int32(3)},
 		{peersHead + "replicas: 5\n", int32(5)},
 	} {

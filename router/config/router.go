@@ -156,12 +156,12 @@ func validateRouter(cfg *v1alpha1.RouterConfiguration) error {
 	if c := cfg.Cluster; c != nil {
 		path := field.NewPath("cluster")
 		if c.Name == "" {
-			wrong(path.Child("name"), c.Name, "write a name that all replicas share, for example default/wamp")
+			wrong(path.Child("name"), c.Name, "write a name that all routers share, for example default/wamp")
 		}
 		address(path.Child("gossip"), c.Gossip)
 		address(path.Child("links"), c.Links)
 		if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
-			wrong(path.Child("advertise"), c.Advertise, "write an IP address that the other replicas can reach")
+			wrong(path.Child("advertise"), c.Advertise, "write an IP address that the other routers can reach")
 		}
 	}
 	return errs.ToAggregate()

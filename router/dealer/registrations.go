@@ -112,7 +112,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if cl.quiescing || cl.gone {
-		return errors.New("the router is stopping: register at another replica")
+		return errors.New("this router is stopping: register at another one")
 	}
 	reg := cl.registrations[id]
 	if reg == nil {

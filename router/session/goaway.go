@@ -8,7 +8,7 @@ import (
 )
 
 // stopping is the message for clients that connect while the router stops.
-const stopping = "this router is stopping: connect again to reach another replica"
+const stopping = "this router is stopping: reconnect to reach another one"
 
 // Stopping returns the refusal for clients that connect while this router stops and others run: see
 // [Session.GoAway].

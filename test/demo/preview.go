@@ -22,7 +22,7 @@ const (
 func (d *Demo) Preview(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	d.Step("Three replicas in this process, with the manifests of config/samples")
+	d.Step("Three routers in this process, with the manifests of config/samples")
 	replicas, err := router.StartDev(router.DevConfig{
 		Replicas:  3,
 		Listen:    "127.0.0.1:0",
@@ -31,7 +31,7 @@ func (d *Demo) Preview(ctx context.Context) error {
 		Logger:    slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
-		return fmt.Errorf("starting three replicas: %w", err)
+		return fmt.Errorf("starting three routers: %w", err)
 	}
 	defer replicas.Close()
 	ready, stop := context.WithTimeout(ctx, previewReady)
@@ -63,7 +63,7 @@ func (d *Demo) Preview(ctx context.Context) error {
 		return err
 	}
 
-	d.Step("first: the replica of the active callee is stopped")
+	d.Step("first: the router of the active callee is stopped")
 	d.Say("alice is the active callee, at %s. Callers at %s and %s call all the time meanwhile:", routers.Names[0], routers.Names[1], routers.Names[2])
 	t, err := previewTakeover(ctx, byName[routers.Names[0]], routers)
 	if err != nil {

@@ -31,7 +31,7 @@ func (d *Demo) Standbys(ctx context.Context) error {
 		Version: "demo", Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
-		return fmt.Errorf("starting three replicas: %w", err)
+		return fmt.Errorf("starting three routers: %w", err)
 	}
 	defer replicas.Close()
 	if err := replicas.Ready(ctx); err != nil {

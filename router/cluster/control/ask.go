@@ -176,7 +176,7 @@ func (m *Machine) expireAsks() {
 		case !m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraWait(a))):
 			m.endAsk(a)
 			m.failAsk(a, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
-				"no replica could decide on the registration of %q within %v: the cluster is electing an owner; try again", a.key.URI, OwnerTimeout)})
+				"no router could decide on the registration of %q within %v: the cluster is electing an owner; try again", a.key.URI, OwnerTimeout)})
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (m *Machine) checkGone() {
 		case !p.Alive && m.mayForget(p):
 			dead = append(dead, p)
 		case !p.Gone && m.isGone(p):
-			m.logger.Info("member is gone: no other member has a link to it", "member", p.ID, "down", m.Now.Sub(p.DownSince))
+			m.logger.Info("router is gone: no other router has a link to it", "member", p.ID, "down", m.Now.Sub(p.DownSince))
 			p.Gone = true
 			m.removeList(p)
 			m.dropAsksFrom(p)

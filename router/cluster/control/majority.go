@@ -29,7 +29,7 @@ func (m *Machine) checkLease() {
 	if m.Table.HasLease(m.Now) {
 		m.minoritySince, m.lastMajority = time.Time{}, m.Now
 		if m.Table.InMinority.Swap(false) {
-			m.logger.Info("this replica reaches a majority again")
+			m.logger.Info("this router reaches a majority again")
 			m.Out.MembersChanged = true
 		}
 		return
@@ -39,7 +39,7 @@ func (m *Machine) checkLease() {
 		m.checkOwnership(m.lastMajority)
 	}
 	if m.Now.Sub(m.minoritySince) >= MinorityAfter && !m.linkedToMajority() && !m.Table.InMinority.Swap(true) {
-		m.logger.Warn("this replica is in the minority: it refuses registrations and rotations",
+		m.logger.Warn("this router is in the minority: it refuses registrations and rotations",
 			"replicas", m.Table.Quorum.Load(), "reached", len(m.membersIn(Ready)))
 		m.Out.MembersChanged = true
 	}

@@ -81,7 +81,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	case registry.SessionRecord:
 		info, err := parseSession(who, e)
 		if err != nil {
-			m.logger.Warn("cannot decode a session of another replica", "member", who.ID, "error", err)
+			m.logger.Warn("cannot decode a session of another router", "member", who.ID, "error", err)
 			return
 		}
 		if old, ok := m.Table.Sessions.Get(e.Key.Session); ok { // two members used the same session id

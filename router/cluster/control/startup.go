@@ -40,7 +40,7 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 		switch {
 		case !p.Linked:
 		case !p.greeted:
-			return "replica " + p.Replica + " has not reported its state yet"
+			return "router " + p.Replica + " has not reported its state yet"
 		case m.isServing(p):
 			candidate.Serving = true
 		case p.state == Joining:
@@ -56,7 +56,7 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 		return why
 	}
 	if m.missesMembers() {
-		return "other replicas have a link to a replica that this one has not reached yet"
+		return "other routers have a link to a router that this one has not reached yet"
 	}
 	m.readyAllowed = true
 	m.EndStep()

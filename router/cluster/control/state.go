@@ -27,7 +27,7 @@ func (m *Machine) SetTime(now time.Time) {
 		m.started = now
 	}
 	if !before.IsZero() && now.Sub(before) > registry.StepTimeout && !m.Table.HeartbeatConfirmedSince(now.Add(-registry.LeaseDuration)) {
-		m.logger.Warn("process was paused or starved of CPU; checking with the other replicas whether it still owns its slots", "duration", now.Sub(before))
+		m.logger.Warn("process was paused or starved of CPU; checking with the other routers whether it still owns its slots", "duration", now.Sub(before))
 		m.checkOwnership(before)
 		m.failover.resumedAt = now
 	}
@@ -69,7 +69,7 @@ func (m *Machine) WaitingFor() string {
 	}
 	for _, p := range m.Peers {
 		if !p.Gone && !p.Synced {
-			return fmt.Sprintf("the list of replica %s has not arrived", p.Replica)
+			return fmt.Sprintf("the list of router %s has not arrived", p.Replica)
 		}
 	}
 	return "joining the cluster"

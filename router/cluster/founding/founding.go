@@ -89,7 +89,7 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 	case s.Serving:
 		return true, ""
 	case s.Findings.Foreign:
-		return false, s.Findings.withErrors("some replicas are not reachable")
+		return false, s.Findings.withErrors("some routers are not reachable")
 	case s.Findings.Peers.Founder == s.Member && s.Member != "":
 		return true, ""
 	case s.Findings.Peers.Replicas == 0:
@@ -98,18 +98,18 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 	present, expected, first := s.count()
 	switch {
 	case !s.Findings.JoinTried:
-		return false, "looking for the other replicas"
+		return false, "looking for the other routers"
 	case present >= expected:
 		return true, ""
 	case 2*present < expected || 2*present == expected && !first:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving replica was found, and %d of %d have started%s: more than half are needed", present, expected, s.absent(expected)))
+			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, s.absent(expected)))
 	case s.Unchanged < foundWait:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving replica was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundWait, s.absent(expected)))
+			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundWait, s.absent(expected)))
 	case len(s.Findings.Peers.Join) > 0 && s.Contacts < foundContacts:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"%d of %d replicas have started%s, and whether another one serves is not known: %s leads to too few replicas",
+			"%d of %d routers have started%s, and whether another one serves is not known: %s leads to too few routers",
 			present, expected, s.absent(expected), strings.Join(s.Findings.Peers.Join, ", ")))
 	}
 	return true, ""
@@ -126,9 +126,9 @@ func (s *Candidate) mayServeUnguided() (ok bool, why string) {
 		return true, ""
 	}
 	if !s.Findings.Tried {
-		return false, "looking for the other replicas"
+		return false, "looking for the other routers"
 	}
-	return false, s.Findings.withErrors("some replicas are not reachable")
+	return false, s.Findings.withErrors("some routers are not reachable")
 }
 
 // count returns how many replicas are starting, including this one, how many are expected, and

@@ -30,7 +30,7 @@ func TestMayServe(t *testing.T) {
 		{"two of three", Candidate{Replica: "demo-1", Starting: []string{"demo-2"}, Findings: knocked(peers(3)), Unchanged: long, Contacts: 99}, ""},
 		{"two of three, and the Service leads nowhere", Candidate{
 			Replica: "demo-1", Starting: []string{"demo-2"}, Findings: knocked(peers(3)), Unchanged: long, Contacts: 3},
-			"10.96.0.7:7946 leads to too few replicas"},
+			"10.96.0.7:7946 leads to too few routers"},
 		{"one of three", Candidate{Replica: "demo-0", Findings: dns(peers(3)), Unchanged: long, Contacts: 99},
 			"1 of 3 have started (demo-1 is missing): more than half are needed; DNS does not answer"},
 		{"the same replica twice", Candidate{Replica: "demo-0", Starting: []string{"demo-0"}, Findings: knocked(peers(3)), Unchanged: long, Contacts: 99}, "1 of 3"},

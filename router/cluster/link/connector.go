@@ -60,7 +60,7 @@ func (d *connector) dial(ctx context.Context) (*Link, error) {
 	for _, via := range through {
 		link, err := d.open(ctx, &via)
 		if err == nil {
-			d.mesh.logger.Warn("linked to member through "+via.Replica+": direct connections fail", "member", d.id, "error", d.lastErr)
+			d.mesh.logger.Warn("linked to router through "+via.Replica+": direct connections fail", "member", d.id, "error", d.lastErr)
 			return link, nil
 		}
 		errs = append(errs, fmt.Errorf("through %s: %w", via.Replica, err))
@@ -157,11 +157,11 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 		}
 		if err == nil {
 			d.failingSince = time.Time{}
-			d.mesh.logger.Info("link to member is direct again", "member", d.id)
+			d.mesh.logger.Info("link to router is direct again", "member", d.id)
 			return
 		}
 		d.lastTry, d.lastErr = time.Now(), err
-		d.mesh.logger.Debug("direct connections to member still fail", "member", d.id, "error", err)
+		d.mesh.logger.Debug("direct connections to router still fail", "member", d.id, "error", err)
 	}
 }
 

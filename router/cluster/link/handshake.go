@@ -122,7 +122,7 @@ func (s *stream) introduce(h Hello) error {
 		return fmt.Errorf("refused by %s: %s", h.To, w.Refused)
 	}
 	if p := h.versions(); w.Protocol < p.Least || w.Protocol > p.Most {
-		return fmt.Errorf("%s chose version %d of the link protocol, this replica speaks %s", h.To, w.Protocol, p)
+		return fmt.Errorf("%s chose version %d of the link protocol, this router speaks %s", h.To, w.Protocol, p)
 	}
 	s.protocol = w.Protocol
 	return s.conn.SetDeadline(time.Time{})

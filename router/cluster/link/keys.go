@@ -12,7 +12,7 @@ import (
 )
 
 // ErrKeyInUse is the error for keys that would separate this replica from the others.
-var ErrKeyInUse = errors.New("the key that this replica uses is not among the new ones, and it would lose the other replicas: write the new key below the old one first, then above it, and take the old one away last, each when all replicas have followed")
+var ErrKeyInUse = errors.New("the key that this router uses is not among the new ones, and it would lose the other routers: write the new key below the old one first, then above it, and take the old one away last, each when all routers have followed")
 
 // Keyring contains the keys that protect gossip and links. The first key encrypts, and all of them
 // decrypt. They can be replaced while they are in use.

@@ -113,7 +113,7 @@ func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 			d.serve(link)
 		} else if err.Error() != said && ctx.Err() == nil {
 			said = err.Error()
-			l.logger.Warn("cannot link to member", "member", id, "address", addr, "error", err)
+			l.logger.Warn("cannot link to router", "member", id, "address", addr, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -198,7 +198,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	}
 	refuse := func(why string) error {
 		_ = writeHandshake(s, welcome{Refused: why})
-		return fmt.Errorf("member %s: %s", h.From, why)
+		return fmt.Errorf("router %s: %s", h.From, why)
 	}
 	if why := l.refusal(&h); why != "" {
 		return refuse(why)
@@ -235,7 +235,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	}
 	link := newLink(h.From, h.Replica, control, s)
 	if link.id, link.RelayedBy = h.Link, h.RelayedBy; link.RelayedBy != "" {
-		l.logger.Warn("linked to member through "+link.RelayedBy+": direct connections from there fail", "member", link.To)
+		l.logger.Warn("linked to router through "+link.RelayedBy+": direct connections from there fail", "member", link.To)
 	}
 	l.run(link)
 	return nil
@@ -293,9 +293,9 @@ func (l *Mesh) refusal(h *Hello) string {
 	case !common:
 		return member.Incompatible(h.From, theirs, l.self.From, ours)
 	case h.Cluster != l.self.Cluster:
-		return fmt.Sprintf("it belongs to cluster %q, this replica to %q", h.Cluster, l.self.Cluster)
+		return fmt.Sprintf("it belongs to cluster %q, this router to %q", h.Cluster, l.self.Cluster)
 	case h.To != l.self.From:
-		return fmt.Sprintf("it looks for member %q, this is %q", h.To, l.self.From)
+		return fmt.Sprintf("it looks for router %q, this is %q", h.To, l.self.From)
 	case h.From >= l.self.From && h.Relay == "":
 		return fmt.Sprintf("of %q and %q the first dials", l.self.From, h.From)
 	}

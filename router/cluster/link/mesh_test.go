@@ -23,7 +23,7 @@ func TestLinkRefused(t *testing.T) {
 		"another cluster": {func(h *Hello) { h.Cluster = "other" }, key, `cluster "other"`},
 		"later versions":  {func(h *Hello) { h.Least, h.Most = 98, 99 }, key, "version 98 to 99"},
 		"earlier version": {func(h *Hello) { h.Least, h.Most = 2, 0 }, key, "version 2 "},
-		"another member":  {func(h *Hello) { h.To = "b.2" }, key, `looks for member "b.2"`},
+		"another member":  {func(h *Hello) { h.To = "b.2" }, key, `looks for router "b.2"`},
 		"wrong side":      {func(h *Hello) { h.From = "c.1" }, key, "the first dials"},
 		"a relay":         {func(h *Hello) { h.Relay = "c.1" }, key, "no direct link with"},
 		"a move":          {func(h *Hello) { h.Move = true }, key, "does not exist"},

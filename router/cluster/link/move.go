@@ -12,7 +12,7 @@ import (
 // writes to.
 const moveWait = 3 * time.Second
 
-var errMove = errors.New("the other replica moved the link to a connection that does not exist")
+var errMove = errors.New("the other router moved the link to a connection that does not exist")
 
 // move replaces the connection of a stream while it is in use. No frame is lost, and the order is
 // preserved. Each side writes an empty frame as the last one on the old connection, and the

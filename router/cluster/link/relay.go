@@ -35,17 +35,17 @@ func newRelays() relays { return relays{open: map[*relayed]struct{}{}} }
 func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) error) error {
 	for _, id := range []member.ID{h.From, h.Relay} {
 		if link := l.LinkTo(id); link == nil || !link.Direct() {
-			return refuse(fmt.Sprintf("this replica has no direct link with %q and cannot relay", id))
+			return refuse(fmt.Sprintf("this router has no direct link with %q and cannot relay", id))
 		}
 	}
 	r := &relayed{from: h.From, to: h.Relay, sides: [2]net.Conn{s.conn}}
 	if !l.relays.add(r) {
-		return refuse(fmt.Sprintf("this replica relays %d connections already", maxRelays))
+		return refuse(fmt.Sprintf("this router relays %d connections already", maxRelays))
 	}
 	defer l.relays.drop(r)
 	out, err := dialWithin(l.ctx, l.dialer, l.address(h.Relay))
 	if err != nil {
-		return refuse(fmt.Sprintf("this replica cannot connect to %q either: %v", h.Relay, err))
+		return refuse(fmt.Sprintf("this router cannot connect to %q either: %v", h.Relay, err))
 	}
 	if !l.relays.connect(r, out) {
 		return ErrClosed
@@ -54,7 +54,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) e
 		return err
 	}
 	if !h.Calls {
-		l.logger.Info("relaying between two members that cannot reach each other", "from", h.From, "to", h.Relay)
+		l.logger.Info("relaying between two routers that cannot reach each other", "from", h.From, "to", h.Relay)
 	}
 	start := time.Now()
 	var wg sync.WaitGroup

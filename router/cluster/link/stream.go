@@ -34,7 +34,7 @@ const (
 var (
 	// ErrClosed is the error for operations on a closed link.
 	ErrClosed        = errors.New("link is closed")
-	errStreamStalled = errors.New("the other replica read nothing for " + writeWait.String())
+	errStreamStalled = errors.New("the other router read nothing for " + writeWait.String())
 )
 
 // stream is one connection between two replicas. It transports frames with their length. Senders
@@ -84,7 +84,7 @@ func (s *stream) append(via *backlog.Via, size int, encode func(dst []byte) ([]b
 	to.Last = buf
 	if waiting := s.waiting(); waiting > hardLimit {
 		s.closeLocked()
-		return fmt.Errorf("%d MiB wait to be sent: the other replica has stopped reading", waiting>>20)
+		return fmt.Errorf("%d MiB wait to be sent: the other router has stopped reading", waiting>>20)
 	}
 	switch {
 	case !s.writerIdle:

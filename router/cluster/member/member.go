@@ -31,6 +31,6 @@ func (p Versions) Common(other Versions) (int, bool) {
 
 // Incompatible returns an error text for two members without a common protocol version.
 func Incompatible(a ID, speaks Versions, b ID, other Versions) string {
-	return fmt.Sprintf("member %q speaks version %s of the link protocol, member %q version %s, and there is none in common: "+
+	return fmt.Sprintf("router %q speaks version %s of the link protocol, router %q version %s, and there is none in common: "+
 		"run releases side by side only if one follows the other, and upgrade the older one", a, speaks, b, other)
 }

@@ -121,7 +121,7 @@ func Start(c *Config) (*Gossip, error) {
 		return nil, err
 	}
 	if len(g.meta) > memberlist.MetaMaxSize {
-		return nil, fmt.Errorf("the name of the replica, %q, is too long", c.Replica)
+		return nil, fmt.Errorf("the name of the router, %q, is too long", c.Replica)
 	}
 	host, port, err := SplitAddress(c.Listen)
 	if err != nil {
@@ -203,7 +203,7 @@ func (g *Gossip) Deliver(e Event) {
 func (g *Gossip) NotifyJoin(n *memberlist.Node) {
 	var meta memberMeta
 	if err := cbor.Unmarshal(n.Meta, &meta); err != nil || n.Name == "" {
-		g.logger.Warn("gossip member is not a router", "member", n.Name, "error", err)
+		g.logger.Warn("ignoring gossip member with invalid metadata", "member", n.Name, "error", err)
 		return
 	}
 	g.mu.Lock()

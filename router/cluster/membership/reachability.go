@@ -23,7 +23,7 @@ type reachabilityLog struct {
 func (u *reachabilityLog) note(now time.Time, err error) {
 	if err == nil {
 		if u.warned {
-			u.logger.Info("all replicas are reachable again")
+			u.logger.Info("all routers are reachable again")
 		}
 		*u = reachabilityLog{logger: u.logger}
 		return
@@ -37,8 +37,8 @@ func (u *reachabilityLog) note(now time.Time, err error) {
 	}
 	u.logged, u.warned = err.Error(), warn
 	if warn {
-		u.logger.Warn("some replicas are not reachable", "error", err, "for", now.Sub(u.since).Round(time.Second))
+		u.logger.Warn("some routers are not reachable", "error", err, "for", now.Sub(u.since).Round(time.Second))
 		return
 	}
-	u.logger.Info("some replicas are not reachable yet", "error", err)
+	u.logger.Info("some routers are not reachable yet", "error", err)
 }

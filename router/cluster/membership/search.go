@@ -58,7 +58,7 @@ type Lookup struct {
 
 func newSearch(c *Config) *search {
 	s := &search{
-		names: c.Join, peers: c.Peers, waiting: "looking for the other replicas", changed: make(chan struct{}, 1),
+		names: c.Join, peers: c.Peers, waiting: "looking for the other routers", changed: make(chan struct{}, 1),
 	}
 	s.findings.JoinTried = len(s.peers.Join) == 0
 	for _, name := range s.names {
@@ -298,7 +298,7 @@ func (g *Gossip) tryShared(addr string) {
 		if text, foreign = g.parseIncompatible(why); foreign {
 			why = text
 		}
-		err = fmt.Errorf("joining any replica by %s: %s", addr, why)
+		err = fmt.Errorf("joining any router by %s: %s", addr, why)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -323,7 +323,7 @@ func (g *Gossip) resolve(ctx context.Context, name string) ([]string, error) {
 		err = &net.DNSError{Name: host, IsNotFound: true}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("looking up the other replicas: %w", lookupError(host, err))
+		return nil, fmt.Errorf("looking up the other routers: %w", lookupError(host, err))
 	}
 	hosts = sameFamily(g.list.LocalNode().Addr, hosts)
 	addrs := make([]string, len(hosts))

@@ -72,7 +72,7 @@ func (g *Gossip) logIncompatible(name string, speaks member.Versions) string {
 	g.refused[name] = true
 	g.mu.Unlock()
 	if !said {
-		g.logger.Warn("refused a member with an incompatible version", "error", text)
+		g.logger.Warn("refused a router with an incompatible version", "error", text)
 	}
 	return text
 }

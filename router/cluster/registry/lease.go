@@ -75,5 +75,5 @@ func (t *Table) responsive(now time.Time) bool {
 // the minority. The text what says which operation failed.
 func (t *Table) MinorityError(what string) *Error {
 	return &Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
-		"%s: this replica cannot reach more than half of the %d replicas, and the cluster's partitionPolicy is Majority; connect to another replica", what, t.Quorum.Load())}
+		"%s: this router cannot reach more than half of the %d routers, and the cluster's partitionPolicy is Majority; connect to another router", what, t.Quorum.Load())}
 }

@@ -53,10 +53,10 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descReady         = describe("ready", "1 when the replica is ready for clients.")
+	descReady         = describe("ready", "1 when the router is ready for clients.")
 	descSessions      = describe("sessions", "Sessions that joined a realm.", "realm")
 	descConnections   = describe("connections", "Connections of clients, those without a session included.")
-	descCalls         = describe("calls_total", "Calls of this replica's callers that ended, by result: ok for RESULT, error for ERROR.", "result")
+	descCalls         = describe("calls_total", "Calls of this router's callers that ended, by result: ok for RESULT, error for ERROR.", "result")
 	descMessages      = describe("messages_total", "WAMP messages from (in) and to (out) clients.", "direction")
 	descBytes         = describe("bytes_total", "Bytes from (in) and to (out) clients, frame headers included.", "direction")
 	descDropped       = describe("connections_dropped_total", "Connections closed by the router: overflow (limits.outboundHard), stall (the client read nothing), silence (no answer to pings, or no poll), oversize (a message above the limit), memory (a large message that stopped arriving while limits.memory was used up).", "reason")
@@ -65,9 +65,9 @@ var (
 	descLoopStalls    = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
 	descRegistrations = describe("procedures", "Procedures that have a callee anywhere in the cluster, by realm.", "realm")
 	descCallees       = describe("callees", "Registrations anywhere in the cluster, by realm.", "realm")
-	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this replica went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
-	descTopics        = describe("topics", "Topics with a subscriber on this replica, by realm.", "realm")
-	descMembers       = describe("cluster_members", "Replicas that this one sees, including itself.")
+	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this router went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
+	descTopics        = describe("topics", "Topics with a subscriber on this router, by realm.", "realm")
+	descMembers       = describe("cluster_members", "Number of routers that this router sees, including itself.")
 	descDocuments     = describe("documents_info", "Hash of the documents that are served; always 1.", "hash")
 	descBuild         = describe("build_info", "Version of the router and of Go; always 1.", "version", "goversion")
 	descCertEnds      = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")

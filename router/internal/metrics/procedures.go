@@ -14,13 +14,13 @@ import (
 var ofProcedure = []string{"realm", "procedure", "match"}
 
 var (
-	descEnded    = describe("procedure_calls_total", "Calls of this replica's callers to a declared procedure, by outcome: ok; error (by the callee); timeout; canceled (by the caller, or it left); lost (with the callee or its replica); unavailable (no callee accepted it); no_callee; refused (too large, or not possible for one of the two clients).", append(ofProcedure, "outcome")...)
-	descRunning  = describe("procedure_calls_in_flight", "Calls of a declared procedure that callees on this replica work on.", ofProcedure...)
-	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait for a callee, or until one has room, at the caller's replica.", ofProcedure...)
+	descEnded    = describe("procedure_calls_total", "Calls of this router's callers to a declared procedure, by outcome: ok; error (by the callee); timeout; canceled (by the caller, or it left); lost (with the callee or its router); unavailable (no callee accepted it); no_callee; refused (too large, or not possible for one of the two clients).", append(ofProcedure, "outcome")...)
+	descRunning  = describe("procedure_calls_in_flight", "Calls of a declared procedure that callees on this router work on.", ofProcedure...)
+	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait for a callee, or until one has room, at the caller's router.", ofProcedure...)
 	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the latencyTarget of their WampProcedure; absent without one.", ofProcedure...)
 	descTarget   = describe("procedure_latency_target_seconds", "The latencyTarget of the WampProcedure; absent without one.", ofProcedure...)
 	descAnswered = describe("procedure_call_duration_seconds", "Time from CALL to the answer, or to the end of a call without one.", ofProcedure...)
-	descWaited   = describe("procedure_call_wait_seconds", "The part of it before the callee had the call: for a callee, for its concurrency, and on the way. Without calls that ended at a callee that did not answer.", ofProcedure...)
+	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", ofProcedure...)
 )
 
 var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges}
@@ -92,7 +92,7 @@ func (h *histogram) Write(m *dto.Metric) error {
 	return nil
 }
 
-var descActiveChanges = describe("procedure_active_changes_total", "Changes of the active callee of a declared procedure, by cause. Every replica counts each change.", append(ofProcedure, "cause")...)
+var descActiveChanges = describe("procedure_active_changes_total", "Changes of the active callee of a declared procedure, by cause. Every router counts each change.", append(ofProcedure, "cause")...)
 
 var activeCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRegistered, v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected,

@@ -3,8 +3,8 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descEvents        = describe("events_total", "Events written to subscribers on this replica, by realm.", "realm")
-	descEventsDropped = describe("events_dropped_total", "Events not delivered to a subscriber on this replica (too_large, unrepresentable, passthru, lost), delivered to no subscriber (too_deep), or removed from retained events and history (forgotten), by realm.", "realm", "reason")
+	descEvents        = describe("events_total", "Events written to subscribers on this router, by realm.", "realm")
+	descEventsDropped = describe("events_dropped_total", "Events not delivered to a subscriber on this router (too_large, unrepresentable, passthru, lost), delivered to no subscriber (too_deep), or removed from retained events and history (forgotten), by realm.", "realm", "reason")
 	descRetained      = describe("retained_events", "Retained events, by realm.", "realm")
 	descRetainedBytes = describe("retained_bytes", "Bytes of the retained events, by realm.", "realm")
 	descHistory       = describe("history_events", "Events in the event history, by realm.", "realm")

@@ -53,7 +53,7 @@ func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 		}
 	}
 	if sent > 0 {
-		r.Log.Warn("sending clients away because this replica is in the minority", "sessions", sent)
+		r.Log.Warn("sending clients away because this router is in the minority", "sessions", sent)
 	}
 	return next
 }

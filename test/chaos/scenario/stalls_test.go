@@ -16,7 +16,7 @@ func TestOnlyWhatHappensInAStallIsExcusedByIt(t *testing.T) {
 	dir := t.TempDir()
 	w := load.NewWorld(nil, nil, 1)
 	woke := time.Now().Add(10 * time.Second)
-	line := "time=" + woke.Format(time.RFC3339Nano) + ` level=WARN msg="process was paused or starved of CPU; checking with the other replicas whether it still owns its slots" duration=500ms` + "\n"
+	line := "time=" + woke.Format(time.RFC3339Nano) + ` level=WARN msg="process was paused or starved of CPU; checking with the other routers whether it still owns its slots" duration=500ms` + "\n"
 	if err := os.WriteFile(filepath.Join(dir, "router-0.log"), []byte("time=x level=INFO msg=serving\n"+line), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -52,7 +52,7 @@ func (x *Router) audit() {
 		}
 		if !c.to.Connected.Load() {
 			if c.abandon(callee) { // the answer matters if the links return
-				answerLost(c, "the call was lost: the replicas of its caller and its callee could not reach each other")
+				answerLost(c, "the call was lost: the routers of its caller and its callee could not reach each other")
 			}
 			return
 		}

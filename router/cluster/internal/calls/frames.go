@@ -263,7 +263,7 @@ const lossPause = 250 * time.Millisecond
 // answerUnreachable answers a call that an owner has forwarded beyond the links of this replica. While a
 // split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
 func (x *Router) answerUnreachable(caller Caller, losses int) {
-	answer := func() { answerLost(caller, "the call was lost: the replica of its callee cannot be reached") }
+	answer := func() { answerLost(caller, "the call was lost: the router of its callee cannot be reached") }
 	if losses == 0 {
 		answer()
 		return

@@ -129,7 +129,7 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 		}
 		if c, ok := x.open.take(call); ok {
 			answerLost(c.caller, fmt.Sprintf(
-				"the call was lost: replica %s, which had it, cannot be reached", m.Replica))
+				"the call was lost: router %s, which had it, cannot be reached", m.Replica))
 		}
 	})
 }

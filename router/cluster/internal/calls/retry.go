@@ -48,7 +48,7 @@ func (x *Router) failNoneAvailable(r *routing) {
 func (x *Router) failTimeout(r *routing) {
 	waited := max(RouteWait, x.holdTime(r))
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
-		"no callee of %q could take the call within %v: their replicas, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
+		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
 }
 
 // fail answers a call that finds no callee. If a callee had it before, the error is

@@ -40,7 +40,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 			leaving.Drain(ctx)
 		}()
 		suite.Eventually(t, "the replica not ready", func() bool { return len(leaving.Missing()) > 0 })
-		if code, body := suite.Get(t, leaving, "/readyz"); code != 503 || body != "not ready:\n- the replica is stopping\n" {
+		if code, body := suite.Get(t, leaving, "/readyz"); code != 503 || body != "not ready:\n- the router is stopping\n" {
 			t.Errorf("readyz: %d %q", code, body)
 		}
 		suite.Eventually(t, "nobody is let in", func() bool {

@@ -53,7 +53,7 @@ func TestMajorityByDocument(t *testing.T) {
 		t.Helper()
 		suite.Eventually(t, "the replica says that it is in the minority", func() bool { return left.State().Minority })
 		code, body := suite.Get(t, left, "/readyz")
-		if want := "the replica cannot reach more than half of the 3 replicas"; code != 503 || !strings.Contains(body, want) || left.State().Ready {
+		if want := "the router cannot reach more than half of the 3 routers"; code != 503 || !strings.Contains(body, want) || left.State().Ready {
 			t.Errorf("in the minority: %d %s", code, body)
 		}
 	}

@@ -123,7 +123,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	var log lockedBuffer
 	stranger := keyed(t, dev, "stranger", old, slog.New(slog.NewTextHandler(&log, nil)))
 	suite.Eventually(t, "a replica with the old key tells that it reaches nobody", func() bool {
-		return strings.Contains(log.String(), "some replicas are not reachable yet")
+		return strings.Contains(log.String(), "some routers are not reachable yet")
 	})
 	if members := stranger.State().Members; len(members) != 1 {
 		t.Errorf("a replica with the old key sees %v", members)
@@ -141,7 +141,7 @@ func TestKeysThatCannotBeUsedStayOut(t *testing.T) {
 	for content, want := range map[string]string{
 		"# nothing\n": "there is no key in the file",
 		base64.StdEncoding.EncodeToString(old) + "\nnon-sense": ":2: the key is not base64",
-		"ZmVkY2JhOTg3NjU0MzIxMA==":                             "it would lose the other replicas",
+		"ZmVkY2JhOTg3NjU0MzIxMA==":                             "it would lose the other routers",
 	} {
 		files[0].text(t, content)
 		suite.Eventually(t, want, func() bool { return strings.Contains(dev.Routers[0].State().KeysError, want) })

@@ -66,6 +66,7 @@ func TestManifestForProduction(t *testing.T) {
 		}
 		return c, err
 	}
+	callees := map[string]*wamp.Client{}
 	for i, instance := range []string{"one", "two"} {
 		callee, err := dial(pods.routers[i], wamp.Ticket("greeter", tickets["greeter"]), instance)
 		w.Expect(err).NotTo(HaveOccurred())
@@ -73,6 +74,7 @@ func TestManifestForProduction(t *testing.T) {
 			return instance, nil
 		})
 		w.Expect(err).NotTo(HaveOccurred())
+		callees[instance] = callee
 	}
 	expect(service, v1alpha1.ConditionReady, metav1.ConditionTrue, "Ready")
 	expect(service, v1alpha1.ConditionRedundant, metav1.ConditionTrue, "StandbysThere")
@@ -102,7 +104,8 @@ func TestManifestForProduction(t *testing.T) {
 	})
 	w.Expect(err).To(HaveOccurred(), "a client without TLS")
 
-	// The procedure is idempotent, so the call does not fail even if it is sent to the lost router.
+	// The active instance is lost with its router. The other two routers are still a majority.
+	callees["one"].Close()
 	pods.routers[0].Close()
 	w.Expect(greet("world")).To(Equal("two"))
 	w.Eventually(w.serviceStatus(service)).Should(HaveField("ActiveInstance", "two"))

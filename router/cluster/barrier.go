@@ -122,32 +122,43 @@ func (b *barriers) end(number uint64) {
 	}
 }
 
-func isBarrier(f *wire.Frame) bool {
-	return (f.Kind == wire.KindFence || f.Kind == wire.KindFenced) && f.Call&barrierFlag != 0
+// receiveBarrier handles a barrier or its answer, and reports whether the frame is one.
+func (n *Node) receiveBarrier(from *registry.Member, f *wire.Frame) bool {
+	switch {
+	case f.Kind == wire.KindFence && f.Fence().Number&barrierFlag != 0:
+		n.onBarrier(from, f.Fence().Number)
+	case f.Kind == wire.KindFenced && f.Fenced().Number&barrierFlag != 0:
+		n.barriers.answered(from, f.Fenced().Number)
+	default:
+		return false
+	}
+	return true
 }
 
-func (n *Node) onBarrier(from *registry.Member, f *wire.Frame) {
-	b, number := &n.barriers, f.Call
-	answer := func() { peer.Send(from, &wire.Frame{Kind: wire.KindFenced, Call: number}) }
-	if send := answer; number&subscribedFlag != 0 {
+func (b *barriers) answered(from *registry.Member, number uint64) {
+	b.mu.Lock()
+	complete := b.pending.Answered(number, from)
+	b.mu.Unlock()
+	if complete {
+		b.end(number)
+	}
+}
+
+// onBarrier answers a barrier when the conditions in its number are met.
+func (n *Node) onBarrier(from *registry.Member, number uint64) {
+	send := func() { peer.Send(from, nil, wire.Fenced{Number: number}) }
+	answer := send
+	if number&subscribedFlag != 0 {
 		answer = func() { n.afterSubscribed(send) }
 	}
-	switch {
-	case f.Kind == wire.KindFenced:
-		b.mu.Lock()
-		complete := b.pending.Back(number, from)
-		b.mu.Unlock()
-		if complete {
-			b.end(number)
-		}
-	case number&relayFlag != 0:
+	if number&relayFlag != 0 {
 		n.barrier(n.table.AllMembers(), 0, answer)
-	default:
-		// The step that acknowledged a change holds the lock until it has queued its meta events.
-		n.callbacks.add(func() {
-			n.core.Lock()
-			defer n.core.Unlock()
-			n.metaEvents.after(answer)
-		})
+		return
 	}
+	// The step that acknowledged a change holds the lock until it has queued its meta events.
+	n.callbacks.add(func() {
+		n.core.Lock()
+		defer n.core.Unlock()
+		n.metaEvents.after(answer)
+	})
 }

@@ -37,9 +37,9 @@ func (c Cost) heavy() bool {
 	return c.Subscribers > maxInlineSubscribers || c.deliveries() > maxInlineDeliveries
 }
 
-// Mark is what the frame of an event carries for this package. The zero Mark is that of a router without
+// Header is what the frame of an event carries for this package. The zero Header is that of a router without
 // windows: the event is delivered inline and not confirmed.
-type Mark struct {
+type Header struct {
 	// Position is the sum of the units of the realm's events on the link, up to and including this one.
 	Position uint64
 	// Queued takes the event off the link's reader.

@@ -56,7 +56,7 @@ func (l *testLink) publish(p *Publisher, realm string, cost Cost, delivered func
 		time.Sleep(time.Duration(cost.Subscribers) * 100 * time.Nanosecond)
 		delivered()
 	}
-	l.outbox.Send(p, nil, realm, cost, func(m Mark) {
+	l.outbox.Send(p, nil, realm, cost, func(m Header) {
 		l.frames <- func() {
 			from := Source{Router: "a", Realm: realm}
 			if l.inbox.MustQueue(from, m) {
@@ -169,7 +169,7 @@ func TestBrokenLinkEndsAllWaits(t *testing.T) {
 		began := time.Now()
 		time.AfterFunc(500*time.Millisecond, outbox.Close)
 		for range 100 {
-			outbox.Send(&p, nil, "realm", heavy, func(Mark) {})
+			outbox.Send(&p, nil, "realm", heavy, func(Header) {})
 		}
 		p.AwaitDelivery(nil)
 		if took := time.Since(began); took != 500*time.Millisecond {

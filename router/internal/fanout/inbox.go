@@ -38,7 +38,7 @@ type Source struct{ Router, Realm string }
 
 // Event is a queued event.
 type Event struct {
-	Position uint64 // of its Mark
+	Position uint64 // of its Header
 	Bytes    int
 	// Deliver delivers the event to its subscribers. via is flushed later.
 	Deliver func(via *backlog.Via)
@@ -61,9 +61,9 @@ type queue struct {
 }
 
 // MustQueue reports whether an event must be passed to Add. Otherwise the link's reader delivers it.
-func (in *Inbox) MustQueue(from Source, mark Mark) bool {
-	if mark.Queued || in.count.Load() == 0 {
-		return mark.Queued
+func (in *Inbox) MustQueue(from Source, header Header) bool {
+	if header.Queued || in.count.Load() == 0 {
+		return header.Queued
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -21,7 +21,7 @@ type Outbox struct {
 	closed atomic.Bool
 }
 
-// flow is the window of one realm on one link. Its numbers are values of Mark.Position.
+// flow is the window of one realm on one link. Its numbers are values of Header.Position.
 type flow struct {
 	outbox *Outbox
 
@@ -54,21 +54,21 @@ func (o *Outbox) flow(realm string) *flow {
 	return found.(*flow)
 }
 
-// Send calls write with the mark of an event. write must append the frame to the link without blocking. Before
+// Send calls write with the header of an event. write must append the frame to the link without blocking. Before
 // that, Send waits for room in the realm's window, unless from is nil: the router's own events are few, and
 // may come from a goroutine that must not wait. via belongs to the calling goroutine, and may be nil.
-func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost, write func(Mark)) {
+func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost, write func(Header)) {
 	f := o.flow(realm)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if from != nil && (len(f.waiting) > 0 || !f.admits(cost)) {
 		f.awaitAdmission(via, cost)
 	}
-	mark := f.place(cost)
-	if mark.Queued && from != nil {
-		from.noteQueued(f, mark.Position)
+	header := f.add(cost)
+	if header.Queued && from != nil {
+		from.noteQueued(f, header.Position)
 	}
-	write(mark)
+	write(header)
 }
 
 // admits reports whether an event may be sent now.
@@ -89,23 +89,23 @@ func (f *flow) needsQueue(cost Cost) bool {
 	return cost.heavy() || f.sent-f.confirmed >= inlineWindow
 }
 
-// place adds an event to the window and returns its mark.
-func (f *flow) place(cost Cost) Mark {
+// add adds an event to the window and returns its header.
+func (f *flow) add(cost Cost) Header {
 	heavy := f.needsQueue(cost)
 	f.sent += cost.units()
-	mark := Mark{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
+	header := Header{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
 	if heavy {
 		f.lastHeavy = f.sent
 	}
-	if mark.Queued {
+	if header.Queued {
 		f.lastQueued = f.sent
 	} else {
-		mark.Confirm = f.sent-f.asked >= inlineWindow/4
+		header.Confirm = f.sent-f.asked >= inlineWindow/4
 	}
-	if mark.Queued || mark.Confirm {
+	if header.Queued || header.Confirm {
 		f.asked = f.sent
 	}
-	return mark
+	return header
 }
 
 // awaitAdmission waits for the turn of an event. Called with mu held, which it releases meanwhile.

@@ -160,7 +160,7 @@ func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
 	}
-	peer.Send(at, ticketFrame(via, key, t))
+	peer.Send(at, via, wire.Ticket{Procedure: wire.Procedure{ID: key.procedure}, Callee: key.stamp, Ticket: t})
 	return waiting.Credit{}
 }
 
@@ -183,7 +183,7 @@ func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 		if g.To == x.self {
 			own = g.Credit
 		} else {
-			peer.Send(g.To, creditFrame(via, a.key, g.Credit))
+			peer.Send(g.To, via, wire.Credit{Procedure: wire.Procedure{ID: a.key.procedure}, Callee: a.key.stamp, Credit: g.Credit})
 		}
 	}
 	return own
@@ -198,11 +198,23 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 	a.resting = false
 	own := x.grant(via, a)
 	a.mu.Unlock()
-	x.onCredit(via, x.self, a.key, own)
+	x.useCredit(via, x.self, a.key, own)
 }
 
-// onCredit handles the answer of an arbiter at a member, which may be this one.
-func (x *Router) onCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
+// onTicket passes the ticket of another router to its arbiter. That can cause a credit for this router too.
+func (x *Router) onTicket(via *backlog.Via, from *registry.Member, ticket wire.Ticket) {
+	key := calleeKey{ticket.Procedure.ID, ticket.Callee}
+	own := x.askArbiter(via, key, from, ticket.Ticket)
+	x.useCredit(via, x.self, key, own)
+}
+
+func (x *Router) onCredit(via *backlog.Via, from *registry.Member, credit wire.Credit) {
+	x.useCredit(via, from, calleeKey{credit.Procedure.ID, credit.Callee}, credit.Credit)
+}
+
+// useCredit passes the answer of an arbiter at a member, which may be this one, to the queue. If there is no
+// queue, it withdraws the ticket.
+func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
 	if credit == (waiting.Credit{}) {
 		return
 	}
@@ -249,18 +261,4 @@ func (x *Router) Ended(via *backlog.Via, registration, session wamp.ID) {
 			p.RotationMu.Unlock()
 		}
 	})
-}
-
-// calleeIn returns the callee of a frameTicket or frameCredit.
-func calleeIn(f *wire.Frame) calleeKey { return calleeKey{wamp.ID(f.Procedure), f.Stamp} }
-
-func ticketFrame(via *backlog.Via, key calleeKey, t waiting.Ticket) *wire.Frame {
-	return &wire.Frame{
-		Via: via, Kind: wire.KindTicket, Procedure: uint64(key.procedure), Stamp: key.stamp, Reason: t.Reason, Credited: t.Settles,
-		Call: uint64(t.Calls), Seq: uint64(t.Bytes), Epoch: uint64(t.Waited),
-	}
-}
-
-func creditFrame(via *backlog.Via, key calleeKey, c waiting.Credit) *wire.Frame {
-	return &wire.Frame{Via: via, Kind: wire.KindCredit, Procedure: uint64(key.procedure), Stamp: key.stamp, Reason: c.Reason, Call: uint64(c.Calls)}
 }

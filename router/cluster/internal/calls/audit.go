@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"encoding/binary"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,12 +26,14 @@ type audits struct {
 
 // auditLater schedules an audit after a call from another replica was delivered.
 func (x *Router) auditLater() {
-	if a := &x.audits; !a.scheduled.Load() && !a.scheduled.Swap(true) {
-		x.clock.AfterFunc(AuditInterval, func() {
-			a.scheduled.Store(false)
-			x.audit()
-		})
+	a := &x.audits
+	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load saves most calls a write to shared memory
+		return
 	}
+	x.clock.AfterFunc(AuditInterval, func() {
+		a.scheduled.Store(false)
+		x.audit()
+	})
 }
 
 // audit ends the invocations of callers whose replica is lost, and asks about the others.
@@ -44,7 +45,8 @@ func (x *Router) audit() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	x.invocations.drop()
-	found, ask := map[remoteCall]bool{}, map[*registry.Member][]byte{}
+	found := map[remoteCall]bool{}
+	ask := map[*registry.Member]wire.Numbers{}
 	x.pending(func(callee Callee, caller Caller) {
 		c, ok := caller.(*remoteCaller)
 		if !ok {
@@ -57,38 +59,41 @@ func (x *Router) audit() {
 			return
 		}
 		key := c.key()
-		if found[key] = true; a.found[key] {
-			ask[c.to] = binary.BigEndian.AppendUint64(ask[c.to], c.call)
+		found[key] = true
+		if a.found[key] {
+			ask[c.to] = ask[c.to].Add(c.call)
 		}
 	})
 	for _, m := range x.table.AllMembers() {
 		if ask[m] != nil {
-			peer.Send(m, &wire.Frame{Kind: wire.KindAudit, Payload: wamp.Payload{Args: ask[m]}})
+			peer.Send(m, nil, wire.Audit{Calls: ask[m]})
 		}
 	}
-	if a.found = found; len(found) > 0 {
+	a.found = found
+	if len(found) > 0 {
 		x.auditLater()
 	}
 }
 
 // onAudit answers with the calls that are over, and repeats the cancellations that wait for an answer.
-func (x *Router) onAudit(from *registry.Member, f *wire.Frame) {
-	var over []byte
-	for call := range f.Calls {
-		if c, ok := x.open.get(call); !ok {
-			over = binary.BigEndian.AppendUint64(over, call)
+func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
+	var over wire.Numbers
+	for call := range audit.Calls.All {
+		c, open := x.open.get(call)
+		if !open {
+			over = over.Add(call)
 		} else if c.killed {
-			peer.Send(from, x.cancelFrame(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
+			peer.Send(from, nil, x.cancellation(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
 		}
 	}
 	if over != nil {
-		peer.Send(from, &wire.Frame{Kind: wire.KindOver, Payload: wamp.Payload{Args: over}})
+		peer.Send(from, nil, wire.Over{Calls: over})
 	}
 }
 
 // onOver interrupts the calls that their caller's replica no longer has.
-func (x *Router) onOver(from *registry.Member, f *wire.Frame) {
-	for call := range f.Calls {
+func (x *Router) onOver(from *registry.Member, over wire.Over) {
+	for call := range over.Calls.All {
 		if inv, ok := x.findInvocation(remoteCall{from, call}); ok {
 			inv.caller.abandon(inv.callee)
 		}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/ordering"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -49,7 +50,7 @@ type Router struct {
 	departures  departures
 	audits      audits
 	invocations invocationIndex
-	marks       marks
+	ordering    *ordering.Keeper
 	// balanced are the procedures for which this replica, as the owner, chooses the least busy
 	// callee.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]
@@ -93,11 +94,11 @@ type openCall struct {
 	// stamp identifies the callee. It is 0 if that is not known.
 	stamp uint64
 	// killed reports that it was canceled with Kill.
-	killed    bool
-	departure uint32 // see Order.sentAfter
+	killed bool
+	// departure counts the call on its path until it is answered. It is the zero value if the order does not matter.
+	departure ordering.Departure
 	// window is set when progressive results have arrived.
 	window *resultWindow
-	path   *callPath
 }
 
 // routing is a call with its content while a callee is chosen for it, or while it waits. The record is the zero
@@ -117,7 +118,7 @@ type routing struct {
 	original *Call           // set while Realm.Call runs
 	via      *backlog.Via    // the connection it came in on; nil if another goroutine reads that
 	role     []byte          // of a caller on another replica
-	behind   string          // the marks that it must arrive behind, as received from the caller's replica
+	behind   wire.Marks      // the marks that it must arrive behind, as received from the caller's replica
 	number   uint64          // the number that it was sent with
 	held     time.Duration   // how much of its hold it used while it waited for memory
 	lacks    Waiter          // the memory that it needs, after waiting.NoMemory
@@ -130,6 +131,7 @@ type routing struct {
 
 func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Callee, Caller))) *Router {
 	x := &Router{self: self, table: t, clock: c, Random: rand.IntN, pending: pending}
+	x.ordering = ordering.NewKeeper(self, t, c, &x.last)
 	x.progressive.Init()
 	x.streams.Init()
 	x.balanced.Init()
@@ -251,7 +253,7 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 		}
 	}
 	q := r.queue()
-	if q != nil && q.Held() && r.wait.Absent() >= maxDelay && !x.table.InMinority.Load() {
+	if q != nil && q.Held() && r.wait.Absent() >= waiting.OrderWait && !x.table.InMinority.Load() {
 		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
 		return 0
 	}
@@ -269,27 +271,30 @@ func (x *Router) describeIdempotent(r *routing) Waiter {
 	return r.describeFor(registry.Idempotent)
 }
 
-// callFrame returns the frame that sends a call to another replica.
-func (x *Router) callFrame(kind wire.Kind, p *registry.Procedure, r *routing) wire.Frame {
-	f := wire.Frame{
-		Via: r.via, Kind: kind, Procedure: uint64(r.procedure), Details: r.details, Payload: r.payload,
-		Flags: uint8(r.flags), Timeout: r.timeout, Skips: wire.PackSkips(&r.skip),
+// request returns a call as it is sent to another router. p is nil if this router knows no callee.
+func (r *routing) request(p *registry.Procedure) wire.Request {
+	request := wire.Request{
+		Procedure: wire.Procedure{ID: r.procedure},
+		Flags:     uint8(r.flags),
+		Timeout:   r.timeout,
+		Details:   r.details,
+		Payload:   r.payload,
+		Skips:     wire.SkipsOf(&r.skip),
+		Behind:    r.behind,
+		Role:      r.role,
 	}
-	f.SetBehind(r.behind)
-	f.SetKey(r.skip.Key)
-	f.SetRole(r.role)
 	if r.caller != nil {
-		f.SetRole(r.caller.Role())
+		request.Role = r.caller.Role()
 	}
 	if p == nil {
-		f.Name = r.called()
-		return f
+		request.Procedure.Name = r.called()
+		return request
 	}
-	f.Name = p.Key
+	request.Procedure.Name = p.Key
 	if p.Key.Match != registry.Exact {
-		f.Text = r.uri
+		request.URI = r.uri
 	}
-	return f
+	return request
 }
 
 // sendToOwner sends a call to the owner of the slot, which chooses the callee.
@@ -310,12 +315,13 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	if !ok || !r.isFor(p) {
 		p = nil
 	}
-	f := x.callFrame(wire.KindDeal, p, r)
+	deal := wire.Deal{Request: r.request(p), Key: r.skip.Key}
 	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
 		r.group(p.Callees())
-		f.SetPosition(r.position)
+		deal.Position = r.position
 	}
-	if !x.sendCall(r, owner, &f) {
+	x.beginSend(r, &deal.Request, owner, ownerChooses)
+	if !x.endSend(r, deal.Number, owner, peer.Send(owner, r.via, deal)) {
 		return waiting.NotOwner
 	}
 	return 0
@@ -363,14 +369,14 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 		d.URI = r.uri
 	}
 	behind := r.behind
-	if r.order != nil && r.order.remote.Load() {
-		behind, _, _ = x.depart(r.order, nil, false)
+	if r.order != nil && r.order.paths.Remote() {
+		behind = x.ordering.DepartHere(&r.order.paths)
 	}
 	var err error
 	if behind == "" {
 		err = to.Deliver(d)
 	} else {
-		err = x.marks.deliver(x, to, p, d, behind, r.number)
+		err = x.deliverBehind(to, d, behind, r.number)
 	}
 	*d = Delivery{}
 	deliveries.Put(d)
@@ -399,36 +405,40 @@ func reasonOf(err error) waiting.Reason {
 	return waiting.Gone
 }
 
-// sendCall sends a call of a caller here to another replica and stores where it is.
-func (x *Router) sendCall(r *routing, to *registry.Member, f *wire.Frame) bool {
-	f.Call = x.last.Add(1)
+// ownerChooses is the callee of a call that is sent to an owner.
+const ownerChooses = 0
+
+// beginSend puts a call of a caller here in flight to a member, and completes its request. The frame must be sent
+// next, and endSend called with the result. The record is stored first because the answer can arrive at once.
+func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, callee uint64) {
+	request.Number = x.last.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
-	var w *callPath
-	var departure uint32
+	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, stamp: callee}
 	if r.order != nil {
-		var behind string
-		behind, w, departure = x.depart(r.order, to, f.Kind == wire.KindDeal)
-		f.SetBehind(behind)
+		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, callee == ownerChooses)
 	}
-	x.open.set(f.Call, openCall{
-		callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, stamp: f.Stamp, path: w, departure: departure,
-	})
-	r.caller.Sent(f.Call)
-	if peer.Send(to, f) {
-		if !r.caller.Open() {
-			// The call was canceled meanwhile: with an earlier number, or with this one before the call was sent.
-			i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
-			if !x.cancelAt(f.Call, i) {
-				peer.Send(to, x.cancelFrame(f.Call, r.procedure, nil, i))
-			}
-		}
+	x.open.set(request.Number, open)
+	r.caller.Sent(request.Number)
+}
+
+// endSend completes beginSend. It reports false if the call was not sent, and must be routed elsewhere.
+func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
+	if !sent {
+		// If the call is no longer stored, it was answered when the links broke.
+		_, stored := x.open.take(number)
+		return !stored
+	}
+	if r.caller.Open() {
 		return true
 	}
-	// If the call is no longer stored, it was answered when the links broke.
-	_, mine := x.open.take(f.Call)
-	return !mine
+	// The call was canceled meanwhile: with an earlier number, or with this one before the call was sent.
+	i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
+	if !x.cancelAt(number, i) {
+		peer.Send(to, nil, x.cancellation(number, r.procedure, nil, i))
+	}
+	return true
 }
 
 // pause waits for a short time.

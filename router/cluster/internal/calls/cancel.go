@@ -4,6 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -26,7 +27,10 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
 	if i.Mode == Kill {
-		ok = x.open.update(call, func(found *openCall) { found.killed, c = true, *found })
+		ok = x.open.update(call, func(found *openCall) {
+			found.killed = true
+			c = *found
+		})
 	} else {
 		c, ok = x.open.take(call)
 	}
@@ -37,47 +41,55 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 		return true
 	}
 	if c.forwarder == nil || c.forwarder == c.at {
-		peer.Send(c.at, x.cancelFrame(call, c.procedure, nil, i))
+		peer.Send(c.at, nil, x.cancellation(call, c.procedure, nil, i))
 		return true
 	}
-	f := x.cancelFrame(call, c.procedure, c.at, i)
-	peer.Send(c.forwarder, f)
-	peer.Send(c.at, f) // the owner may be gone by now
+	cancel := x.cancellation(call, c.procedure, c.at, i)
+	peer.Send(c.forwarder, nil, cancel)
+	peer.Send(c.at, nil, cancel) // the owner may be gone by now
 	return true
 }
 
-// cancelFrame returns a cancellation. at is the member that has the call, or nil if that is not known.
-func (x *Router) cancelFrame(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) *wire.Frame {
-	f := &wire.Frame{Kind: wire.KindCancel, Call: call, Origin: x.self.Hash, Procedure: uint64(procedure), Seq: uint64(i.Mode), Text: i.Reason}
-	if at != nil {
-		f.Stamp = at.Hash
+// cancellation returns the frame that cancels a call. at is the member that has the call, or nil if the receiver has
+// it or that is not known.
+func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) wire.Cancel {
+	cancel := wire.Cancel{
+		Number:    call,
+		Origin:    x.self.Hash,
+		Procedure: wire.Procedure{ID: procedure},
+		Mode:      uint8(i.Mode),
+		Reason:    i.Reason,
 	}
-	return f
+	if at != nil {
+		cancel.To = at.Hash
+	}
+	return cancel
 }
 
 // onCancel interrupts the callee if it is here. The owner of a rotation does not store which
 // callees got the calls that it forwarded. So it forwards the cancellation to all replicas that may
 // have the call, unless the frame names one.
-func (x *Router) onCancel(from *registry.Member, f *wire.Frame) {
-	origin := x.table.Member(f.Origin)
+func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
+	origin := x.table.Member(cancel.Origin)
 	if origin == nil {
 		return
 	}
-	at := x.table.Member(f.CancelFor())
+	at := x.table.Member(cancel.To)
 	if at != nil && at != x.self {
-		peer.Send(at, f)
+		peer.Send(at, via, cancel)
 		return
 	}
-	if x.interrupt(remoteCall{origin, f.Call}, cancelMode(f), f.Text) || from != origin || at != nil {
+	interrupted := x.interrupt(remoteCall{origin, cancel.Number}, CancelMode(cancel.Mode), cancel.Reason)
+	if interrupted || from != origin || at != nil {
 		return
 	}
-	p, ok := x.procedureOf(f)
+	p, ok := cancel.Procedure.Find(x.table)
 	if !ok {
 		return
 	}
 	for _, m := range p.Callees().Members() {
 		if m != x.self && m != origin {
-			peer.Send(m, f)
+			peer.Send(m, via, cancel)
 		}
 	}
 }
@@ -93,6 +105,3 @@ func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool
 	}
 	return inv.callee.Interrupt(&Interruption{Caller: inv.caller, Mode: mode, Reason: reason})
 }
-
-// cancelMode returns the mode of a frameCancel.
-func cancelMode(f *wire.Frame) CancelMode { return CancelMode(f.Seq) }

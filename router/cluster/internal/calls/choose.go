@@ -3,6 +3,7 @@ package calls
 import (
 	"slices"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
@@ -140,7 +141,7 @@ func (r *routing) Resolve() registry.ProcedureKey {
 
 // Class implements waiting.Selector.
 func (r *routing) Class(v *registry.CalleeList) waiting.Class {
-	return waiting.Class{Declined: string(wire.PackSkips(&registry.Skip{Tried: r.skip.Tried})), Lost: r.lost > 0, Group: r.group(v)}
+	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: r.skip.Tried})), Lost: r.lost > 0, Group: r.group(v)}
 }
 
 // Keyed implements waiting.Selector.
@@ -220,10 +221,9 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 	case e.Member.Full():
 		return waiting.Busy
 	}
-	f := x.callFrame(wire.KindCall, p, r)
-	f.Stamp = e.Stamp
-	f.Credited = r.credited
-	if !x.sendCall(r, e.Member, &f) {
+	call := wire.Call{Request: r.request(p), Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
+	x.beginSend(r, &call.Request, e.Member, e.Stamp)
+	if !x.endSend(r, call.Number, e.Member, peer.Send(e.Member, r.via, call)) {
 		return waiting.Gone
 	}
 	return 0

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
@@ -78,17 +79,15 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 			}
 			x.delivered(caller, calleeOf(e))
 			if routed {
-				peer.Send(origin, &wire.Frame{Kind: wire.KindRouted, Call: call, Origin: x.self.Hash, Stamp: e.Stamp})
+				peer.Send(origin, nil, wire.Routed{Number: call, To: x.self.Hash, Callee: e.Stamp})
 			}
 		case e.Member.Full():
 			return waiting.Busy
 		default:
-			f := x.callFrame(wire.KindTurn, p, r)
-			f.Call, f.Origin = call, origin.Hash
-			f.SetTurn(next)
-			f.SetWantsLoad(balance != nil)
+			turn := wire.Turn{Request: r.request(p), Origin: origin.Hash, Turn: next, WantsLoad: balance != nil}
+			turn.Number = call
 			routed = origin != x.self
-			if !x.sendTurn(origin, e.Member, r, &f) {
+			if !x.sendTurn(origin, e.Member, r, &turn) {
 				return waiting.Gone
 			}
 			balance.dealt(x, p, e, next)
@@ -106,13 +105,14 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 }
 
 // sendTurn sends a turn to the replica of its callee.
-func (x *Router) sendTurn(origin, to *registry.Member, r *routing, f *wire.Frame) bool {
+func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
 	if origin == x.self {
-		return x.sendCall(r, to, f)
+		x.beginSend(r, &turn.Request, to, turn.Turn.Stamp)
+		return x.endSend(r, turn.Number, to, peer.Send(to, r.via, *turn))
 	}
-	// The note must be sent before the turn. Then it arrives before the news that the link broke.
-	peer.Send(origin, &wire.Frame{Kind: wire.KindRouted, Call: f.Call, Origin: to.Hash, Stamp: f.Stamp})
-	return peer.Send(to, f)
+	// Routed must be sent before the turn. Then it arrives before the news that the link broke.
+	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
+	return peer.Send(to, r.via, *turn)
 }
 
 // refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority
@@ -131,4 +131,9 @@ func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 		return 0 // avoids reading the clock
 	}
 	return x.table.ActingEpoch(s, x.clock.Now())
+}
+
+// owns reports whether this router acts as the owner of a procedure.
+func (x *Router) owns(procedure wamp.ID) bool {
+	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }

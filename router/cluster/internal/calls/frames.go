@@ -8,14 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Receive handles a frame from the link for calls. It never blocks: calls that cannot be delivered
 // are returned to the caller's replica. The frame is valid only during the call.
 func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
-	x.useLocalID(f)
+	f.UseLocalID(x.table)
 	switch f.Kind {
 	case wire.KindCall:
 		x.onCall(from, f)
@@ -24,74 +24,81 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 	case wire.KindTurn:
 		x.onTurn(f)
 	case wire.KindRouted:
-		x.onRouted(from, f)
+		x.onRouted(from, f.Routed())
 	case wire.KindRefused:
-		x.onRefused(from, f)
-	case wire.KindLost:
-		x.onLost(from, f)
-	case wire.KindOpenCallsQuery:
-		x.onOpenCallsQuery(from, f)
-	case wire.KindOpenCalls:
-		x.onOpenCalls(from, f)
+		x.onRefused(f.Via, from, f.Refused())
 	case wire.KindAnswer:
-		x.onAnswer(from, f)
-	case wire.KindResultsTaken:
-		x.onResultsTaken(from, f)
+		x.onAnswer(f.Via, from, f.Answer())
 	case wire.KindCancel:
-		x.onCancel(from, f)
+		x.onCancel(f.Via, from, f.Cancel())
+	case wire.KindResultsTaken:
+		x.onResultsTaken(from, f.ResultsTaken())
+	case wire.KindPieceTaken:
+		x.onPieceTaken(from, f.PieceTaken())
+	case wire.KindLost:
+		x.onLost(from, f.Lost())
+	case wire.KindOpenCallsQuery:
+		x.onOpenCallsQuery(from, f.OpenCallsQuery())
+	case wire.KindOpenCalls:
+		x.onOpenCalls(from, f.OpenCalls())
+	case wire.KindAudit:
+		x.onAudit(from, f.Audit())
+	case wire.KindOver:
+		x.onOver(from, f.Over())
+	case wire.KindLoad:
+		x.onLoad(from, f.Load())
+	case wire.KindTicket:
+		x.onTicket(f.Via, from, f.Ticket())
+	case wire.KindCredit:
+		x.onCredit(f.Via, from, f.Credit())
+	case wire.KindRecall:
+		x.onRecall(f.Via, from, f.Recall())
+	case wire.KindRecalled:
+		x.onRecalled(f.Via, f.Recalled())
 	case wire.KindPiece:
 		x.onPiece(from, f)
-	case wire.KindPieceTaken:
-		x.onPieceTaken(from, f)
-	case wire.KindLoad:
-		x.onLoad(from, f)
-	case wire.KindTicket:
-		x.onCredit(f.Via, x.self, calleeIn(f), x.askArbiter(f.Via, calleeIn(f), from, f.Ticket()))
-	case wire.KindCredit:
-		x.onCredit(f.Via, from, calleeIn(f), f.Credit())
-	case wire.KindRecall:
-		x.onRecall(from, f)
-	case wire.KindRecalled:
-		x.onRecalled(f)
-	case wire.KindAudit:
-		x.onAudit(from, f)
-	case wire.KindOver:
-		x.onOver(from, f)
 	case wire.KindMark:
-		x.onMark(from, f)
+		x.ordering.OnMark(from, f.Mark())
 	}
 }
 
-// routing returns the call in a frame, without its record.
-func (x *Router) routing(f *wire.Frame) routing {
+// routingOf returns a call that has arrived, without a record.
+func (x *Router) routingOf(via *backlog.Via, request *wire.Request, key uint64) routing {
 	r := routing{
-		via: f.Via, procedure: wamp.ID(f.Procedure), uri: f.Text, pattern: f.Text != "", details: f.Details,
-		payload: f.Payload, flags: CallFlags(f.Flags), timeout: f.Timeout, skip: registry.Skip{Random: x.Random, Key: f.Key()}, role: f.Role(),
-		behind: f.Behind(), number: f.Call, reports: f.WantsLoad(), credited: f.Credited,
+		via:       via,
+		procedure: request.Procedure.ID,
+		uri:       request.URI,
+		pattern:   request.URI != "",
+		details:   request.Details,
+		payload:   request.Payload,
+		flags:     CallFlags(request.Flags),
+		timeout:   request.Timeout,
+		skip:      registry.Skip{Random: x.Random, Key: key},
+		role:      request.Role,
+		behind:    request.Behind,
+		number:    request.Number,
 	}
-	wire.UnpackSkips(&r.skip, f.Skips)
+	request.Skips.AddTo(&r.skip)
 	return r
 }
 
 // refuse returns a whole call to the caller's replica, so that this one need not store it.
 func (x *Router) refuse(to *registry.Member, f *wire.Frame, why waiting.Reason) {
-	back := *f
-	back.Kind, back.Reason = wire.KindRefused, why
-	x.reply(to, &back)
+	x.reply(to, f.Via, f.Refusal(why))
 }
 
 // reply sends a frame that the caller's replica waits for. The links to it may be down for a moment
 // although it has not lost the call, if an owner forwarded the call after they broke. Then the
 // frame is sent when they are up again.
-func (x *Router) reply(to *registry.Member, f *wire.Frame) {
-	if !peer.Send(to, f) {
-		x.replyLater(to, x.copyFrame(f), x.clock.Now())
+func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
+	if !peer.Send(to, via, f) {
+		x.replyLater(to, x.copyFrame(&f), x.clock.Now())
 	}
 }
 
 func (x *Router) replyLater(to *registry.Member, f *wire.Frame, since time.Time) {
 	x.clock.AfterFunc(RoutePause, func() {
-		if !peer.Send(to, f) && x.clock.Now().Sub(since) < RouteWait && x.table.Member(to.Hash) == to {
+		if !peer.Send(to, nil, *f) && x.clock.Now().Sub(since) < RouteWait && x.table.Member(to.Hash) == to {
 			x.replyLater(to, f, since)
 			return
 		}
@@ -99,44 +106,42 @@ func (x *Router) replyLater(to *registry.Member, f *wire.Frame, since time.Time)
 	})
 }
 
+// onCall delivers a call whose callee the caller's router has chosen.
 func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
-	if why := x.deliver(from, f, newRemoteCaller(x, from, f.Call, CallFlags(f.Flags)), nil); why != 0 {
+	call := f.Call()
+	p, ok := call.Procedure.Find(x.table)
+	if !ok {
+		x.refuse(from, f, waiting.Gone)
+		return
+	}
+	r := x.routingOf(f.Via, &call.Request, call.Key)
+	r.credited = call.Credited
+	why := x.deliver(p, call.Callee, &r, from, newRemoteCaller(x, from, r.number, r.flags))
+	if why != 0 {
 		x.refuse(from, f, why)
 	}
 }
 
-// deliver delivers a call to the callee with this stamp, if it is still connected here. record is nil
-// unless the caller is here too.
-func (x *Router) deliver(origin *registry.Member, f *wire.Frame, caller Caller, record *callRecord) waiting.Reason {
-	p, ok := x.procedureOf(f)
-	if !ok {
-		return waiting.Gone
-	}
-	e := p.Callees().FindAt(x.self, f.Stamp)
+// deliver delivers a call that has arrived to the callee with this stamp, if that is still connected here. origin is
+// the caller's router.
+func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	e := p.Callees().FindAt(x.self, stamp)
 	if e == nil {
 		return waiting.Gone
 	}
-	toCallee := waiting.Way{Origin: origin.Hash, Procedure: f.Procedure, Callee: e.Stamp}
+	toCallee := waiting.Way{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
 	toSession := waiting.Way{Origin: origin.Hash, Callee: uint64(e.Session)}
-	why := cmp.Or(x.bars.Check(toCallee, f.Call), x.bars.Check(toSession, f.Call))
+	why := cmp.Or(x.bars.Check(toCallee, r.number), x.bars.Check(toSession, r.number))
 	if why == 0 {
-		r := x.routing(f)
-		if record != nil {
-			// The call is delivered like one of another replica: its marks came with the frame, and the link
-			// reader cannot wait for memory.
-			r.callRecord = *record
-			r.caller = nil
-			r.order = nil
-		}
-		why = x.admit(p, e, &r, origin, caller)
+		why = x.admit(p, e, r, origin, caller)
 		if why == waiting.Busy {
-			x.raiseBar(toSession, f, why)
+			x.raiseBar(toSession, p.ID, r.number, why)
 		}
 	}
 	if why == 0 {
 		x.delivered(caller, calleeOf(e))
 	} else if why.LacksRoom() {
-		x.raiseBar(toCallee, f, why)
+		x.raiseBar(toCallee, p.ID, r.number, why)
 	}
 	return why
 }
@@ -150,84 +155,104 @@ func (x *Router) delivered(caller Caller, callee Callee) {
 	}
 }
 
+// onDeal chooses the callee for a call of another router, as the owner of its procedure.
 func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
-	way := waiting.Way{Origin: from.Hash, Procedure: f.Procedure}
-	why := x.bars.Check(way, f.Call)
+	deal := f.Deal()
+	way := waiting.Way{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
+	why := x.bars.Check(way, deal.Number)
 	if why == 0 {
-		why = x.dealFor(from, f)
+		why = x.dealFor(f.Via, from, &deal)
 	}
 	if why == 0 {
 		return
 	}
 	if why != waiting.NoCallee && why != waiting.AllDeclined {
-		x.raiseBar(way, f, why)
+		x.raiseBar(way, deal.Procedure.ID, deal.Number, why)
 	}
 	x.refuse(from, f, why)
 }
 
 // dealFor deals a call of another replica.
-func (x *Router) dealFor(from *registry.Member, f *wire.Frame) waiting.Reason {
-	p, ok := x.procedureOf(f)
+func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
+	p, ok := deal.Procedure.Find(x.table)
 	if !ok {
 		// Only the owner can decide that there is no callee.
-		if x.OwnedEpoch(&x.table.Slots[registry.SlotOf(wamp.ID(f.Procedure))]) == 0 {
+		if !x.owns(deal.Procedure.ID) {
 			return waiting.NotOwner
 		}
 		return waiting.NoCallee
 	}
-	r := x.routing(f)
-	r.position = f.Position()
-	return x.deal(p, from, f.Call, &r).Reason
+	r := x.routingOf(via, &deal.Request, deal.Key)
+	r.position = deal.Position
+	return x.deal(p, from, deal.Number, &r).Reason
 }
 
-// onTurn delivers a turn of a rotation, unless its owner was replaced.
+// onTurn delivers a call whose callee an owner has chosen.
 func (x *Router) onTurn(f *wire.Frame) {
-	origin := x.table.Member(f.Origin)
+	turn := f.Turn()
+	origin := x.table.Member(turn.Origin)
 	switch origin {
-	case nil: // the caller's replica is gone, and the caller with it
-		x.skipTurn(f)
+	case nil: // the caller's router is gone, and the caller with it
+		x.skipTurn(&turn)
 	case x.self:
-		c, ok := x.open.remove(f.Call)
-		// Until it is delivered, a later CALL or UNREGISTER could overtake it.
-		defer c.path.ended()
-		if !ok { // already answered, because it was canceled or the links to the owner broke
-			x.skipTurn(f)
-			return
-		}
-		if why := x.deliverTurn(origin, f, c.caller, &c.callRecord); why != 0 {
-			f.Reason = why
-			x.takeRefused(x.self, f, &c)
-		}
+		x.onOwnTurn(f, &turn)
 	default:
-		if why := x.deliverTurn(origin, f, newRemoteCaller(x, origin, f.Call, CallFlags(f.Flags)), nil); why != 0 {
+		r := x.routingOf(f.Via, &turn.Request, 0)
+		why := x.deliverTurn(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
+		if why != 0 {
 			x.refuse(origin, f, why)
 		}
 	}
 }
 
-func (x *Router) deliverTurn(origin *registry.Member, f *wire.Frame, caller Caller, record *callRecord) waiting.Reason {
-	p, ok := x.procedureOf(f)
+// onOwnTurn delivers a call of a caller here that an owner has sent back to a callee here.
+func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
+	c, ok := x.open.remove(turn.Number)
+	if !ok { // already answered, because it was canceled or the links to the owner broke
+		x.skipTurn(turn)
+		return
+	}
+	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So it still counts on its path.
+	defer c.departure.End()
+
+	// The call is delivered like one of another router: its marks came with the frame, and the link's reader
+	// cannot wait for memory.
+	r := x.routingOf(f.Via, &turn.Request, 0)
+	r.callRecord = c.callRecord
+	r.caller = nil
+	r.order = nil
+	why := x.deliverTurn(turn, &r, x.self, c.caller)
+	if why != 0 {
+		x.takeRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
+	}
+}
+
+// deliverTurn delivers a turn, unless this router has promised a later owner to refuse it.
+func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	p, ok := turn.Procedure.Find(x.table)
 	if !ok {
 		return waiting.Gone
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
-	if f.Epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
+	t := turn.Turn
+	if t.Epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
 		return waiting.Stale
 	}
-	last, t := p.EnsureRotation(), f.Turn()
-	before := last.Seen
-	last.Seen = t
-	why := x.deliver(origin, f, caller, record)
+	rotation := p.EnsureRotation()
+	newOwner := rotation.Seen.Epoch != t.Epoch
+	rotation.Seen = t
+	r.reports = turn.WantsLoad
+	why := x.deliver(p, t.Stamp, r, origin, caller)
 	// The load is reported here if no end of a call will report it, or the owner is new.
-	if f.WantsLoad() && (why != 0 || before.Epoch != t.Epoch || x.isIdle(p, f.Stamp)) {
-		x.reportLoad(p, f.Stamp, nil)
+	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
+		x.reportLoad(p, t.Stamp, nil)
 	}
 	if why != 0 {
 		return why
 	}
-	if t.After(last.Delivered) {
-		last.Delivered = t
+	if t.After(rotation.Delivered) {
+		rotation.Delivered = t
 	}
 	if x.Observe != nil {
 		x.Observe(p, t, nil, true)
@@ -236,22 +261,23 @@ func (x *Router) deliverTurn(origin *registry.Member, f *wire.Frame, caller Call
 }
 
 // onRouted stores where the owner has forwarded a call to.
-func (x *Router) onRouted(owner *registry.Member, f *wire.Frame) {
-	to := x.table.Member(f.Origin)
+func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
+	to := x.table.Member(routed.To)
 	if to == x.self {
 		return
 	}
-	if !x.open.update(f.Call, func(c *openCall) {
+	open := x.open.update(routed.Number, func(c *openCall) {
 		if to != nil {
 			c.at = to
 			c.forwarder = owner
-			c.stamp = f.Stamp
+			c.stamp = routed.Callee
 		}
-	}) {
+	})
+	if !open {
 		return
 	}
-	if to == nil || to != owner && mayHaveLost(to, f.Call, owner) {
-		if c, ok := x.open.take(f.Call); ok {
+	if to == nil || to != owner && mayHaveLost(to, routed.Number, owner) {
+		if c, ok := x.open.take(routed.Number); ok {
 			x.answerUnreachable(c.caller, int(c.lost))
 		}
 	}
@@ -268,7 +294,7 @@ func (x *Router) answerUnreachable(caller Caller, losses int) {
 		answer()
 		return
 	}
-	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, maxDelay), answer)
+	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, waiting.OrderWait), answer)
 }
 
 // mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call
@@ -285,22 +311,32 @@ func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
 // answers recycles answers. Each one would be allocated otherwise, since Caller is an interface.
 var answers = sync.Pool{New: func() any { return new(Answer) }}
 
-func (x *Router) onAnswer(from *registry.Member, f *wire.Frame) {
+// onAnswer passes an answer to its caller. Only the first final answer finds the record.
+func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.Answer) {
 	var c openCall
 	var ok bool
-	if f.Progress {
-		c, ok = x.open.get(f.Call)
+	if answer.Progress {
+		c, ok = x.open.get(answer.Number)
 	} else {
-		c, ok = x.open.take(f.Call)
+		c, ok = x.open.take(answer.Number)
 	}
-	if ok {
-		a := answers.Get().(*Answer)
-		*a = Answer{Via: f.Via, Progress: f.Progress, Error: f.Text, Lost: f.Lost, Served: f.Served(), Details: f.Details, Payload: f.Payload}
-		c.caller.Answer(a)
-		*a = Answer{}
-		answers.Put(a)
-		if f.Progress {
-			x.countTaken(from, f.Call, &c, f)
-		}
+	if !ok {
+		return
+	}
+	a := answers.Get().(*Answer)
+	*a = Answer{
+		Via:      via,
+		Progress: answer.Progress,
+		Error:    answer.Error,
+		Lost:     answer.Lost,
+		Served:   answer.Served,
+		Details:  answer.Details,
+		Payload:  answer.Payload,
+	}
+	c.caller.Answer(a)
+	*a = Answer{}
+	answers.Put(a)
+	if answer.Progress {
+		x.countTaken(from, answer.Number, &c, answer.Payload.Size())
 	}
 }

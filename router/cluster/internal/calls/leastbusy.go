@@ -44,7 +44,8 @@ func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 // earlier epoch left is void: other owners have dealt since.
 func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
-	if epoch := p.Slot.Active.Load(); b == nil || b.epoch != epoch {
+	epoch := p.Slot.Active.Load()
+	if b == nil || b.epoch != epoch {
 		b = &balancer{epoch: epoch, loads: map[uint64]*remoteLoad{}}
 		p.Balancer = b
 		x.balanced.Set(p.ID, p)
@@ -73,16 +74,16 @@ func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, tu
 		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
 		b.loads[e.Stamp] = l
 		// It may have calls of which no end is near.
-		ask := wire.Frame{Kind: wire.KindLoad, Origin: x.self.Hash, Procedure: uint64(p.ID)}
-		ask.SetTurn(turn)
-		peer.Send(e.Member, &ask)
+		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Asker: x.self.Hash, Turn: turn})
 	}
 	l.dealt = append(l.dealt, turn.Seq)
 }
 
 // reportLoad reports the load of a callee here to the owner. RotationMu must be held.
 func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
-	if e, owner := p.Callees().FindLocal(stamp), p.Slot.Owner.Load(); e != nil && owner != nil && owner != x.self {
+	e := p.Callees().FindLocal(stamp)
+	owner := p.Slot.Owner.Load()
+	if e != nil && owner != nil && owner != x.self {
 		sendLoad(owner, p, e, p.EnsureRotation().Seen, via)
 	}
 }
@@ -90,24 +91,22 @@ func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Vi
 // sendLoad sends the load of a callee here to a procedure's owner. The load includes the owner's turns
 // up to seen.
 func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, seen registry.Turn, via *backlog.Via) {
-	f := wire.Frame{Via: via, Kind: wire.KindLoad, Procedure: uint64(p.ID)}
 	seen.Stamp = e.Stamp
-	f.SetTurn(seen)
-	f.SetLoad(calleeOf(e).Load(p.ID))
-	peer.Send(owner, &f)
+	open, limit := calleeOf(e).Load(p.ID)
+	peer.Send(owner, via, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Turn: seen, Load: registry.Load{Open: open, Limit: limit}})
 }
 
 // skipTurn handles a turn whose call is over: the owner counts it until it gets a report.
-func (x *Router) skipTurn(f *wire.Frame) {
-	p, ok := x.procedureOf(f)
-	if !ok || !f.WantsLoad() {
+func (x *Router) skipTurn(turn *wire.Turn) {
+	p, ok := turn.Procedure.Find(x.table)
+	if !ok || !turn.WantsLoad {
 		return
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
-	if f.Epoch >= p.Slot.Promised.Load() {
-		p.EnsureRotation().Seen = f.Turn()
-		x.reportLoad(p, f.Stamp, nil)
+	if turn.Turn.Epoch >= p.Slot.Promised.Load() {
+		p.EnsureRotation().Seen = turn.Turn
+		x.reportLoad(p, turn.Turn.Stamp, nil)
 	}
 }
 
@@ -122,17 +121,17 @@ func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 }
 
 // onLoad handles a report of another replica, or the question of an owner.
-func (x *Router) onLoad(from *registry.Member, f *wire.Frame) {
-	p, ok := x.procedureOf(f)
+func (x *Router) onLoad(from *registry.Member, load wire.Load) {
+	p, ok := load.Procedure.Find(x.table)
 	if !ok {
 		return
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
-	if f.Origin != 0 {
-		// The owner's turns up to seq came before the question, so the load includes them.
-		if e := p.Callees().FindLocal(f.Stamp); e != nil {
-			sendLoad(from, p, e, f.Turn(), nil)
+	if load.Asker != 0 {
+		// The owner's turns up to this one came before the question, so the load includes them.
+		if e := p.Callees().FindLocal(load.Turn.Stamp); e != nil {
+			sendLoad(from, p, e, load.Turn, nil)
 		}
 		return
 	}
@@ -140,15 +139,15 @@ func (x *Router) onLoad(from *registry.Member, f *wire.Frame) {
 		return
 	}
 	b := x.balancerOf(p)
-	l := b.loads[f.Stamp]
+	l := b.loads[load.Turn.Stamp]
 	if l == nil {
 		b.prune(p)
 		l = &remoteLoad{member: from}
-		b.loads[f.Stamp] = l
+		b.loads[load.Turn.Stamp] = l
 	}
-	l.Load = f.Load()
-	if f.Epoch == b.epoch {
-		l.dealt = slices.DeleteFunc(l.dealt, func(turn uint64) bool { return turn <= f.Seq })
+	l.Load = load.Load
+	if load.Turn.Epoch == b.epoch {
+		l.dealt = slices.DeleteFunc(l.dealt, func(turn uint64) bool { return turn <= load.Turn.Seq })
 	}
 }
 
@@ -169,7 +168,8 @@ func (b *balancer) prune(p *registry.Procedure) {
 // be lost with the links.
 func (x *Router) dropLoads(m *registry.Member) {
 	x.balanced.Each(func(id wamp.ID, p *registry.Procedure) {
-		if now, _ := x.table.Procedures.Get(id); now != p {
+		current, _ := x.table.Procedures.Get(id)
+		if current != p {
 			x.balanced.Delete(id)
 			return
 		}

@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
@@ -9,7 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // LinkDown answers the calls that a member had when the links to it broke, up to the call
@@ -21,9 +19,9 @@ func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	x.dropProgress(m)
 	x.dropLoads(m)
 	x.answerLostWhere(m, func(call uint64, c *openCall) bool { return c.at == m && call <= last })
-	held := x.deliveredHere()
+	delivered := x.deliveredHere()
 	for _, other := range x.table.AllMembers() {
-		peer.Send(other, &wire.Frame{Kind: wire.KindLost, Origin: m.Hash, Payload: wamp.Payload{Args: held[other]}})
+		peer.Send(other, nil, wire.Lost{Router: m.Hash, Calls: delivered[other]})
 	}
 	x.askForOpenCalls(m, last)
 	x.audit()
@@ -44,56 +42,52 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	}
 	for _, other := range x.table.AllMembers() {
 		if at[other] {
-			peer.Send(other, &wire.Frame{Kind: wire.KindOpenCallsQuery, Origin: owner.Hash, Call: last, Seq: laterIfLinked})
+			peer.Send(other, nil, wire.OpenCallsQuery{Owner: owner.Hash, Last: last, LaterIfLinked: true})
 		}
 	}
 }
-
-// laterIfLinked, in a frameOpenCallsQuery, delays the answer of a member that is linked to the
-// origin. By then everything on these links has arrived, or they are broken.
-const laterIfLinked = 1
 
 // LinkUp handles that the links to a member are new. What it sent on the old ones may be lost.
 // So a call that was made until now may have been answered already, even if an owner reports only
 // later where it is.
 func (x *Router) LinkUp(m *registry.Member) {
 	m.LastLostCall.Store(x.last.Load())
-	x.marks.sendLost(x, m)
+	x.ordering.LinkUp(m)
 }
 
 // deliveredHere returns the numbers of the open calls that were delivered here, by the member of
 // their caller.
-func (x *Router) deliveredHere() map[*registry.Member][]byte {
-	held := map[*registry.Member][]byte{}
+func (x *Router) deliveredHere() map[*registry.Member]wire.Numbers {
+	delivered := map[*registry.Member]wire.Numbers{}
 	x.pending(func(_ Callee, caller Caller) {
 		if c, ok := caller.(*remoteCaller); ok {
-			held[c.to] = binary.BigEndian.AppendUint64(held[c.to], c.call)
+			delivered[c.to] = delivered[c.to].Add(c.call)
 		}
 	})
-	return held
+	return delivered
 }
 
 // onLost handles that the links between two other members broke. Calls made here that one of them
 // forwarded to the other are lost if the other does not have them. The sender has included the
 // calls that it has. The other member is asked, since it may have sent its report before the sender
 // noticed.
-func (x *Router) onLost(from *registry.Member, f *wire.Frame) {
-	lost := x.table.Member(f.Origin)
+func (x *Router) onLost(from *registry.Member, report wire.Lost) {
+	lost := x.table.Member(report.Router)
 	if lost == nil {
 		return
 	}
 	from.LastLostCallVia.Store(lost, x.last.Load())
-	x.cancelMissing(from, lost, f, x.last.Load())
-	peer.Send(lost, &wire.Frame{Kind: wire.KindOpenCallsQuery, Origin: from.Hash, Call: x.last.Load()})
+	x.cancelMissing(from, lost, report.Calls, x.last.Load())
+	peer.Send(lost, nil, wire.OpenCallsQuery{Owner: from.Hash, Last: x.last.Load()})
 }
 
 // onOpenCallsQuery answers with the sender's open calls that were delivered here.
-func (x *Router) onOpenCallsQuery(from *registry.Member, f *wire.Frame) {
-	origin, call := f.Origin, f.Call
+func (x *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQuery) {
 	answer := func() {
-		peer.Send(from, &wire.Frame{Kind: wire.KindOpenCalls, Origin: origin, Call: call, Payload: wamp.Payload{Args: x.deliveredHere()[from]}})
+		peer.Send(from, nil, wire.OpenCalls{Owner: query.Owner, Last: query.Last, Calls: x.deliveredHere()[from]})
 	}
-	if owner := x.table.Member(origin); f.Seq == laterIfLinked && owner != nil && owner.Up.Load() {
+	owner := x.table.Member(query.Owner)
+	if query.LaterIfLinked && owner != nil && owner.Up.Load() {
 		x.clock.AfterFunc(member.BreakAfter, answer)
 		return
 	}
@@ -101,20 +95,21 @@ func (x *Router) onOpenCallsQuery(from *registry.Member, f *wire.Frame) {
 }
 
 // onOpenCalls handles that answer, for the calls up to the last one at the time of the query.
-func (x *Router) onOpenCalls(from *registry.Member, f *wire.Frame) {
-	if owner := x.table.Member(f.Origin); owner != nil {
-		x.cancelMissing(from, owner, f, f.Call)
+func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
+	owner := x.table.Member(open.Owner)
+	if owner != nil {
+		x.cancelMissing(from, owner, open.Calls, open.Last)
 	}
 }
 
 // cancelMissing answers the calls that an owner forwarded to a member that does not have them.
-func (x *Router) cancelMissing(at, owner *registry.Member, f *wire.Frame, last uint64) {
-	held := make(map[uint64]bool, len(f.Args)/8)
-	for call := range f.Calls {
-		held[call] = true
+func (x *Router) cancelMissing(at, owner *registry.Member, present wire.Numbers, last uint64) {
+	delivered := map[uint64]bool{}
+	for call := range present.All {
+		delivered[call] = true
 	}
 	x.answerLostWhere(owner, func(call uint64, c *openCall) bool {
-		return c.at == at && c.forwarder == owner && call <= last && !held[call]
+		return c.at == at && c.forwarder == owner && call <= last && !delivered[call]
 	})
 }
 

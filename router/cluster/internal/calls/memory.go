@@ -137,4 +137,4 @@ func (x *Router) copyFrame(f *wire.Frame) *wire.Frame {
 func (x *Router) freeFrame(f *wire.Frame) { x.Memory.Give(copySize(f)) }
 
 // copySize returns the size that a copy of a frame counts.
-func copySize(f *wire.Frame) int { return CopyOverhead + len(f.Details.Raw) + f.Size() }
+func copySize(f *wire.Frame) int { return CopyOverhead + f.ContentSize() }

@@ -51,7 +51,7 @@ func (o *openCalls) update(call uint64, change func(*openCall)) bool {
 // take removes a call and returns it.
 func (o *openCalls) take(call uint64) (openCall, bool) {
 	c, ok := o.remove(call)
-	c.path.ended()
+	c.departure.End()
 	return c, ok
 }
 

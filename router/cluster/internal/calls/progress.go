@@ -21,15 +21,15 @@ const progressCheckInterval = 100 * time.Millisecond
 
 // WaitRoom implements Waiter.
 func (p *progressiveCall) WaitRoom(ctx context.Context) error {
-	look := time.NewTimer(progressCheckInterval)
-	defer look.Stop()
+	timer := time.NewTimer(progressCheckInterval)
+	defer timer.Stop()
 	select {
 	case <-p.taken:
 		select {
 		case p.taken <- struct{}{}: // for Continue, which will be called again
 		default:
 		}
-	case <-look.C:
+	case <-timer.C:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -50,11 +50,12 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	default:
 		return open.progress
 	}
-	if open, ok = x.open.get(call); !ok {
+	open, ok = x.open.get(call)
+	if !ok {
 		return x.waitForNumber(call, c)
 	}
 	// By now it is known where the callee is.
-	peer.Send(open.at, &wire.Frame{Via: c.Via, Kind: wire.KindPiece, Call: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
+	peer.Send(open.at, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
 	return nil
 }
 
@@ -98,14 +99,15 @@ func (x *Router) startProgress(c *remoteCaller, callee Callee) {
 		x.progressive.Delete(key)
 		return
 	}
-	peer.Send(c.to, &wire.Frame{Kind: wire.KindPieceTaken, Call: c.call})
+	peer.Send(c.to, nil, wire.PieceTaken{Number: c.call})
 }
 
 // onPieceTaken handles that the callee has taken a piece.
-func (x *Router) onPieceTaken(from *registry.Member, f *wire.Frame) {
+func (x *Router) onPieceTaken(from *registry.Member, taken wire.PieceTaken) {
 	var progress *progressiveCall
-	x.open.update(f.Call, func(c *openCall) {
-		if progress = c.progress; progress != nil {
+	x.open.update(taken.Number, func(c *openCall) {
+		progress = c.progress
+		if progress != nil {
 			c.at = from
 		}
 	})
@@ -117,8 +119,9 @@ func (x *Router) onPieceTaken(from *registry.Member, f *wire.Frame) {
 	}
 }
 
+// onPiece passes a piece to its callee, now or when that has room.
 func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
-	to, ok := x.progressive.Get(remoteCall{from, f.Call})
+	to, ok := x.progressive.Get(remoteCall{from, f.Piece().Number})
 	if ok && !x.deliverPiece(from, f, to) {
 		x.deliverPieceLater(from, x.copyFrame(f), to)
 	}
@@ -126,19 +129,22 @@ func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
 
 // deliverPiece passes a piece to the callee. It reports false if the callee has no room.
 func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInvocation) bool {
-	err := to.callee.Continue(&Delivery{Caller: to.caller, Details: f.Details, Payload: f.Payload, Flags: CallFlags(f.Flags)})
+	piece := f.Piece()
+	flags := CallFlags(piece.Flags)
+	err := to.callee.Continue(&Delivery{Caller: to.caller, Details: piece.Details, Payload: piece.Payload, Flags: flags})
 	if errors.Is(err, ErrBusy) {
 		return false
 	}
-	if CallFlags(f.Flags)&Progress != 0 {
-		peer.Send(from, &wire.Frame{Kind: wire.KindPieceTaken, Call: f.Call})
+	if flags&Progress != 0 {
+		peer.Send(from, nil, wire.PieceTaken{Number: piece.Number})
 	}
 	return true
 }
 
 func (x *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remoteInvocation) {
 	x.clock.AfterFunc(RoutePause, func() {
-		if _, ok := x.progressive.Get(remoteCall{from, f.Call}); ok && !x.deliverPiece(from, f, to) {
+		_, open := x.progressive.Get(remoteCall{from, f.Piece().Number})
+		if open && !x.deliverPiece(from, f, to) {
 			x.deliverPieceLater(from, f, to)
 			return
 		}

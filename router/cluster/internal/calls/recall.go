@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -32,43 +33,41 @@ func (x *Router) lastSent() uint64 {
 }
 
 // onRecall forwards a recall to the member that it is for, or answers it.
-func (x *Router) onRecall(from *registry.Member, f *wire.Frame) {
-	x.bars.Recall(f.Origin, f.Procedure, f.Call)
-	to := x.table.Member(f.RecallFor())
-	if to != nil && to != x.self && peer.Send(to, f) {
+func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.Recall) {
+	x.bars.Recall(recall.Origin, uint64(recall.Procedure.ID), recall.Last)
+	to := x.table.Member(recall.To)
+	if to != nil && to != x.self && peer.Send(to, via, recall) {
 		return
 	}
-	answer := wire.Frame{Via: f.Via, Kind: wire.KindRecalled, Procedure: f.Procedure, Name: f.Name, Call: f.Call, Origin: from.Hash, Stamp: f.Stamp}
-	if from.Hash == f.Origin {
-		answer.Origin = x.self.Hash
+	answer := wire.Recalled{Procedure: recall.Procedure, Last: recall.Last, Through: from.Hash, To: recall.To}
+	if from.Hash == recall.Origin {
+		answer.Through = x.self.Hash
 	}
-	if x.OwnedEpoch(&x.table.Slots[registry.SlotOf(wamp.ID(f.Procedure))]) == 0 {
+	if !x.owns(recall.Procedure.ID) {
 		answer.Reason = waiting.NotOwner
 	}
-	origin := x.table.Member(f.Origin)
+	origin := x.table.Member(recall.Origin)
 	if origin == x.self {
-		x.onRecalled(&answer)
+		x.onRecalled(via, answer)
 	} else if origin != nil {
-		peer.Send(origin, &answer)
+		peer.Send(origin, via, answer)
 	}
 }
 
-func (x *Router) onRecalled(f *wire.Frame) {
-	key, ok := x.table.KeyOf(wamp.ID(f.Procedure))
+// onRecalled passes the answer to a recall to the queue.
+func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
+	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
 		return // a queue would hold the name
 	}
-	through := f.Origin
-	to := f.RecallFor()
-	last := f.Call
-	owns := f.Reason == 0
+	owns := answer.Reason == 0
 	w := x.room(key.Realm)
-	w.offer(f.Via, func() { w.machine.Recalled(key, through, to, last, owns) })
+	w.offer(via, func() { w.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
 }
 
 // raiseBar makes the calls that follow a returned one on its way return, too.
-func (x *Router) raiseBar(way waiting.Way, f *wire.Frame, why waiting.Reason) {
-	if x.bars.Raise(way, f.Procedure, f.Call, why, x.clock.Now()) {
+func (x *Router) raiseBar(way waiting.Way, procedure wamp.ID, number uint64, why waiting.Reason) {
+	if x.bars.Raise(way, uint64(procedure), number, why, x.clock.Now()) {
 		x.expireBars()
 	}
 }

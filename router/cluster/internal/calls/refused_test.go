@@ -71,8 +71,8 @@ func (r *refusing) run() {
 		}
 		f := r.queue[0]
 		r.queue = r.queue[1:]
-		f.Kind, f.Reason = wire.KindRefused, r.why
-		r.calls.Receive(r.member, &f)
+		refusal := f.Refusal(r.why)
+		r.calls.Receive(r.member, &refusal)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
 		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lost: int32(losses)}, at: r.member})
-		r.calls.Receive(r.member, &wire.Frame{Kind: wire.KindRouted, Call: 1, Origin: 99})
+		r.calls.onRouted(r.member, wire.Routed{Number: 1, To: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
 			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)
 		}

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -66,20 +68,25 @@ func (c *remoteCaller) Room() Waiter {
 
 // Answer implements Caller.
 func (c *remoteCaller) Answer(a *Answer) {
-	f := wire.Frame{
-		Via: a.Via, Kind: wire.KindAnswer, Call: c.call, Progress: a.Progress, Lost: a.Lost, Text: a.Error, Details: a.Details,
-		Payload: a.Payload, Seq: uint64(a.Served),
-	}
+	f := wire.Answer{
+		Number:   c.call,
+		Progress: a.Progress,
+		Error:    a.Error,
+		Lost:     a.Lost,
+		Served:   a.Served,
+		Details:  a.Details,
+		Payload:  a.Payload,
+	}.Frame()
 	if !a.Progress {
 		c.forget()
 	} else if c.stream != nil {
 		c.stream.count(c, a)
 	}
 	if c.stream != nil {
-		c.stream.send(c, &f)
+		c.stream.send(c, a.Via, &f)
 		return
 	}
-	c.x.reply(c.to, &f)
+	c.x.reply(c.to, a.Via, f)
 }
 
 // forget removes what this replica stores about a call that has left its callee.
@@ -106,10 +113,10 @@ type answerStream struct {
 	wake        chan struct{} // closed when the caller has received some; nil if nothing waits
 }
 
-func (s *answerStream) send(c *remoteCaller, f *wire.Frame) {
+func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.late && peer.Send(c.to, f) {
+	if !s.late && peer.Send(c.to, via, *f) {
 		return
 	}
 	s.unsent = append(s.unsent, c.x.copyFrame(f))
@@ -123,7 +130,7 @@ func (s *answerStream) retry(c *remoteCaller, since time.Time) {
 	c.x.clock.AfterFunc(RoutePause, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		for len(s.unsent) > 0 && peer.Send(c.to, s.unsent[0]) {
+		for len(s.unsent) > 0 && peer.Send(c.to, nil, *s.unsent[0]) {
 			c.x.freeFrame(s.unsent[0])
 			s.unsent = s.unsent[1:]
 		}
@@ -193,15 +200,15 @@ func (s *answerStream) WaitRoom(ctx context.Context) error {
 	}
 }
 
-// onResultsTaken handles the report that the caller has received seq bytes in total.
-func (x *Router) onResultsTaken(from *registry.Member, f *wire.Frame) {
-	s, ok := x.streams.Get(remoteCall{from, f.Call})
+// onResultsTaken handles the report of how many bytes the caller has received.
+func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) {
+	s, ok := x.streams.Get(remoteCall{from, taken.Number})
 	if !ok {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.taken = max(s.taken, min(f.Seq, s.sent))
+	s.taken = max(s.taken, min(taken.Bytes, s.sent))
 	if s.wake != nil {
 		close(s.wake)
 		s.wake = nil
@@ -217,24 +224,24 @@ type resultWindow struct {
 }
 
 // countTaken counts a progressive result for a caller here.
-func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, f *wire.Frame) {
-	t := c.window
-	if t == nil {
-		if !x.open.update(call, func(c *openCall) {
-			if c.window == nil {
-				c.window = &resultWindow{}
-			}
-			t = c.window
-		}) {
+func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, size int) {
+	window := c.window
+	if window == nil {
+		window = &resultWindow{}
+		open := x.open.update(call, func(c *openCall) {
+			c.window = cmp.Or(c.window, window)
+			window = c.window
+		})
+		if !open {
 			return
 		}
 	}
-	t.mu.Lock()
-	t.received += uint64(f.Size() + answerOverhead)
-	tell := t.received-t.reported >= answerWindow/4 && !t.waits
-	t.mu.Unlock()
-	if tell {
-		x.reportTaken(from, call, c.caller, t, 0)
+	window.mu.Lock()
+	window.received += uint64(size + answerOverhead)
+	due := window.received-window.reported >= answerWindow/4 && !window.waits
+	window.mu.Unlock()
+	if due {
+		x.reportTaken(from, call, c.caller, window, 0)
 	}
 }
 
@@ -244,14 +251,14 @@ func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t 
 	room := caller.Room() == nil
 	t.mu.Lock()
 	t.waits = !room
-	came := t.received
+	received := t.received
 	if room {
-		t.reported = came
+		t.reported = received
 	}
 	t.mu.Unlock()
 	switch {
 	case room:
-		peer.Send(to, &wire.Frame{Kind: wire.KindResultsTaken, Call: call, Seq: came})
+		peer.Send(to, nil, wire.ResultsTaken{Number: call, Bytes: received})
 	case caller.Open():
 		pause = min(max(RoutePause, 2*pause), maxTakenPause)
 		x.clock.AfterFunc(pause, func() { x.reportTaken(to, call, caller, t, pause) })

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
@@ -44,25 +45,25 @@ func (x *Router) requeue(r *routing) {
 }
 
 // onRefused handles a call that a member has returned.
-func (x *Router) onRefused(from *registry.Member, f *wire.Frame) {
-	if c, ok := x.open.take(f.Call); ok {
-		x.takeRefused(from, f, &c)
+func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
+	if c, ok := x.open.take(refused.Number); ok {
+		x.takeRefused(via, from, &refused, &c)
 		return
 	}
-	if p, ok := x.procedureOf(f); ok {
+	if p, ok := refused.Procedure.Find(x.table); ok {
 		w := x.room(p.Key.Realm)
-		w.offer(f.Via, func() { w.machine.Barred(p.Key, from) })
+		w.offer(via, func() { w.machine.Barred(p.Key, from) })
 	}
 }
 
 // takeRefused requeues a call from the frame in which it was returned. It does not wait for the room.
-func (x *Router) takeRefused(from *registry.Member, f *wire.Frame, c *openCall) {
-	r := x.routing(f)
+func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
+	r := x.routingOf(via, &refused.Request, refused.Key)
 	r.callRecord = c.in(stateRouted)
 	r.uri = cmp.Or(r.uri, c.name)
 	r.must = true
-	refusal := waiting.Refusal{From: from, Callee: f.Stamp, Reason: f.Reason}
-	switch f.Reason {
+	refusal := waiting.Refusal{From: from, Callee: refused.Callee, Reason: refused.Reason}
+	switch refused.Reason {
 	case waiting.AllDeclined:
 		x.failNoneAvailable(&r)
 		return
@@ -72,13 +73,13 @@ func (x *Router) takeRefused(from *registry.Member, f *wire.Frame, c *openCall) 
 			return
 		}
 	case waiting.Unavailable: // it raised no bar
-		r.skip.Tried = append(r.skip.Tried, f.Stamp)
+		r.skip.Tried = append(r.skip.Tried, refused.Callee)
 		refusal = waiting.Refusal{}
 	case waiting.Busy:
-		refusal.Followed = r.order != nil && r.order.sentAfter(c.departure)
+		refusal.Followed = r.order != nil && r.order.paths.SentAfter(c.departure)
 	}
 	w := x.room(r.realm)
-	if w.tryLock(f.Via) {
+	if w.tryLock(via) {
 		defer w.unlock()
 		w.requeue(&r, refusal)
 		return
@@ -97,12 +98,17 @@ func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waitin
 func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 	if c, ok := d.Caller.(*remoteCaller); ok {
 		c.forget()
-		f := wire.Frame{
-			Kind: wire.KindRefused, Reason: why, Call: c.call, Procedure: uint64(d.Registration), Stamp: d.Stamp, Text: d.URI,
-			Flags: uint8(d.Flags), Timeout: d.Timeout, Skips: wire.PackSkips(&registry.Skip{Tried: d.Tried}), Details: d.Details, Payload: d.Payload,
+		request := wire.Request{
+			Number:    c.call,
+			Procedure: wire.Procedure{ID: d.Registration},
+			URI:       d.URI,
+			Flags:     uint8(d.Flags),
+			Timeout:   d.Timeout,
+			Details:   d.Details,
+			Payload:   d.Payload,
+			Skips:     wire.SkipsOf(&registry.Skip{Tried: d.Tried}),
 		}
-		f.SetKey(d.key)
-		x.reply(c.to, &f)
+		x.reply(c.to, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
 		return
 	}
 	route := &routing{

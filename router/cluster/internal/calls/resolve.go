@@ -1,10 +1,8 @@
 package calls
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Serving returns the procedure that gets a call of the URI now, or nil.
@@ -51,20 +49,4 @@ func (r *routing) isFor(p *registry.Procedure) bool {
 		return p.Key.Match != registry.Exact && pattern.Matches(p.Key.Match, p.Key.URI, r.uri)
 	}
 	return p.Key.Match == registry.Exact && p.Key.URI == r.uri
-}
-
-// useLocalID replaces the sender's id in a frame that has arrived.
-func (x *Router) useLocalID(f *wire.Frame) {
-	if f.Named() {
-		f.Procedure = uint64(x.table.IDOf(f.Name))
-	}
-}
-
-// procedureOf returns the procedure that a frame concerns.
-func (x *Router) procedureOf(f *wire.Frame) (*registry.Procedure, bool) {
-	p, ok := x.table.Procedures.Get(wamp.ID(f.Procedure))
-	if !ok || f.Named() && p.Key != f.Name {
-		return nil, false
-	}
-	return p, true
 }

@@ -314,7 +314,8 @@ func (w *waitingRoom) LastSent() uint64 { return w.x.lastSent() }
 
 // Recall implements waiting.Router.
 func (w *waitingRoom) Recall(procedure wamp.ID, path waiting.Path, last uint64) bool {
-	return peer.Send(path.Through, &wire.Frame{Kind: wire.KindRecall, Procedure: uint64(procedure), Call: last, Origin: w.x.self.Hash, Stamp: path.To.Hash})
+	recall := wire.Recall{Procedure: wire.Procedure{ID: procedure}, Last: last, Origin: w.x.self.Hash, To: path.To.Hash}
+	return peer.Send(path.Through, nil, recall)
 }
 
 // LiftBars implements waiting.Router.

@@ -80,11 +80,12 @@ func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
 func (c *Core) ReceiveFrame(from *registry.Member, f *wire.Frame) {
 	switch f.Kind {
 	case wire.KindFence:
-		peer.Send(from, &wire.Frame{Kind: wire.KindFenced, Call: f.Call})
+		peer.Send(from, nil, wire.Fenced(f.Fence()))
 	case wire.KindFenced:
+		fence := f.Fenced().Number
 		c.Step(func(m *control.Machine) {
-			if c.fences.Back(f.Call, from) {
-				m.FenceDone(f.Call)
+			if c.fences.Answered(fence, from) {
+				m.FenceDone(fence)
 			}
 		})
 	default:

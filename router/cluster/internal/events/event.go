@@ -27,21 +27,32 @@ type Event struct {
 	Payload wamp.Payload
 	// Everywhere sends the event to every replica, not only to those with subscribers.
 	Everywhere bool
-	// Origin and Previous place an event of the history: the broker of its publisher, and the stamp of that
+	// Origin and Previous order the events of a history: the broker of its publisher, and the stamp of that
 	// broker's event before it. They are not sent to other replicas.
 	Origin   uint32
 	Previous uint64
 }
 
-func (e *Event) frame(kind wire.Kind, realm string) wire.Frame {
-	return wire.Frame{
-		Via: e.Via, Kind: kind, Call: uint64(e.Publication), Stamp: e.Stamp, Realm: realm, Text: e.Topic,
-		Details: e.Details, Options: e.Options, Payload: e.Payload,
+func (e *Event) message(realm string) wire.Event {
+	return wire.Event{
+		Realm:       realm,
+		Topic:       e.Topic,
+		Publication: e.Publication,
+		Stamp:       e.Stamp,
+		Details:     e.Details,
+		Options:     e.Options,
+		Payload:     e.Payload,
 	}
 }
 
-func eventIn(f *wire.Frame) *Event {
+func eventIn(via *backlog.Via, m *wire.Event) *Event {
 	return &Event{
-		Via: f.Via, Topic: f.Text, Publication: wamp.ID(f.Call), Stamp: f.Stamp, Details: f.Details, Options: f.Options, Payload: f.Payload,
+		Via:         via,
+		Topic:       m.Topic,
+		Publication: m.Publication,
+		Stamp:       m.Stamp,
+		Details:     m.Details,
+		Options:     m.Options,
+		Payload:     m.Payload,
 	}
 }

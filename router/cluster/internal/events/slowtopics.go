@@ -19,16 +19,16 @@ const maxSlowTime = 5 * time.Second
 // slowTopics are the topics with a slow subscriber on another replica. Publishers here wait a
 // moment before the next event, as they do for a slow subscriber of their own replica.
 type slowTopics struct {
-	n  atomic.Int64 // number of topics, so that publishers need no lookup if there are none
-	mu sync.Mutex
-	at map[topicKey]*slowTopic
+	count atomic.Int64 // the size of at, so that publishers need no lock if it is empty
+	mu    sync.Mutex
+	at    map[topicKey]*slowTopic
 }
 
 type topicKey struct{ realm, topic string }
 
 type slowTopic struct {
-	by   map[*registry.Member]slowReport
-	over chan struct{}
+	by   map[*registry.Member]slowReport // never empty, and never has noneSlow
+	over chan struct{}                   // closed when the topic is removed
 }
 
 // slowReport is what a replica has reported about its subscribers of a topic.
@@ -40,26 +40,24 @@ const (
 	allSlow             // also what replicas of link protocol 5 and older report
 )
 
-// reportIn returns the content of a frameSlow or frameSlowOver.
-func reportIn(f *wire.Frame) slowReport {
-	switch {
-	case f.Kind == wire.KindSlowOver:
-		return noneSlow
-	case f.Progress:
+// reportOf returns the report of a router that has a slow subscriber.
+func reportOf(othersKeepUp bool) slowReport {
+	if othersKeepUp {
 		return someSlow
 	}
 	return allSlow
 }
 
-func (r slowReport) frame(k topicKey) *wire.Frame {
+func (r slowReport) send(to *registry.Member, k topicKey) {
 	if r == noneSlow {
-		return &wire.Frame{Kind: wire.KindSlowOver, Realm: k.realm, Text: k.topic}
+		peer.Send(to, nil, wire.SlowOver{Realm: k.realm, Topic: k.topic})
+		return
 	}
-	return &wire.Frame{Kind: wire.KindSlow, Realm: k.realm, Text: k.topic, Progress: r == someSlow}
+	peer.Send(to, nil, wire.Slow{Realm: k.realm, Topic: k.topic, OthersKeepUp: r == someSlow})
 }
 
-// mark notes whether a replica has slow subscribers of a topic.
-func (c *slowTopics) mark(k topicKey, by *registry.Member, report slowReport) {
+// set notes whether a replica has slow subscribers of a topic.
+func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.at[k]
@@ -69,14 +67,15 @@ func (c *slowTopics) mark(k topicKey, by *registry.Member, report slowReport) {
 			c.at = map[topicKey]*slowTopic{}
 		}
 		c.at[k] = &slowTopic{by: map[*registry.Member]slowReport{by: report}, over: make(chan struct{})}
-		c.n.Add(1)
+		c.count.Add(1)
 	case report != noneSlow:
 		t.by[by] = report
 	case t != nil:
-		if delete(t.by, by); len(t.by) == 0 {
+		delete(t.by, by)
+		if len(t.by) == 0 {
 			close(t.over)
 			delete(c.at, k)
-			c.n.Add(-1)
+			c.count.Add(-1)
 		}
 	}
 }
@@ -92,7 +91,7 @@ func (c *slowTopics) forget(by *registry.Member) {
 	}
 	c.mu.Unlock()
 	for _, k := range crowded {
-		c.mark(k, by, noneSlow)
+		c.set(k, by, noneSlow)
 	}
 }
 
@@ -118,7 +117,7 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 
 // find returns a topic if it has a slow subscriber, and whether a receiver has a subscriber that is not slow.
 func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
-	if c.n.Load() > 0 {
+	if c.count.Load() > 0 {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		t = c.at[k]
@@ -142,19 +141,17 @@ type reportedTopic struct {
 
 // reportSlow reports to the publisher's replica that a subscriber here is slow, and again when it
 // is not any more.
-func (n *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
-	report := allSlow
-	if others, ok := room.(interface{ OthersKeepUp() bool }); ok && others.OthersKeepUp() {
-		report = someSlow
+func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
+	others, ok := room.(interface{ OthersKeepUp() bool })
+	before := r.reportedTopics.report(reportedTopic{k, from}, reportOf(ok && others.OthersKeepUp()))
+	if before != noneSlow {
+		return // a goroutine waits for the end already
 	}
-	if before := n.reportedTopics.report(reportedTopic{k, from}, report); before != noneSlow {
-		return
-	}
-	n.config.Go(func() {
-		ctx, cancel := context.WithTimeout(n.config.Context, maxSlowTime)
+	r.config.Go(func() {
+		ctx, cancel := context.WithTimeout(r.config.Context, maxSlowTime)
 		defer cancel()
 		_ = room.WaitRoom(ctx)
-		n.reportedTopics.report(reportedTopic{k, from}, noneSlow)
+		r.reportedTopics.report(reportedTopic{k, from}, noneSlow)
 	})
 }
 
@@ -173,6 +170,6 @@ func (r *reportedTopics) report(t reportedTopic, report slowReport) (before slow
 	if report == noneSlow {
 		delete(r.topics, t)
 	}
-	peer.Send(t.publisher, report.frame(t.topicKey))
+	report.send(t.publisher, t.topicKey)
 	return before
 }

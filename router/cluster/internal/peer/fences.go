@@ -17,7 +17,7 @@ type Fences map[uint64]map[*registry.Member]bool
 func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	wait := map[*registry.Member]bool{}
 	for _, m := range to {
-		if Send(m, &wire.Frame{Kind: wire.KindFence, Call: fence}) {
+		if Send(m, nil, wire.Fence{Number: fence}) {
 			wait[m] = true
 		}
 	}
@@ -28,8 +28,8 @@ func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	return false
 }
 
-// Back notes the answer of a member. It reports true if it was the last one.
-func (f Fences) Back(fence uint64, from *registry.Member) bool {
+// Answered notes the answer of a member. It reports true if it was the last one.
+func (f Fences) Answered(fence uint64, from *registry.Member) bool {
 	wait, ok := f[fence]
 	if !ok {
 		return false
@@ -46,7 +46,7 @@ func (f Fences) Back(fence uint64, from *registry.Member) bool {
 func (f Fences) Drop(m *registry.Member) []uint64 {
 	var done []uint64
 	for _, fence := range slices.Sorted(maps.Keys(f)) {
-		if f.Back(fence, m) {
+		if f.Answered(fence, m) {
 			done = append(done, fence)
 		}
 	}

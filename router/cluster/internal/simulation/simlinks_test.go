@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -452,24 +451,10 @@ func (l *simLink) Send(f *wire.Frame) bool {
 		if s.arriving != nil {
 			s.arriving(l, &f)
 		}
-		s.note("%s gets from %s: %s", l.to.id, l.from.id, describe(&f))
+		s.note("%s gets from %s: %s", l.to.id, l.from.id, &f)
 		l.to.onFrame(l.rev, &f)
 	})
 	return true
-}
-
-// describe gives a frame in the words of a trace; only called for one.
-func describe(f *wire.Frame) fmt.Stringer { return described{f} }
-
-type described struct{ f *wire.Frame }
-
-func (d described) String() string {
-	kinds := map[wire.Kind]string{
-		wire.KindTicket: "ticket", wire.KindCredit: "credit", wire.KindRecall: "recall", wire.KindRecalled: "recalled", wire.KindAudit: "audit", wire.KindOver: "over",
-		wire.KindCall: "call", wire.KindDeal: "deal", wire.KindTurn: "turn", wire.KindRouted: "routed", wire.KindRefused: "refused", wire.KindLost: "lost",
-		wire.KindOpenCallsQuery: "held", wire.KindOpenCalls: "holds", wire.KindAnswer: "answer", wire.KindCancel: "cancel", wire.KindFence: "fence", wire.KindFenced: "fenced",
-	}
-	return fmt.Sprintf("%s %d, reason %d, epoch %d seq %d stamp %d %s", kinds[d.f.Kind], d.f.Call, d.f.Reason, d.f.Epoch, d.f.Seq, d.f.Stamp, d.f.Text)
 }
 
 func (l *simLink) Full() bool { return false }

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // simTurn is a turn of a rotation.
@@ -30,7 +29,7 @@ type simTurn struct {
 // sending notes on which link a turn goes out.
 func (w *simWorld) sending(l *simLink, f *wire.Frame) {
 	if f.Kind == wire.KindTurn {
-		w.via, w.carried = l, w.calls[binary.BigEndian.Uint64(f.Args)]
+		w.via, w.carried = l, w.calls[binary.BigEndian.Uint64(f.Turn().Payload.Args)]
 	}
 }
 
@@ -42,11 +41,11 @@ func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 	for _, what := range simProcedures {
 		turns := w.turns[what.uri]
 		for i := len(turns) - 1; i >= 0; i-- {
-			if t := turns[i]; t.link == l && t.Turn == (registry.Turn{Epoch: f.Epoch, Seq: f.Seq, Stamp: f.Stamp}) {
+			if t := turns[i]; t.link == l && t.Turn == f.Turn().Turn {
 				t.arrived = w.net.now
 				t.gated = gated(l.to, f)
 				slot := &l.to.m.Table.Slots[registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, what.uri))]
-				if o := slot.Owner.Load(); f.Epoch < slot.Promised.Load() && o != nil {
+				if o := slot.Owner.Load(); t.Epoch < slot.Promised.Load() && o != nil {
 					t.deposedBy = w.nodeOf(o.ID)
 				}
 				return
@@ -57,7 +56,8 @@ func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 
 // gated reports whether a turn would overtake calls that wait for its callee.
 func gated(n *simNode, f *wire.Frame) bool {
-	return n.calls.Overtakes(f.Origin, wamp.ID(f.Procedure), f.Stamp, f.Call)
+	turn := f.Turn()
+	return n.calls.Overtakes(turn.Origin, turn.Procedure.ID, turn.Turn.Stamp, turn.Number)
 }
 
 // observe learns of a turn that was dealt or delivered.

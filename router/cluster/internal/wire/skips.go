@@ -6,22 +6,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The reason why a callee is skipped is encoded in the two highest bits of its stamp. A stamp is in
-// microseconds since 1970, and does not use them.
+// Skips lists the callees that a call skips, each with the reason. The zero value is empty.
+type Skips []byte
+
+// The reason is in the two highest bits of the callee's stamp. A stamp is in microseconds since 1970, and does not
+// use them.
 const (
 	skipGone = iota
 	skipTried
 	skipLimited
 	skipBusy
+
 	skipShift = 62
 )
 
-// PackSkips encodes the callees that a call skips.
-func PackSkips(s *registry.Skip) []byte {
+// SkipsOf returns the lists of callees in s.
+func SkipsOf(s *registry.Skip) Skips {
 	if len(s.Gone)+len(s.Tried)+len(s.Limited)+len(s.Busy) == 0 {
 		return nil
 	}
-	var b []byte
+	var b Skips
 	for why, stamps := range [...][]uint64{skipGone: s.Gone, skipTried: s.Tried, skipLimited: s.Limited, skipBusy: s.Busy} {
 		for _, stamp := range stamps {
 			b = binary.BigEndian.AppendUint64(b, stamp|uint64(why)<<skipShift)
@@ -30,8 +34,8 @@ func PackSkips(s *registry.Skip) []byte {
 	return b
 }
 
-// UnpackSkips decodes what packSkips has encoded.
-func UnpackSkips(s *registry.Skip, b []byte) {
+// AddTo appends the callees to the lists in s.
+func (b Skips) AddTo(s *registry.Skip) {
 	for ; len(b) >= 8; b = b[8:] {
 		v := binary.BigEndian.Uint64(b)
 		stamp := v &^ (3 << skipShift)

@@ -11,8 +11,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 )
 
-// This file connects package fanout, which has the protocol, with frames and links.
-
 // Link is the state of the events on one link.
 type Link struct {
 	link   peer.Link
@@ -30,9 +28,9 @@ type Carrier interface {
 	Events() *Link
 }
 
-// ConfirmEvents implements fanout.Confirmer. Positions mean nothing on a later link, so it does not use sendTo.
+// ConfirmEvents implements fanout.Confirmer. Positions mean nothing on a later link, so it uses this one.
 func (l *Link) ConfirmEvents(realm string, position uint64) {
-	peer.SendOn(l.link, &wire.Frame{Kind: wire.KindDelivered, Realm: realm, Seq: position})
+	peer.SendOn(l.link, nil, wire.Delivered{Realm: realm, Position: position})
 }
 
 // windowedLink returns the link to a member if it has windows for events.
@@ -49,20 +47,27 @@ func windowedLink(m *registry.Member) (*Link, bool) {
 	return l, l.link.Version() >= wire.ProtocolWindows
 }
 
-// sendEvent sends a frameEvent or frameKeep, which it modifies. It reports false if there is no link.
-func sendEvent(from *fanout.Publisher, to registry.Receiver, f *wire.Frame) (sent bool) {
-	awaitRoom(f.Via, to.Member)
+// send sends an event, as a wire.Keep if kept is true. It reports false if there is no link.
+func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event wire.Event, kept bool) (sent bool) {
+	awaitRoom(via, to.Member)
+	f := frameOf(&event, kept)
 	l, ok := windowedLink(to.Member)
 	if !ok {
-		f.SetMark(fanout.Mark{})
-		return peer.Send(to.Member, f)
+		return peer.Send(to.Member, via, f)
 	}
-	cost := fanout.Cost{Subscribers: to.Subscribers, Bytes: wire.Size(f)}
-	l.outbox.Send(from, f.Via, f.Realm, cost, func(m fanout.Mark) {
-		f.SetMark(m)
-		sent = peer.SendOn(l.link, f)
+	cost := fanout.Cost{Subscribers: to.Subscribers, Bytes: wire.Size(&f)}
+	l.outbox.Send(from, via, event.Realm, cost, func(header fanout.Header) {
+		event.Header = header
+		sent = peer.SendOn(l.link, via, frameOf(&event, kept))
 	})
 	return sent
+}
+
+func frameOf(event *wire.Event, kept bool) wire.Frame {
+	if kept {
+		return wire.Keep(*event).Frame()
+	}
+	return event.Frame()
 }
 
 // AwaitQueued waits until a frame to the members would arrive behind all events of the realm so far.
@@ -71,34 +76,6 @@ func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 		if l, ok := windowedLink(m); ok {
 			l.outbox.AwaitQueued(ctx, realm)
 		}
-	}
-}
-
-// onEvent handles a frameEvent or frameKeep from the reader of a link.
-func (n *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
-	mark := f.Mark()
-	source := fanout.Source{Router: string(from.ID), Realm: f.Realm}
-	if !n.inbox.MustQueue(source, mark) {
-		n.deliverEvent(from, f)
-		if mark.Confirm {
-			l.ConfirmEvents(f.Realm, mark.Position)
-		}
-		return
-	}
-	own := f.Copy()
-	n.inbox.Add(source, fanout.Event{Position: mark.Position, Bytes: wire.Size(own), Link: l, Deliver: func(via *backlog.Via) {
-		own.Via = via
-		n.deliverEvent(from, own)
-	}})
-}
-
-func (n *Router) deliverEvent(from *registry.Member, f *wire.Frame) {
-	if f.Kind == wire.KindKeep {
-		n.config.Keep(f.Realm, eventIn(f))
-		return
-	}
-	if room := n.config.Deliver(f.Realm, eventIn(f)); room != nil {
-		n.reportSlow(from, topicKey{f.Realm, f.Text}, room)
 	}
 }
 

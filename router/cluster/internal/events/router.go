@@ -1,0 +1,147 @@
+package events
+
+import (
+	"context"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+)
+
+// Waiter is what a publisher waits for while a subscriber is slow.
+type Waiter interface {
+	WaitRoom(ctx context.Context) error
+}
+
+// Config configures a Router.
+type Config struct {
+	// Context ends when the router stops.
+	Context context.Context
+	Self    *registry.Member
+	Table   *registry.Table
+	// Memory counts the events from other routers that are queued. nil means no limit.
+	Memory *budget.Budget
+	// Go starts a goroutine.
+	Go func(func())
+	// Deliver, Keep and Kept are the methods Event, Keep and Kept of cluster.Host.
+	Deliver func(realm string, e *Event) Waiter
+	Keep    func(realm string, e *Event)
+	Kept    func(realm string, yield func(e *Event) bool)
+}
+
+// Router sends the events of this router to the others, and delivers theirs.
+type Router struct {
+	config Config
+	self   *registry.Member
+	table  *registry.Table
+
+	inbox          fanout.Inbox // events from other routers that the link's reader does not deliver itself
+	slowTopics     slowTopics
+	reportedTopics reportedTopics
+}
+
+// New returns a Router.
+func New(c Config) *Router {
+	r := &Router{config: c, self: c.Self, table: c.Table}
+	r.inbox.Memory = c.Memory
+	r.inbox.Go = c.Go
+	return r
+}
+
+// Receive handles a frame that has arrived on a link, and reports whether it concerns events.
+func (r *Router) Receive(from *registry.Member, l *Link, f *wire.Frame) bool {
+	switch f.Kind {
+	case wire.KindEvent, wire.KindKeep:
+		r.onEvent(from, l, f)
+	case wire.KindDelivered:
+		delivered := f.Delivered()
+		l.outbox.Confirm(delivered.Realm, delivered.Position)
+	case wire.KindSlow:
+		slow := f.Slow()
+		r.slowTopics.set(topicKey{slow.Realm, slow.Topic}, from, reportOf(slow.OthersKeepUp))
+	case wire.KindSlowOver:
+		over := f.SlowOver()
+		r.slowTopics.set(topicKey{over.Realm, over.Topic}, from, noneSlow)
+	default:
+		return false
+	}
+	return true
+}
+
+// onEvent delivers an event on the reader of its link, or queues a copy.
+func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
+	event := f.Event()
+	source := fanout.Source{Router: string(from.ID), Realm: event.Realm}
+	if !r.inbox.MustQueue(source, event.Header) {
+		r.deliver(from, f.Via, f.Kind, &event)
+		if event.Header.Confirm {
+			l.ConfirmEvents(event.Realm, event.Header.Position)
+		}
+		return
+	}
+	own := f.Copy()
+	r.inbox.Add(source, fanout.Event{
+		Position: event.Header.Position,
+		Bytes:    wire.Size(own),
+		Link:     l,
+		Deliver: func(via *backlog.Via) {
+			queued := own.Event()
+			r.deliver(from, via, own.Kind, &queued)
+		},
+	})
+}
+
+func (r *Router) deliver(from *registry.Member, via *backlog.Via, kind wire.Kind, event *wire.Event) {
+	if kind == wire.KindKeep {
+		r.config.Keep(event.Realm, eventIn(via, event))
+		return
+	}
+	slow := r.config.Deliver(event.Realm, eventIn(via, event))
+	if slow != nil {
+		r.reportSlow(from, topicKey{event.Realm, event.Topic}, slow)
+	}
+}
+
+// LinkDown removes what a member has reported on links that broke.
+func (r *Router) LinkDown(m *registry.Member) { r.slowTopics.forget(m) }
+
+// Publish implements cluster.Realm.Publish, which has the contract.
+func (r *Router) Publish(realm string, e *Event) {
+	to := r.table.Topics.Audience(realm, e.Topic)
+	if e.Everywhere {
+		to = r.withAllMembers(to)
+	}
+	if len(to) == 0 {
+		return
+	}
+	event := e.message(realm)
+	for _, receiver := range to {
+		send(e.Publisher, e.Via, receiver, event, false)
+	}
+	if e.Publisher != nil {
+		r.slowTopics.wait(e, topicKey{realm, e.Topic}, to)
+	}
+}
+
+// withAllMembers returns the receivers of an event, and the other replicas that have no subscriber.
+func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Receiver {
+	to := slices.Clip(subscribed)
+	for _, m := range r.table.AllMembers() {
+		if m != r.self && !slices.ContainsFunc(subscribed, func(s registry.Receiver) bool { return s.Member == m }) {
+			to = append(to, registry.Receiver{Member: m})
+		}
+	}
+	return to
+}
+
+// SendKept sends the kept events of a realm to the replica that requested them.
+func (r *Router) SendKept(w control.KeptRequest) {
+	var from fanout.Publisher
+	r.config.Kept(w.Realm, func(e *Event) bool {
+		return send(&from, e.Via, registry.Receiver{Member: w.From}, e.message(w.Realm), true)
+	})
+}

@@ -1,0 +1,27 @@
+// Package ordering keeps the calls of a session in order when they take different paths to a callee.
+//
+// WAMP guarantees that calls from one caller reach one callee in the order in which they were made (basic profile,
+// "Ordering Guarantees"). On one path the links guarantee that. But a call goes either directly to its callee's
+// router or through the owner of its procedure, so a later call could overtake an earlier one.
+//
+// # Marks
+//
+// When a session changes the path of its calls while some have no answer, its router sends a wire.Mark behind them
+// on the old path. An owner forwards the mark to all routers, behind the calls that it has forwarded. Each further
+// call of the session names the marks that it must arrive behind. The callee's router delays such a call until
+// those marks have arrived. The caller does not wait, and a session that keeps to one path causes no mark.
+//
+// This is right because links keep their order: when a mark has arrived, each earlier call on its path has been
+// delivered or refused. Delayed calls are released in the order of their numbers, and before any later call is
+// delivered. The order of refused calls is up to package waiting.
+//
+// # Lost marks
+//
+// A mark can be lost with a link, and then so are the calls before it. A router therefore waits for no mark from a
+// member without links, and for no mark longer than waiting.OrderWait. When links come up, both sides send marks
+// that replace the lost ones.
+//
+// # Locks
+//
+// Session.mu comes before Keeper.mu. The callee is called with Keeper.mu held.
+package ordering

@@ -1,0 +1,60 @@
+package ordering
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// stoppedClock never runs a timer.
+type stoppedClock struct{}
+
+func (stoppedClock) Now() time.Time { return time.Time{} }
+
+func (stoppedClock) AfterFunc(time.Duration, func()) {}
+
+// A paused owner delays thousands of calls. A router that looks at all of them for each mark never catches up.
+func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
+	const here, paused, other = 1, 2, 3
+	self := &registry.Member{Hash: here}
+	k := NewKeeper(self, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
+	for _, hash := range []uint64{paused, other} {
+		m := &registry.Member{Hash: hash}
+		m.Connected.Store(true)
+		k.table.Members.Store(hash, m)
+	}
+	var released []uint64
+	deliver := func(number uint64, marks ...wire.MarkID) {
+		var behind wire.Marks
+		for _, m := range marks {
+			behind = behind.With(m)
+		}
+		err := k.Deliver(self, behind, number, func(bool) (func(), error) {
+			return func() { released = append(released, number) }, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	arrives := func(through, number uint64, want ...uint64) {
+		t.Helper()
+		released = nil
+		k.OnMark(k.table.Member(through), wire.Mark{Number: number, Origin: here})
+		if !slices.Equal(released, want) {
+			t.Errorf("mark %d releases %v, want %v", number, released, want)
+		}
+	}
+	through := func(owner, number uint64) wire.MarkID { return wire.MarkID{To: owner, Dealt: true, Number: number} }
+	deliver(14, through(paused, 9))
+	k.delayed[route{here, paused}][0].behind = "" // so it is released as soon as it is looked at
+	deliver(13, through(paused, 5))
+	deliver(12, through(other, 4), through(paused, 5))
+	deliver(11, through(other, 4))
+	arrives(other, 4, 11)
+	arrives(paused, 5, 12, 13)
+	arrives(paused, 9, 14)
+}

@@ -1,0 +1,128 @@
+package ordering
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Session has the paths of the calls of one session. The zero value is ready to use.
+type Session struct {
+	// remote reports that the session has ever sent a call to another router. Before that it needs no marks.
+	remote atomic.Bool
+
+	mu sync.Mutex
+	// paths has each path with a call in flight, once. It may also have others.
+	paths []*path
+	// departures counts the calls of the session, from the first to another router on.
+	departures uint32
+	// behind has the last mark of each path. It is cleared when no call is in flight and all have arrived here.
+	behind wire.Marks
+}
+
+// path is the first hop of calls to other routers.
+type path struct {
+	to *registry.Member
+	// dealt reports that the member chooses the callee, on any router. Otherwise the callee is connected to it.
+	dealt bool
+	// inFlight is the number of Departures that have not ended.
+	inFlight atomic.Int32
+	// unmarked reports that a call was sent after the last mark. Session.mu guards it.
+	unmarked bool
+}
+
+// Departure is a call in flight. The zero value is that of a call whose order does not matter.
+type Departure struct {
+	path   *path
+	number uint32 // Session.departures after it
+}
+
+// End records that the call was answered, or has not arrived. It must be called once, from any goroutine.
+func (d Departure) End() {
+	if d.path != nil {
+		d.path.inFlight.Add(-1)
+	}
+}
+
+// Remote reports whether the session has sent a call to another router. If not, it needs no DepartHere.
+func (s *Session) Remote() bool { return s.remote.Load() }
+
+// SentAfter reports whether the session has sent a call after the given one.
+func (s *Session) SentAfter(d Departure) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.departures != d.number
+}
+
+// pathTo returns a path, and adds it if it is new.
+func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
+	for _, p := range s.paths {
+		if p.to == to && p.dealt == dealt {
+			return p
+		}
+	}
+	s.remote.Store(true)
+	// Unused paths are removed, since members come and go.
+	s.paths = slices.DeleteFunc(s.paths, func(p *path) bool { return p.inFlight.Load() == 0 })
+	added := &path{to: to, dealt: dealt}
+	s.paths = append(s.paths, added)
+	return added
+}
+
+// Depart records a call that is about to be sent to a member, which chooses the callee if dealt is true. It returns
+// the marks that the call must arrive behind.
+func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (Departure, wire.Marks) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.departures++
+	behind := k.markOtherPaths(s, to, dealt)
+	p := s.pathTo(to, dealt)
+	p.inFlight.Add(1)
+	p.unmarked = true
+	return Departure{path: p, number: s.departures}, behind
+}
+
+// DepartHere is Depart for a call to a callee of this router.
+func (k *Keeper) DepartHere(s *Session) wire.Marks {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.departures++
+	return k.markOtherPaths(s, nil, false)
+}
+
+// markOtherPaths sends a mark on each path whose calls the next one could overtake, and returns the session's marks.
+// to is nil if the next call is for a callee here.
+func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wire.Marks {
+	if k.table.Flaw.Is(registry.FlawNoMarks) {
+		return ""
+	}
+	inFlight := false
+	for _, p := range s.paths {
+		if p.inFlight.Load() == 0 {
+			p.unmarked = false
+			continue
+		}
+		inFlight = true
+		// Earlier calls to the same member arrive first anyway. Two direct paths lead to different callees.
+		if p.unmarked && p.to != to && (p.dealt || dealt) {
+			p.unmarked = false
+			k.sendMark(s, p)
+		}
+	}
+	if !inFlight && s.behind != "" && k.Arrived(s.behind) {
+		s.behind = ""
+	}
+	return s.behind
+}
+
+// sendMark sends a mark behind the calls on a path.
+func (k *Keeper) sendMark(s *Session, p *path) {
+	number := k.numbers.Add(1)
+	if peer.Send(p.to, nil, wire.Mark{Number: number, ForAll: p.dealt}) {
+		s.behind = s.behind.With(wire.MarkID{To: p.to.Hash, Dealt: p.dealt, Number: number})
+	}
+}

@@ -1,0 +1,61 @@
+//go:build !race
+
+// With the race detector, a sync.Pool drops some of its values.
+
+package peer
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// loopback is a link that encodes and parses each frame.
+type loopback struct {
+	Link
+	buffer   []byte
+	received wire.Frame
+}
+
+func (l *loopback) Send(f *wire.Frame) bool {
+	l.buffer = wire.Append(l.buffer[:0], f)
+	return wire.Parse(l.buffer, &l.received) == nil
+}
+
+func TestCallsAndAnswersAreSentAndReceivedWithoutAllocation(t *testing.T) {
+	l := &loopback{}
+	var link registry.Link = l
+	to := registry.NewMember("b.1", "b")
+	to.Link.Store(&link)
+	request := wire.Request{
+		Number:    7,
+		Procedure: wire.Procedure{ID: 1, Name: registry.ProcedureKey{Realm: "realm1", URI: "com.example.add"}},
+		Payload:   wamp.Payload{Args: []byte("[1,2]")},
+		Role:      []byte("user"),
+	}
+	f := &l.received
+	for name, roundTrip := range map[string]func() bool{
+		"call":   func() bool { return Send(to, nil, wire.Call{Request: request}) && f.Call().Number == 7 },
+		"deal":   func() bool { return Send(to, nil, wire.Deal{Request: request}) && f.Deal().Number == 7 },
+		"turn":   func() bool { return Send(to, nil, wire.Turn{Request: request}) && f.Turn().Number == 7 },
+		"routed": func() bool { return Send(to, nil, wire.Routed{Number: 7}) && f.Routed().Number == 7 },
+		"answer": func() bool {
+			return Send(to, nil, wire.Answer{Number: 7, Payload: request.Payload}) && f.Answer().Number == 7
+		},
+		// Parse copies the realm and the topic, so these are empty.
+		"event": func() bool {
+			return Send(to, nil, wire.Event{Stamp: 7, Payload: request.Payload}) && f.Event().Stamp == 7
+		},
+	} {
+		allocations := testing.AllocsPerRun(100, func() {
+			if !roundTrip() {
+				t.Fatalf("%s: the message did not arrive", name)
+			}
+		})
+		if allocations != 0 {
+			t.Errorf("%s: %v allocations", name, allocations)
+		}
+	}
+}

@@ -1,0 +1,275 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Request is a call with its content. It is the common part of Call, Deal, Turn and Refused.
+type Request struct {
+	// Number identifies the call at its caller's router.
+	Number    uint64
+	Procedure Procedure
+	// URI is the one that was called, if the procedure is a pattern. Otherwise it is empty.
+	URI string
+	// Flags are the calls.CallFlags.
+	Flags uint8
+	// Timeout is in milliseconds. 0 means none.
+	Timeout uint32
+	Details wamp.Dict
+	Payload wamp.Payload
+	// Skips are the callees that the call must not be offered to.
+	Skips Skips
+	// Behind are the marks that must arrive before the call is delivered.
+	Behind Marks
+	// Role is the name of the caller's role. It is nil if the caller may do everything.
+	Role []byte
+}
+
+func (r *Request) frame(kind Kind) Frame {
+	return Frame{
+		Kind:      kind,
+		number:    r.Number,
+		procedure: r.Procedure,
+		text:      r.URI,
+		flags:     r.Flags,
+		timeout:   r.Timeout,
+		details:   r.Details,
+		payload:   r.Payload,
+		skips:     r.Skips,
+		realm:     string(r.Behind),
+		options:   wamp.Dict{Raw: r.Role},
+	}
+}
+
+func (f *Frame) request() Request {
+	return Request{
+		Number:    f.number,
+		Procedure: f.procedure,
+		URI:       f.text,
+		Flags:     f.flags,
+		Timeout:   f.timeout,
+		Details:   f.details,
+		Payload:   f.payload,
+		Skips:     f.skips,
+		Behind:    Marks(f.realm),
+		Role:      f.options.Raw,
+	}
+}
+
+// Call goes from the caller's router to the callee's, if the caller's router has chosen the callee.
+type Call struct {
+	Request
+	Callee uint64
+	// Key is the hash of the key that selects the callee, or 0.
+	Key uint64
+	// Credited reports that the call uses room that a Credit has reserved.
+	Credited bool
+}
+
+// Frame implements Message.
+func (c Call) Frame() Frame {
+	f := c.frame(KindCall)
+	f.stamp = c.Callee
+	f.epoch = c.Key
+	f.bits = bit(bitCredited, c.Credited)
+	return f
+}
+
+// Call returns the content of a frame of KindCall.
+func (f *Frame) Call() Call {
+	return Call{Request: f.request(), Callee: f.stamp, Key: f.epoch, Credited: f.has(bitCredited)}
+}
+
+// Deal goes from the caller's router to the owner of the procedure, which chooses the callee.
+type Deal struct {
+	Request
+	// Key is the hash of the key that selects the callee, or 0.
+	Key uint64
+	// Position selects the group of spec.traffic. If it is 0, the owner draws one.
+	Position uint16
+}
+
+// Frame implements Message.
+func (d Deal) Frame() Frame {
+	f := d.frame(KindDeal)
+	f.epoch = d.Key
+	f.origin = uint64(d.Position)
+	return f
+}
+
+// Deal returns the content of a frame of KindDeal.
+func (f *Frame) Deal() Deal {
+	return Deal{Request: f.request(), Key: f.epoch, Position: uint16(f.origin)}
+}
+
+// Turn goes from the owner to the callee's router, with a call whose callee the owner has chosen.
+type Turn struct {
+	Request
+	// Origin is the caller's router, which gets the answer.
+	Origin uint64
+	// Turn has the callee and the epoch of the owner. Its Seq is never 0.
+	Turn registry.Turn
+	// WantsLoad asks for a Load whenever a call of the callee ends.
+	WantsLoad bool
+}
+
+// Frame implements Message.
+func (t Turn) Frame() Frame {
+	f := t.frame(KindTurn)
+	f.origin = t.Origin
+	f.epoch = t.Turn.Epoch
+	f.seq = t.Turn.Seq
+	f.stamp = t.Turn.Stamp
+	f.bits = bit(bitProgress, t.WantsLoad)
+	return f
+}
+
+// Turn returns the content of a frame of KindTurn.
+func (f *Frame) Turn() Turn {
+	return Turn{Request: f.request(), Origin: f.origin, Turn: f.turn(), WantsLoad: f.has(bitProgress)}
+}
+
+func (f *Frame) turn() registry.Turn {
+	return registry.Turn{Epoch: f.epoch, Seq: f.seq, Stamp: f.stamp}
+}
+
+// Refused returns a call that was not delivered to its caller's router. It has the whole call, so no router keeps a
+// copy of a call in flight.
+type Refused struct {
+	Request
+	Reason waiting.Reason
+	// Callee is the one that did not take the call. It is 0 if an owner has found none.
+	Callee uint64
+	// Key is the hash of the key that selects the callee. It is 0 if there is none, or the call came as a Turn.
+	Key uint64
+}
+
+// Frame implements Message.
+func (r Refused) Frame() Frame {
+	f := r.frame(KindRefused)
+	f.reason = r.Reason
+	f.stamp = r.Callee
+	f.epoch = r.Key
+	return f
+}
+
+// Refusal returns a Call, Deal or Turn as a frame of KindRefused. All slots stay as they have arrived.
+func (f *Frame) Refusal(why waiting.Reason) Frame {
+	refusal := *f
+	refusal.Kind = KindRefused
+	refusal.reason = why
+	return refusal
+}
+
+// Refused returns the content of a frame of KindRefused.
+func (f *Frame) Refused() Refused {
+	r := Refused{Request: f.request(), Reason: f.reason, Callee: f.stamp}
+	if f.seq == 0 { // a Turn has its epoch in the slot of the key
+		r.Key = f.epoch
+	}
+	return r
+}
+
+// Routed goes from the owner to the caller's router, ahead of the Turn for one of its calls.
+type Routed struct {
+	Number uint64
+	// To is the router that gets the Turn.
+	To uint64
+	// Callee is 0 from a router of protocol 5.
+	Callee uint64
+}
+
+// Frame implements Message.
+func (r Routed) Frame() Frame {
+	return Frame{Kind: KindRouted, number: r.Number, origin: r.To, stamp: r.Callee}
+}
+
+// Routed returns the content of a frame of KindRouted.
+func (f *Frame) Routed() Routed {
+	return Routed{Number: f.number, To: f.origin, Callee: f.stamp}
+}
+
+// Answer goes from the callee's router to the caller's, with a RESULT or an ERROR.
+type Answer struct {
+	Number uint64
+	// Progress reports that further answers follow.
+	Progress bool
+	// Error is the URI of an ERROR. It is empty in a RESULT.
+	Error string
+	// Lost reports that the callee was lost, and may have executed the call.
+	Lost bool
+	// Served is how long the callee had the call, or 0.
+	Served  time.Duration
+	Details wamp.Dict
+	Payload wamp.Payload
+}
+
+// Frame implements Message.
+func (a Answer) Frame() Frame {
+	return Frame{
+		Kind:    KindAnswer,
+		number:  a.Number,
+		text:    a.Error,
+		seq:     uint64(a.Served),
+		details: a.Details,
+		payload: a.Payload,
+		bits:    bit(bitProgress, a.Progress) | bit(bitLost, a.Lost),
+	}
+}
+
+// Answer returns the content of a frame of KindAnswer.
+func (f *Frame) Answer() Answer {
+	return Answer{
+		Number:   f.number,
+		Progress: f.has(bitProgress),
+		Error:    f.text,
+		Lost:     f.has(bitLost),
+		Served:   time.Duration(f.seq),
+		Details:  f.details,
+		Payload:  f.payload,
+	}
+}
+
+// Cancel goes from the caller's router along the path of a call, and interrupts its callee.
+type Cancel struct {
+	Number uint64
+	// Origin is the caller's router.
+	Origin    uint64
+	Procedure Procedure
+	// To is the router that has the call, for an owner that must forward the frame. It is 0 if the receiver has
+	// the call, or the sender does not know who has it.
+	To uint64
+	// Mode is the calls.CancelMode.
+	Mode uint8
+	// Reason is the URI of an error.
+	Reason string
+}
+
+// Frame implements Message.
+func (c Cancel) Frame() Frame {
+	return Frame{
+		Kind:      KindCancel,
+		number:    c.Number,
+		origin:    c.Origin,
+		procedure: c.Procedure,
+		stamp:     c.To,
+		seq:       uint64(c.Mode),
+		text:      c.Reason,
+	}
+}
+
+// Cancel returns the content of a frame of KindCancel.
+func (f *Frame) Cancel() Cancel {
+	return Cancel{
+		Number:    f.number,
+		Origin:    f.origin,
+		Procedure: f.procedure,
+		To:        f.stamp,
+		Mode:      uint8(f.seq),
+		Reason:    f.text,
+	}
+}

@@ -1,0 +1,115 @@
+package wire
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Event goes from the publisher's router to one with subscribers.
+type Event struct {
+	Realm       string
+	Topic       string
+	Publication wamp.ID
+	// Stamp is the time of the publication, in microseconds since 1970.
+	Stamp   uint64
+	Details wamp.Dict
+	// Options are the PUBLISH.Options that the receiver must apply.
+	Options wamp.Dict
+	Payload wamp.Payload
+	// Header is the zero value on a link without ProtocolWindows.
+	Header fanout.Header
+}
+
+// Frame implements Message.
+func (e Event) Frame() Frame {
+	return Frame{
+		Kind:    KindEvent,
+		realm:   e.Realm,
+		text:    e.Topic,
+		number:  uint64(e.Publication),
+		stamp:   e.Stamp,
+		details: e.Details,
+		options: e.Options,
+		payload: e.Payload,
+		seq:     e.Header.Position,
+		bits:    bit(bitProgress, e.Header.Queued) | bit(bitCredited, e.Header.Confirm),
+	}
+}
+
+// Event returns the content of a frame of KindEvent or KindKeep.
+func (f *Frame) Event() Event {
+	return Event{
+		Realm:       f.realm,
+		Topic:       f.text,
+		Publication: wamp.ID(f.number),
+		Stamp:       f.stamp,
+		Details:     f.details,
+		Options:     f.options,
+		Payload:     f.payload,
+		Header:      fanout.Header{Position: f.seq, Queued: f.has(bitProgress), Confirm: f.has(bitCredited)},
+	}
+}
+
+// Keep goes to a router that has requested the retained events and the history of a realm, with one of them.
+type Keep Event
+
+// Frame implements Message.
+func (k Keep) Frame() Frame {
+	f := Event(k).Frame()
+	f.Kind = KindKeep
+	return f
+}
+
+// Keep returns the content of a frame of KindKeep.
+func (f *Frame) Keep() Keep { return Keep(f.Event()) }
+
+// Delivered confirms the events of a realm to their sender, on the link that they came on.
+type Delivered struct {
+	Realm string
+	// Position is that in the header of the last one.
+	Position uint64
+}
+
+// Frame implements Message.
+func (d Delivered) Frame() Frame {
+	return Frame{Kind: KindDelivered, realm: d.Realm, seq: d.Position}
+}
+
+// Delivered returns the content of a frame of KindDelivered.
+func (f *Frame) Delivered() Delivered {
+	return Delivered{Realm: f.realm, Position: f.seq}
+}
+
+// Slow goes to a publisher's router while the sender has a slow subscriber of a topic.
+type Slow struct {
+	Realm string
+	Topic string
+	// OthersKeepUp reports that the sender also has subscribers that are not slow. Protocol 5 never sets it.
+	OthersKeepUp bool
+}
+
+// Frame implements Message.
+func (s Slow) Frame() Frame {
+	return Frame{Kind: KindSlow, realm: s.Realm, text: s.Topic, bits: bit(bitProgress, s.OthersKeepUp)}
+}
+
+// Slow returns the content of a frame of KindSlow.
+func (f *Frame) Slow() Slow {
+	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitProgress)}
+}
+
+// SlowOver ends a Slow.
+type SlowOver struct {
+	Realm string
+	Topic string
+}
+
+// Frame implements Message.
+func (s SlowOver) Frame() Frame {
+	return Frame{Kind: KindSlowOver, realm: s.Realm, text: s.Topic}
+}
+
+// SlowOver returns the content of a frame of KindSlowOver.
+func (f *Frame) SlowOver() SlowOver {
+	return SlowOver{Realm: f.realm, Topic: f.text}
+}

@@ -1,0 +1,31 @@
+package wire
+
+// Fence asks the receiver to answer with Fenced when it has handled all earlier frames of the sender.
+type Fence struct {
+	Number uint64
+}
+
+// Frame implements Message.
+func (m Fence) Frame() Frame {
+	return Frame{Kind: KindFence, number: m.Number}
+}
+
+// Fence returns the content of a frame of KindFence.
+func (f *Frame) Fence() Fence {
+	return Fence{Number: f.number}
+}
+
+// Fenced answers the Fence with the same number.
+type Fenced struct {
+	Number uint64
+}
+
+// Frame implements Message.
+func (m Fenced) Frame() Frame {
+	return Frame{Kind: KindFenced, number: m.Number}
+}
+
+// Fenced returns the content of a frame of KindFenced.
+func (f *Frame) Fenced() Fenced {
+	return Fenced{Number: f.number}
+}

@@ -1,0 +1,40 @@
+package wire
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Load goes from a callee's router to the owner of a procedure that selects the least busy callee. The owner asks
+// for the first one with a Load that has an Asker.
+type Load struct {
+	Procedure Procedure
+	// Asker is the owner in a question, and 0 in a report.
+	Asker uint64
+	// Turn has the callee, and the last of the owner's turns that the load includes.
+	Turn registry.Turn
+	Load registry.Load
+}
+
+// Frame implements Message.
+func (l Load) Frame() Frame {
+	return Frame{
+		Kind:      KindLoad,
+		procedure: l.Procedure,
+		origin:    l.Asker,
+		epoch:     l.Turn.Epoch,
+		seq:       l.Turn.Seq,
+		stamp:     l.Turn.Stamp,
+		number:    uint64(l.Load.Open),
+		timeout:   uint32(l.Load.Limit),
+	}
+}
+
+// Load returns the content of a frame of KindLoad.
+func (f *Frame) Load() Load {
+	return Load{
+		Procedure: f.procedure,
+		Asker:     f.origin,
+		Turn:      f.turn(),
+		Load:      registry.Load{Open: int(f.number), Limit: int(f.timeout)},
+	}
+}

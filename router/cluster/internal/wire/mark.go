@@ -1,0 +1,66 @@
+package wire
+
+import (
+	"encoding/binary"
+)
+
+// Mark follows the calls that a router has sent on one path. Later calls on other paths wait for it; see package
+// ordering.
+type Mark struct {
+	Number uint64
+	// ForAll asks an owner to forward the mark to all routers, since it may have forwarded the calls to any.
+	ForAll bool
+	// Origin is the callers' router in a mark that an owner has forwarded. Otherwise it is 0.
+	Origin uint64
+}
+
+// Frame implements Message.
+func (m Mark) Frame() Frame {
+	return Frame{Kind: KindMark, number: m.Number, seq: one(m.ForAll), origin: m.Origin}
+}
+
+// Mark returns the content of a frame of KindMark.
+func (f *Frame) Mark() Mark {
+	return Mark{Number: f.number, ForAll: f.seq == 1, Origin: f.origin}
+}
+
+// MarkID identifies a Mark among those of one router.
+type MarkID struct {
+	// To is the router that the mark was sent to. Dealt reports that it went there as to an owner, with ForAll.
+	To     uint64
+	Dealt  bool
+	Number uint64
+}
+
+// Marks is a list of MarkIDs with at most one for each path. The zero value is empty.
+type Marks string
+
+const markSize = 1 + 8 + 8
+
+// All yields the marks.
+func (m Marks) All(yield func(MarkID) bool) {
+	for ; len(m) >= markSize; m = m[markSize:] {
+		b := []byte(m[:markSize])
+		id := MarkID{Dealt: b[0] == 1, To: binary.BigEndian.Uint64(b[1:]), Number: binary.BigEndian.Uint64(b[9:])}
+		if !yield(id) {
+			return
+		}
+	}
+}
+
+// With returns the list with a mark at its end, and without an earlier one of the same path.
+func (m Marks) With(added MarkID) Marks {
+	b := make([]byte, 0, len(m)+markSize)
+	for id := range m.All {
+		if id.To != added.To || id.Dealt != added.Dealt {
+			b = appendMarkID(b, id)
+		}
+	}
+	return Marks(appendMarkID(b, added))
+}
+
+func appendMarkID(b []byte, id MarkID) []byte {
+	b = append(b, bit(1, id.Dealt))
+	b = binary.BigEndian.AppendUint64(b, id.To)
+	return binary.BigEndian.AppendUint64(b, id.Number)
+}

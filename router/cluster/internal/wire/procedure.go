@@ -1,0 +1,47 @@
+package wire
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Procedure identifies the procedure that a frame concerns.
+//
+// An id is local to a router; see registry/names.go. So the sender adds the name to a frame that has only the id,
+// and the receiver replaces the id by its own. Routers without control.ProtocolNames get and send the id alone,
+// which for them is the hash of the name.
+type Procedure struct {
+	ID wamp.ID
+	// Name is the zero value if it is not known.
+	Name registry.ProcedureKey
+}
+
+// Named reports whether the name is known.
+func (p *Procedure) Named() bool { return p.Name != registry.ProcedureKey{} }
+
+// Find returns the procedure in the table of this router.
+func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
+	found, ok := table.Procedures.Get(p.ID)
+	if !ok || p.Named() && found.Key != p.Name {
+		return nil, false
+	}
+	return found, true
+}
+
+// SetNameFor adds or removes the name of the frame's procedure, as a link with this version needs it.
+func (f *Frame) SetNameFor(table *registry.Table, version int) {
+	switch {
+	case version < control.ProtocolNames:
+		f.procedure.Name = registry.ProcedureKey{}
+	case f.procedure.ID != 0 && !f.procedure.Named():
+		f.procedure.Name, _ = table.KeyOf(f.procedure.ID)
+	}
+}
+
+// UseLocalID replaces the sender's id of the procedure in a frame that has arrived.
+func (f *Frame) UseLocalID(table *registry.Table) {
+	if f.procedure.Named() {
+		f.procedure.ID = table.IDOf(f.procedure.Name)
+	}
+}

@@ -1,0 +1,119 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// Ticket goes from a caller's router to the arbiter of a callee that its calls wait for.
+type Ticket struct {
+	Procedure Procedure
+	Callee    uint64
+	Ticket    waiting.Ticket
+}
+
+// Frame implements Message.
+func (t Ticket) Frame() Frame {
+	return Frame{
+		Kind:      KindTicket,
+		procedure: t.Procedure,
+		stamp:     t.Callee,
+		number:    uint64(t.Ticket.Calls),
+		seq:       uint64(t.Ticket.Bytes),
+		epoch:     uint64(t.Ticket.Waited),
+		reason:    t.Ticket.Reason,
+		bits:      bit(bitCredited, t.Ticket.Settles),
+	}
+}
+
+// Ticket returns the content of a frame of KindTicket.
+func (f *Frame) Ticket() Ticket {
+	return Ticket{
+		Procedure: f.procedure,
+		Callee:    f.stamp,
+		Ticket: waiting.Ticket{
+			Calls:   int(f.number),
+			Bytes:   int(f.seq),
+			Waited:  time.Duration(f.epoch),
+			Reason:  f.reason,
+			Settles: f.has(bitCredited),
+		},
+	}
+}
+
+// Credit answers a Ticket.
+type Credit struct {
+	Procedure Procedure
+	Callee    uint64
+	Credit    waiting.Credit
+}
+
+// Frame implements Message.
+func (c Credit) Frame() Frame {
+	return Frame{
+		Kind:      KindCredit,
+		procedure: c.Procedure,
+		stamp:     c.Callee,
+		number:    uint64(c.Credit.Calls),
+		reason:    c.Credit.Reason,
+	}
+}
+
+// Credit returns the content of a frame of KindCredit.
+func (f *Frame) Credit() Credit {
+	return Credit{
+		Procedure: f.procedure,
+		Callee:    f.stamp,
+		Credit:    waiting.Credit{Calls: int(f.number), Reason: f.reason},
+	}
+}
+
+// Recall follows the calls of a procedure that are in flight on one path, and lifts the bars on that path.
+type Recall struct {
+	Procedure Procedure
+	// Last is larger than the numbers of those calls, and smaller than those of later ones.
+	Last uint64
+	// Origin is the callers' router.
+	Origin uint64
+	// To is the router at the end of the path. An owner on the way forwards the frame to it.
+	To uint64
+}
+
+// Frame implements Message.
+func (r Recall) Frame() Frame {
+	return Frame{Kind: KindRecall, procedure: r.Procedure, number: r.Last, origin: r.Origin, stamp: r.To}
+}
+
+// Recall returns the content of a frame of KindRecall.
+func (f *Frame) Recall() Recall {
+	return Recall{Procedure: f.procedure, Last: f.number, Origin: f.origin, To: f.stamp}
+}
+
+// Recalled answers a Recall, directly to its Origin.
+type Recalled struct {
+	Procedure Procedure
+	Last      uint64
+	// Through is the first router of the path, and To the last one.
+	Through uint64
+	To      uint64
+	// Reason is waiting.NotOwner if the sender does not own the procedure, and 0 otherwise.
+	Reason waiting.Reason
+}
+
+// Frame implements Message.
+func (r Recalled) Frame() Frame {
+	return Frame{
+		Kind:      KindRecalled,
+		procedure: r.Procedure,
+		number:    r.Last,
+		origin:    r.Through,
+		stamp:     r.To,
+		reason:    r.Reason,
+	}
+}
+
+// Recalled returns the content of a frame of KindRecalled.
+func (f *Frame) Recalled() Recalled {
+	return Recalled{Procedure: f.procedure, Last: f.number, Through: f.origin, To: f.stamp, Reason: f.reason}
+}

@@ -1,0 +1,259 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// example is a message, and the name of its bytes in testdata.
+type example struct {
+	name    string
+	message Message
+	since   int // the first protocol that has it; 0 for all
+}
+
+// examples returns messages of every kind, as they are sent on a link with a protocol version.
+func examples(protocol int) []example {
+	procedure := Procedure{ID: 0x22}
+	var position uint16
+	if protocol >= 6 {
+		procedure.Name = registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: "com."}
+		position = 9
+	}
+	details := wamp.Dict{Format: wamp.MessagePack, Raw: []byte{0x80}}
+	payload := wamp.Payload{Format: wamp.JSON, Args: []byte("[1]"), Kwargs: []byte(`{"a":2}`)}
+	request := Request{
+		Number: 0x11, Procedure: procedure, URI: "com.add", Flags: 3, Timeout: 5000, Details: details, Payload: payload,
+		Skips:  SkipsOf(&registry.Skip{Gone: []uint64{1}, Busy: []uint64{2}}),
+		Behind: Marks("").With(MarkID{To: 0x34, Dealt: true, Number: 0x10}),
+		Role:   []byte("user"),
+	}
+	rotation := registry.Turn{Epoch: 0x55, Seq: 0x66, Stamp: 0x44}
+	call := Call{Request: request, Callee: 0x44, Key: 0x77, Credited: true}
+	deal := Deal{Request: request, Key: 0x77, Position: position}
+	turn := Turn{Request: request, Origin: 0x33, Turn: rotation, WantsLoad: true}
+	refusal := func(m Message, why waiting.Reason) Frame {
+		f := m.Frame()
+		return f.Refusal(why)
+	}
+	event := func(header fanout.Header) Event {
+		return Event{
+			Realm: "realm1", Topic: "com.news", Publication: 0x11, Stamp: 0x44, Details: details, Payload: payload,
+			Options: wamp.Dict{Format: wamp.CBOR, Raw: []byte{0xa0}}, Header: header,
+		}
+	}
+	declined := Request{Number: 0x11, Procedure: procedure, Details: details, Payload: payload}
+	ticket := waiting.Ticket{Calls: 7, Bytes: 900, Waited: time.Millisecond, Reason: waiting.Limit, Settles: true}
+	calls := Numbers(nil).Add(0x11).Add(0x12)
+	all := []example{
+		{"call", call, 0},
+		{"deal", deal, 0},
+		{"turn", turn, 0},
+		{"routed", Routed{Number: 0x11, To: 0x33, Callee: 0x44}, 0},
+		{"refused call", refusal(call, waiting.Limit), 0},
+		{"refused deal", refusal(deal, waiting.NotOwner), 0},
+		{"refused turn", refusal(turn, waiting.Stale), 0},
+		{"declined", Refused{Request: declined, Reason: waiting.Unavailable, Callee: 0x44, Key: 0x77}, 0},
+		{"result", Answer{Number: 0x11, Progress: true, Served: time.Millisecond, Details: details, Payload: payload}, 0},
+		{"error", Answer{Number: 0x11, Lost: true, Error: wamp.ErrCanceled}, 0},
+		{"event", event(fanout.Header{}), 0},
+		{"queued event", event(fanout.Header{Position: 0x66, Queued: true}), 6},
+		{"kept event", Keep(event(fanout.Header{})), 0},
+		{"event to confirm", event(fanout.Header{Position: 0x66, Confirm: true}), 6},
+		{"lost", Lost{Router: 0x33, Calls: calls}, 0},
+		{"open calls query", OpenCallsQuery{Owner: 0x33, Last: 0x11, LaterIfLinked: true}, 0},
+		{"open calls", OpenCalls{Owner: 0x33, Last: 0x11, Calls: calls}, 0},
+		{"cancel", Cancel{Number: 0x11, Origin: 0x33, Procedure: procedure, To: 0x34, Mode: 1, Reason: wamp.ErrTimeout}, 0},
+		{"piece", Piece{Number: 0x11, Flags: 2, Details: details, Payload: payload}, 0},
+		{"piece taken", PieceTaken{Number: 0x11}, 0},
+		{"results taken", ResultsTaken{Number: 0x11, Bytes: 0x66}, 0},
+		{"all slow", Slow{Realm: "realm1", Topic: "com.news"}, 0},
+		{"some slow", Slow{Realm: "realm1", Topic: "com.news", OthersKeepUp: true}, 6},
+		{"slow over", SlowOver{Realm: "realm1", Topic: "com.news"}, 0},
+		{"fence", Fence{Number: 0x11}, 0},
+		{"fenced", Fenced{Number: 0x11}, 0},
+		{"mark", Mark{Number: 0x11, ForAll: true}, 0},
+		{"forwarded mark", Mark{Number: 0x11, Origin: 0x33}, 0},
+		{"load query", Load{Procedure: procedure, Asker: 0x33, Turn: rotation}, 0},
+		{"load", Load{Procedure: procedure, Turn: rotation, Load: registry.Load{Open: 7, Limit: 8}}, 0},
+		{"ticket", Ticket{Procedure: procedure, Callee: 0x44, Ticket: ticket}, 0},
+		{"credit", Credit{Procedure: procedure, Callee: 0x44, Credit: waiting.Credit{Calls: 7, Reason: waiting.Busy}}, 0},
+		{"recall", Recall{Procedure: procedure, Last: 0x11, Origin: 0x33, To: 0x34}, 0},
+		{"recalled", Recalled{Procedure: procedure, Last: 0x11, Through: 0x33, To: 0x34, Reason: waiting.NotOwner}, 0},
+		{"audit", Audit{Calls: calls}, 0},
+		{"over", Over{Calls: calls}, 0},
+		{"delivered", Delivered{Realm: "realm1", Position: 0x66}, 6},
+	}
+	return slices.DeleteFunc(all, func(e example) bool { return e.since > protocol })
+}
+
+// content returns the typed content of a frame, or nil if its kind is unknown.
+func content(f *Frame) Message {
+	method := reflect.ValueOf(f).MethodByName(f.Kind.String())
+	if !method.IsValid() {
+		return nil
+	}
+	return method.Call(nil)[0].Interface().(Message)
+}
+
+func encode(m Message) []byte {
+	f := m.Frame()
+	return Append(nil, &f)
+}
+
+// golden returns the bytes of the examples by their names. They were written by the encoder of the release that
+// introduced the protocol, and must never change.
+func golden(t testing.TB, protocol int) map[string][]byte {
+	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", protocol))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string][]byte{}
+	for line := range strings.Lines(string(text)) {
+		name, digits, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		all[name], err = hex.DecodeString(digits)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
+func TestGoldenBytes(t *testing.T) {
+	for protocol := OldestProtocol; protocol <= Protocol; protocol++ {
+		want := golden(t, protocol)
+		if len(want) != len(examples(protocol)) {
+			t.Errorf("protocol %d has %d examples and %d golden frames", protocol, len(examples(protocol)), len(want))
+		}
+		for _, e := range examples(protocol) {
+			t.Run(fmt.Sprintf("%d/%s", protocol, e.name), func(t *testing.T) {
+				if got := encode(e.message); !bytes.Equal(got, want[e.name]) {
+					t.Errorf("encoded as\n%x, want\n%x", got, want[e.name])
+				}
+				var f Frame
+				if err := Parse(want[e.name], &f); err != nil {
+					t.Fatal(err)
+				}
+				var got Message = f
+				if _, untyped := e.message.(Frame); !untyped {
+					got = content(&f)
+				}
+				if !reflect.DeepEqual(got, e.message) {
+					t.Errorf("decoded as\n%+v, want\n%+v", got, e.message)
+				}
+			})
+		}
+	}
+}
+
+func TestEveryKindHasAnExample(t *testing.T) {
+	missing := maps.Clone(kindNames)
+	for _, e := range examples(Protocol) {
+		delete(missing, e.message.Frame().Kind)
+	}
+	if len(missing) > 0 {
+		t.Errorf("no example of %v", missing)
+	}
+}
+
+func TestRefusalKeepsTheKeyUnlessItIsOfATurn(t *testing.T) {
+	for name, want := range map[string]uint64{"refused call": 0x77, "refused deal": 0x77, "refused turn": 0} {
+		var f Frame
+		if err := Parse(golden(t, Protocol)[name], &f); err != nil {
+			t.Fatal(err)
+		}
+		if got := f.Refused().Key; got != want {
+			t.Errorf("%s: the key is %#x, want %#x", name, got, want)
+		}
+	}
+}
+
+func TestOlderLinksGetNoName(t *testing.T) {
+	f := examples(Protocol)[0].message.Frame()
+	f.SetNameFor(registry.New(), OldestProtocol)
+	if got, want := Append(nil, &f), golden(t, OldestProtocol)["call"]; !bytes.Equal(got, want) {
+		t.Errorf("encoded as\n%x, want\n%x", got, want)
+	}
+}
+
+func TestSkipsKeepTheirReasons(t *testing.T) {
+	sent := registry.Skip{Gone: []uint64{1}, Busy: []uint64{2, 3}, Limited: []uint64{4}, Tried: []uint64{1<<62 - 1}}
+	var got registry.Skip
+	SkipsOf(&sent).AddTo(&got)
+	if !reflect.DeepEqual(got, sent) {
+		t.Errorf("got %+v, want %+v", got, sent)
+	}
+}
+
+func TestLongFrame(t *testing.T) {
+	const size = 1_000_000
+	sent := Event{Topic: strings.Repeat(".", size), Payload: wamp.Payload{Args: bytes.Repeat([]byte("["), size)}}
+	var f Frame
+	if err := Parse(encode(sent), &f); err != nil || !reflect.DeepEqual(f.Event(), sent) {
+		t.Errorf("the event was changed on the way; error: %v", err)
+	}
+}
+
+// checkBytes checks that any bytes are either refused, or have a content that survives being sent on.
+func checkBytes(t *testing.T, b []byte) {
+	var parsed Frame
+	if Parse(b, &parsed) != nil {
+		return
+	}
+	if size := len(Append(nil, &parsed)); size > Size(&parsed) {
+		t.Fatalf("%x takes %d bytes, more than its bound of %d", b, size, Size(&parsed))
+	}
+	want := content(parsed.Copy())
+	if want == nil {
+		return
+	}
+	var again Frame
+	if err := Parse(encode(want), &again); err != nil {
+		t.Fatalf("%x was decoded as %+v, which cannot be decoded again: %v", b, want, err)
+	}
+	if got := content(&again); !reflect.DeepEqual(got, want) {
+		t.Fatalf("%x was decoded as %+v, and then as %+v", b, want, got)
+	}
+}
+
+func FuzzFrame(f *testing.F) {
+	for protocol := OldestProtocol; protocol <= Protocol; protocol++ {
+		for _, e := range examples(protocol) {
+			f.Add(encode(e.message))
+		}
+	}
+	f.Fuzz(checkBytes)
+}
+
+func TestDamagedFrames(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	for _, e := range examples(Protocol) {
+		whole := encode(e.message)
+		for size := range whole {
+			if Parse(whole[:size], &Frame{}) == nil {
+				t.Errorf("%s: the first %d of %d bytes are accepted", e.name, size, len(whole))
+			}
+		}
+		for range 500 {
+			damaged := bytes.Clone(whole)
+			for range 1 + random.IntN(3) {
+				damaged[random.IntN(len(damaged))] = byte(random.Uint32())
+			}
+			checkBytes(t, damaged)
+		}
+	}
+}

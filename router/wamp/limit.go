@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/bits"
+	"runtime"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 )
 
 // ErrTooLarge is wrapped by the error of a conversion whose result would exceed its limit.
@@ -46,6 +49,34 @@ func (d Dict) InWithin(f Format, limit int) (Dict, error) {
 		return Dict{}, fmt.Errorf("details: %w", err)
 	}
 	return Dict{Format: f, Raw: raw}, nil
+}
+
+// stride is how many bytes a conversion writes between two checkpoints.
+const stride = 64 << 10
+
+// checkpoint reports whether the result is within its limit. In a long conversion it also yields the processor, and
+// makes room for the next stride. An append would do that with one copy of megabytes, which cannot be preempted and
+// so stalls the whole process when the garbage collector begins.
+func (c *converter) checkpoint() bool {
+	size := len(c.dst)
+	if size > c.limit {
+		return false
+	}
+	c.checkAt = min(size+stride, c.limit)
+	if size < stride {
+		return true
+	}
+	runtime.Gosched()
+	c.reserve(2 * stride)
+	return true
+}
+
+// reserve makes room for n more bytes in dst.
+func (c *converter) reserve(n int) {
+	size := len(c.dst)
+	if cap(c.dst)-size < n {
+		c.dst = turns.Resize(c.dst, min(size+size/2, max(size, c.limit))+n)[:size]
+	}
 }
 
 // longText is the length from which on a string is measured before it is written.

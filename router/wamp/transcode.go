@@ -54,6 +54,7 @@ type converter struct {
 	from, to     Format
 	b, dst       []byte
 	limit        int     // of len(dst)
+	checkAt      int     // the len(dst) beyond which checkpoint is due
 	entries      []entry // of the maps that are being written, the innermost last
 	it           item
 	scratch      [9]byte // for the head of a list or map
@@ -75,7 +76,7 @@ func newConverter(to, from Format, b []byte) *converter {
 }
 
 func (c *converter) value(i, depth int) (next int, why string) {
-	if len(c.dst) > c.limit {
+	if len(c.dst) > c.checkAt && !c.checkpoint() {
 		return i, whyBeyondLimit
 	}
 	switch c.in.kindAt(c.b, i) {

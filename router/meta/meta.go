@@ -2,6 +2,7 @@ package meta
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/broker"
@@ -138,7 +139,11 @@ func (m *Meta) Call(caller *session.Session, procedure string, _ wamp.Dict, p wa
 	if r.args == nil && m.crossbar() {
 		r.args = []any{nil}
 	}
-	payload, err := wamp.NewPayload(caller.Format(), r.args, r.kwargs)
+	payload, err := wamp.NewPayloadWithin(caller.Format(), r.args, r.kwargs, caller.SendLimit())
+	if errors.Is(err, wamp.ErrTooLarge) {
+		text := fmt.Sprintf("the answer is larger than the %d bytes that this connection accepts", caller.SendLimit())
+		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrPayloadSizeExceeded, Message: text}
+	}
 	if err != nil {
 		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "the answer cannot be encoded in " + caller.Format().String() + ": " + err.Error()}
 	}

@@ -1,6 +1,7 @@
 package wamp
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -132,12 +133,15 @@ func (it *item) goValue() any {
 }
 
 // encodeValue writes a Go value in f.
-func encodeValue(f Format, v any) ([]byte, error) {
+func encodeValue(f Format, v any) ([]byte, error) { return encodeWithin(f, v, 0) }
+
+// encodeWithin is encodeValue with the limit of a goWriter.
+func encodeWithin(f Format, v any, limit int) ([]byte, error) {
 	s := f.syntax()
 	if s == nil {
 		return nil, fmt.Errorf("no serialization %d", f)
 	}
-	w := goWriter{syntax: s, format: f, json: f == JSON}
+	w := goWriter{syntax: s, format: f, json: f == JSON, limit: limit}
 	if err := w.value(v, 0); err != nil {
 		return nil, err
 	}
@@ -150,6 +154,8 @@ type goWriter struct {
 	json   bool
 	dst    []byte
 	it     item
+	// limit is the size of dst beyond which no encoded Value is added. 0 is no limit.
+	limit int
 }
 
 func (w *goWriter) value(v any, depth int) error {
@@ -183,11 +189,16 @@ func (w *goWriter) value(v any, depth int) error {
 
 // encoded adds a value that is encoded already.
 func (w *goWriter) encoded(v Value) (err error) {
+	room := cmp.Or(w.limit, math.MaxInt) - len(w.dst)
 	raw := v.Raw
 	if v.Format != w.format {
-		if raw, err = transcode(w.format, v.Format, raw); err != nil {
+		raw, err = transcodeWithin(w.format, v.Format, raw, room)
+		if err != nil {
 			return err
 		}
+	}
+	if len(raw) > room {
+		return ErrTooLarge
 	}
 	w.dst = append(w.dst, raw...)
 	return nil

@@ -35,6 +35,21 @@ func TestConversionTakesLittleMoreThanItsLimit(t *testing.T) {
 	}
 }
 
+func TestEncodedValuesStopAtTheLimitOfAPayload(t *testing.T) {
+	t.Parallel()
+	booleans := Value{Format: MessagePack, Raw: append([]byte{0xdc, 0, 100}, bytes.Repeat([]byte{0xc2}, 100)...)}
+	args := []any{map[string]any{"args": booleans}, map[string]any{"args": booleans}}
+	for _, f := range []Format{JSON, MessagePack} {
+		size := len(MustPayload(f, args, nil).Args)
+		if p, err := NewPayloadWithin(f, args, nil, size); err != nil || len(p.Args) != size {
+			t.Errorf("%v within its size of %d: %d bytes, %v", f, size, len(p.Args), err)
+		}
+		if _, err := NewPayloadWithin(f, args, nil, size*3/4); !errors.Is(err, ErrTooLarge) {
+			t.Errorf("%v beyond the limit: %v", f, err)
+		}
+	}
+}
+
 func TestRepeatedKeysOfALargeMap(t *testing.T) {
 	t.Parallel()
 	const keys, rounds = 3000, 5

@@ -9,15 +9,21 @@ import (
 // NewPayload encodes arguments. Nil args and kwargs stay absent. See [NewDict] for the Go
 // values that are allowed.
 func NewPayload(f Format, args []any, kwargs map[string]any) (Payload, error) {
+	return NewPayloadWithin(f, args, kwargs, 0)
+}
+
+// NewPayloadWithin is [NewPayload] for arguments that contain a large [Value], or many. It stops with an error that
+// wraps [ErrTooLarge] when these take args or kwargs beyond limit bytes. A limit of 0 is none.
+func NewPayloadWithin(f Format, args []any, kwargs map[string]any, limit int) (Payload, error) {
 	p := Payload{Format: f}
 	var err error
 	if args != nil {
-		if p.Args, err = encodeValue(f, args); err != nil {
+		if p.Args, err = encodeWithin(f, args, limit); err != nil {
 			return Payload{}, fmt.Errorf("encoding arguments: %w", err)
 		}
 	}
 	if kwargs != nil {
-		if p.Kwargs, err = encodeValue(f, kwargs); err != nil {
+		if p.Kwargs, err = encodeWithin(f, kwargs, limit); err != nil {
 			return Payload{}, fmt.Errorf("encoding keyword arguments: %w", err)
 		}
 	}

@@ -193,6 +193,12 @@ func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	}
 	s.tried = true
 	s.limit = 0
+	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil { // the usual case needs no limit
+		s.payload = e.Payload
+		s.details = wamp.Dict{Format: f}
+		s.err = nil
+		return s
+	}
 	limit := to.SendLimit()
 	s.payload, s.err = d.event.Payload.InWithin(f, limit)
 	if s.err == nil {

@@ -12,6 +12,9 @@ import (
 // flood, however many they are. A busy callee is not starved by its callers either.
 type schedule struct {
 	fresh, busy queue
+	// leaving has the connections whose peer has closed them. The end of a session costs much more than a message,
+	// and thousands can end at once. So only a few of them join each turn, and new input overtakes the rest.
+	leaving queue
 
 	turn  *queue // fresh or busy; nil between turns
 	steps int    // that the turn may still begin
@@ -23,6 +26,9 @@ type schedule struct {
 
 // gatherFor is how long the output of a burst waits for the rest of that burst.
 const gatherFor = 150 * time.Microsecond
+
+// leavingPerTurn is how many closed connections get a step in one turn.
+const leavingPerTurn = 2
 
 // stepped records a step that began at now. first is whether no output was waiting before it.
 func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
@@ -39,17 +45,23 @@ func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 func (s *schedule) mayGather(now backlog.Moment) bool { return s.busy.n > 0 && now < s.gatherUntil }
 
 func (s *schedule) push(c *Conn, next Next) {
-	if next == Later {
+	switch {
+	case next == Later:
 		s.busy.push(c)
-	} else {
+	case c.PeerClosed():
+		s.leaving.push(c)
+	default:
 		s.fresh.push(c)
 	}
 }
 
-func (s *schedule) empty() bool { return s.fresh.n+s.busy.n == 0 }
+func (s *schedule) empty() bool { return s.fresh.n+s.busy.n+s.leaving.n == 0 }
 
 // beginTurn chooses the connections of the next turn.
 func (s *schedule) beginTurn(now backlog.Moment) {
+	for range min(s.leaving.n, leavingPerTurn) {
+		s.fresh.push(s.leaving.pop())
+	}
 	s.turn = &s.fresh
 	if s.busy.n > 0 && (s.share > 0 || s.fresh.n == 0) {
 		s.turn = &s.busy

@@ -43,6 +43,24 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
+func TestNewInputOvertakesClosedConnections(t *testing.T) {
+	var s schedule
+	for id := range uint64(5) {
+		c := &Conn{id: 100 + id}
+		c.hungUp.Store(true)
+		s.push(c, OnInput)
+	}
+	s.push(&Conn{id: 1}, OnInput)
+	for _, want := range [][]uint64{{1, 100, 101}, {102, 103}, {104}} {
+		if s.empty() {
+			t.Fatalf("the schedule is empty before the steps of %v", want)
+		}
+		if got := turnOf(&s, 1); !slices.Equal(got, want) {
+			t.Fatalf("steps of %v, want %v", got, want)
+		}
+	}
+}
+
 func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
 	const late = 1 + backlog.Moment(gatherFor)
 	for _, c := range []struct {

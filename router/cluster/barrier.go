@@ -89,7 +89,7 @@ func (n *Node) afterSubscribed(done func()) {
 		done()
 		return
 	}
-	go n.core.Submit(n.ctx, 0, func(m *control.Machine) { m.Confirm(done) })
+	go n.core.SubmitBehindAll(n.ctx, func(m *control.Machine) { m.Confirm(done) })
 }
 
 func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {

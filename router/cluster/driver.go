@@ -51,7 +51,13 @@ func (d *driver) AfterStep(out control.Output) {
 func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
 
 // stepInOrder is step after all earlier requests of a session.
-func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) { n.core.StepInOrder(session, f) }
+func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
+	realm := ""
+	if info, ok := n.table.Sessions.Get(session); ok {
+		realm = info.Realm
+	}
+	n.core.StepInOrder(realm, session, f)
+}
 
 // admit passes the requests of sessions to the machine, as many as it can handle.
 func (n *Node) admit() {

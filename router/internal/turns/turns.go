@@ -1,5 +1,7 @@
 // Package turns bounds how many large messages a router encodes at once. Encoding takes several times the
 // size of a message for a short time. Waiting costs less time than the memory of all of them at once.
+//
+// [Queues] and [FairLock] make realms take turns at other work that they share.
 package turns
 
 import (

@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	loglines "github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 )
 
 // TickInterval is how often a driver passes the time to the machine.
@@ -60,7 +61,7 @@ type Core struct {
 	logger *slog.Logger
 
 	intake   intake
-	sessions sync.Mutex // see StepInOrder
+	sessions turns.FairLock // see StepInOrder
 
 	mu sync.Mutex
 	// links has the link in use for exactly those members that the machine takes for linked.

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/turns"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,7 +15,7 @@ const (
 	// all replicas busy. It is small enough that the resulting messages to the others are handled
 	// within some tens of milliseconds.
 	MaxPending = 4096
-	// MaxWaiting is how many more requests wait in memory. Connections with further requests are
+	// MaxWaiting is how many more requests of one realm wait in memory. Connections with further requests are
 	// not read.
 	MaxWaiting = 1024
 	// maxRequestsPerStep is the largest number of requests in one step. Calls are delayed by the
@@ -26,32 +27,57 @@ const (
 type request struct {
 	session wamp.ID
 	do      func(*control.Machine)
+	room    chan struct{} // of its realm
 }
 
-// intake is the queue of requests that wait for the machine.
+// intake has the requests that wait for the machine. Realms take turns, so a burst in one delays no other.
 type intake struct {
-	room chan struct{} // contains a token for each waiting request
 	wake chan struct{} // contains a token if there may be work
 
 	mu      sync.Mutex
-	waiting []request
+	waiting turns.Queues[request]
+	// rooms has a channel for each realm, which contains a token for each of its waiting requests.
+	rooms map[string]chan struct{}
 }
 
 func newIntake() intake {
-	return intake{room: make(chan struct{}, MaxWaiting), wake: make(chan struct{}, 1)}
+	return intake{wake: make(chan struct{}, 1), rooms: map[string]chan struct{}{}}
 }
 
-// add appends a request. It blocks while too many are waiting.
-func (q *intake) add(ctx context.Context, r request) {
+// add appends a request. It blocks while too many of the realm are waiting.
+func (q *intake) add(ctx context.Context, realm string, r request) {
+	r.room = q.roomOf(realm)
 	select {
-	case q.room <- struct{}{}:
+	case r.room <- struct{}{}:
 	case <-ctx.Done():
 		return
 	}
 	q.mu.Lock()
-	q.waiting = append(q.waiting, r)
+	q.waiting.Push(realm, r)
 	q.mu.Unlock()
 	q.signal()
+}
+
+func (q *intake) roomOf(realm string) chan struct{} {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.rooms[realm] == nil {
+		q.rooms[realm] = make(chan struct{}, MaxWaiting)
+	}
+	return q.rooms[realm]
+}
+
+// busyRealms returns the realms that have waiting requests, sorted.
+func (q *intake) busyRealms() (realms []string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for realm, room := range q.rooms {
+		if len(room) > 0 {
+			realms = append(realms, realm)
+		}
+	}
+	slices.Sort(realms)
+	return realms
 }
 
 func (q *intake) signal() {
@@ -61,46 +87,57 @@ func (q *intake) signal() {
 	}
 }
 
-// take removes the oldest requests, but no more than n.
-func (q *intake) take(n int) []request {
+// take removes the next requests, but no more than n.
+func (q *intake) take(n int) (taken []request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n = min(n, len(q.waiting))
-	taken := slices.Clone(q.waiting[:n])
-	q.waiting = slices.Delete(q.waiting, 0, n)
-	q.free(n)
+	for len(taken) < n && !q.waiting.Empty() {
+		r, _ := q.waiting.Pop()
+		<-r.room
+		taken = append(taken, r)
+	}
 	return taken
 }
 
 // takeSession removes the requests of one session.
-func (q *intake) takeSession(session wamp.ID) (taken []request) {
+func (q *intake) takeSession(session wamp.ID) []request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting = slices.DeleteFunc(q.waiting, func(r request) bool {
-		if r.session == session {
-			taken = append(taken, r)
-		}
-		return r.session == session
-	})
-	q.free(len(taken))
-	return taken
-}
-
-func (q *intake) free(n int) {
-	for range n {
-		<-q.room
+	taken := q.waiting.Remove(func(r request) bool { return r.session == session })
+	for _, r := range taken {
+		<-r.room
 	}
+	return taken
 }
 
 func (q *intake) empty() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.waiting) == 0
+	return q.waiting.Empty()
 }
 
-// Submit queues a request of a session for Admit. It blocks while too many are waiting, or until ctx ends.
-func (c *Core) Submit(ctx context.Context, session wamp.ID, do func(*control.Machine)) {
-	c.intake.add(ctx, request{session, do})
+// Submit queues a request of a session for Admit. It blocks while too many of the realm are waiting, or until ctx
+// ends.
+func (c *Core) Submit(ctx context.Context, realm string, session wamp.ID, do func(*control.Machine)) {
+	c.intake.add(ctx, realm, request{session: session, do: do})
+}
+
+// SubmitBehindAll queues a request that runs after the requests that all realms have submitted so far. It blocks
+// like Submit.
+func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
+	realms := c.intake.busyRealms()
+	if len(realms) == 0 {
+		realms = []string{""}
+	}
+	left := len(realms) // changed only in steps
+	for _, realm := range realms {
+		c.Submit(ctx, realm, 0, func(m *control.Machine) {
+			left--
+			if left == 0 {
+				do(m)
+			}
+		})
+	}
 }
 
 // Submitted returns a channel that has a token when Admit may have work.
@@ -125,9 +162,9 @@ func (c *Core) Admit() (more bool) {
 
 // StepInOrder runs a step for a session, after all earlier requests of that session. Thousands of
 // sessions may start and end at once. Only one of them at a time competes with links and the clock
-// for the machine.
-func (c *Core) StepInOrder(session wamp.ID, f func(*control.Machine)) {
-	c.sessions.Lock()
+// for the machine, and realms take turns at that.
+func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
+	c.sessions.Lock(realm)
 	out := c.stepLocked(func(m *control.Machine) {
 		for _, r := range c.intake.takeSession(session) {
 			r.do(m)

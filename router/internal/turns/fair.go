@@ -1,0 +1,38 @@
+package turns
+
+import "sync"
+
+// FairLock is a lock at which groups take turns. A goroutine waits for one holder from each other group, however many
+// goroutines of these groups wait. Those of one group get the lock in the order of their arrival. The zero value is
+// unlocked.
+type FairLock struct {
+	mu   sync.Mutex
+	held bool
+	// waiting has a channel for each goroutine that waits. It is empty unless held is set.
+	waiting Queues[chan struct{}]
+}
+
+// Lock waits for the turn of a goroutine in a group.
+func (l *FairLock) Lock(group string) {
+	l.mu.Lock()
+	if !l.held {
+		l.held = true
+		l.mu.Unlock()
+		return
+	}
+	turn := make(chan struct{})
+	l.waiting.Push(group, turn)
+	l.mu.Unlock()
+	<-turn
+}
+
+// Unlock passes the lock to the next group.
+func (l *FairLock) Unlock() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if turn, ok := l.waiting.Pop(); ok {
+		close(turn)
+		return
+	}
+	l.held = false
+}

@@ -140,33 +140,16 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		if !ok {
 			return
 		}
-		m.hashSum -= e.Hash()
 		entry := entryOf(p, who, e.Key.Session)
-		if w := m.touch(p, e); w != nil {
-			if own := w.seats[entry.Stamp]; own != nil && who == m.Self {
-				m.dropLeaseCalls(own)
-			}
-			w.noteChange(entry)
-			w.forget(entry)
-		}
-		m.noteServiceRecord(p, entry)
-		if who == m.Self {
-			m.noteOwnChange(p, entry, nil)
-		}
-		m.noteTerms(entry.Standing().Term, 0)
+		m.noteCalleeRemoval(p, entry, e)
 		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
-		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, e)
 		}
-		if len(p.Callees().Entries) == 0 {
-			m.count(e.Key.Realm, -sizeOfName(&e.Key))
-			m.saveRotation(p)
-			m.emitProcedure(RegistrationDeleted, p, e)
-		}
+		m.finishCalleeRemoval(p, e)
 	case registry.SubscriptionRecord:
 		t := m.Table.Topics.FindOrAdd(e.Key)
-		last := m.Table.Topics.Remove(t, who, e.Key.Session)
+		last := m.Table.Topics.RemoveSubscriber(t, registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who})
 		m.emitTopic(SubscriptionUnsubscribed, t, e)
 		if last {
 			m.count(e.Key.Realm, -sizeOfName(&e.Key))

@@ -189,10 +189,13 @@ func (m *Machine) ContinueRemoval(d *Removal) (more bool) {
 
 func (m *Machine) removeBatch(d *Removal) {
 	n := min(m.MaxStepSize, len(d.keys))
-	for _, k := range d.keys[:n] {
-		if e, ok := m.registrationOf(d.of, k); ok {
-			m.removeRecord(d.of, &e, true)
+	for batch := d.keys[:n]; len(batch) > 0; {
+		same := 1 // the keys are sorted, so those of a procedure are adjacent
+		for same < len(batch) && batch[same].Procedure() == batch[0].Procedure() {
+			same++
 		}
+		m.removeCallees(d.of, batch[:same])
+		batch = batch[same:]
 	}
 	d.keys = d.keys[n:]
 }

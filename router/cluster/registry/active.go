@@ -110,14 +110,24 @@ func (v *CalleeList) Holder() *Entry {
 		return v.SameSession(v.service.list.Load().Holder())
 	}
 	var best *Entry
+	if index := v.indexed(); index != nil {
+		for _, e := range index.holders {
+			best = v.stayingHolder(best, e)
+		}
+		return best
+	}
 	for i := range v.Entries {
-		e := &v.Entries[i]
-		if !e.Standing().Phase.Holds() || !v.Exclusive && !e.Member.Up.Load() {
-			continue
+		if e := &v.Entries[i]; e.Standing().Phase.Holds() {
+			best = v.stayingHolder(best, e)
 		}
-		if best == nil || v.compareHolders(e, best) < 0 {
-			best = e
-		}
+	}
+	return best
+}
+
+// stayingHolder returns the one of two holders that stays. best may be nil.
+func (v *CalleeList) stayingHolder(best, e *Entry) *Entry {
+	if (v.Exclusive || e.Member.Up.Load()) && (best == nil || v.compareHolders(e, best) < 0) {
+		return e
 	}
 	return best
 }

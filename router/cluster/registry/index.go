@@ -14,6 +14,8 @@ const shortList = 8
 // call needs it, so a burst of registrations builds none.
 type listIndex struct {
 	members []*Member
+	holders []*Entry             // the callees whose phase holds the procedure
+	away    []*Entry             // the callees that are away
 	local   map[wamp.ID][]*Entry // the callees that are connected here, by session
 }
 
@@ -28,8 +30,15 @@ func (v *CalleeList) indexed() *listIndex {
 	}
 	index = &listIndex{members: v.appendMembers(nil), local: map[wamp.ID][]*Entry{}}
 	for i := range v.Entries {
-		if e := &v.Entries[i]; e.Handle != nil {
+		e := &v.Entries[i]
+		if e.Handle != nil {
 			index.local[e.Session] = append(index.local[e.Session], e)
+		}
+		if e.Standing().Away {
+			index.away = append(index.away, e)
+		}
+		if e.Standing().Phase.Holds() {
+			index.holders = append(index.holders, e)
 		}
 	}
 	v.index.Store(index)
@@ -67,6 +76,20 @@ func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
 			f(e)
 		}
 	}
+}
+
+// FindAway is Find among the callees that are away.
+func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
+	index := v.indexed()
+	if index == nil {
+		return v.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
+	}
+	for _, e := range index.away {
+		if which(e) {
+			return e
+		}
+	}
+	return nil
 }
 
 // FindAt returns the callee with a stamp at a member, or nil. The parts of a split cluster can grant

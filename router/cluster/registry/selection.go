@@ -73,12 +73,18 @@ func (v *CalleeList) pickByKey(s *Skip) *Entry {
 	s.allowLeft = true
 	for i := range v.Entries {
 		e := &v.Entries[i]
-		if weight := mix(s.Key ^ mix(cmp.Or(e.Standing().Identity, e.Stamp))); (best == nil || weight > most) && s.allows(e) {
+		if weight := e.Weight(s.Key); (best == nil || weight > most) && s.allows(e) {
 			best, most = e, weight
 		}
 	}
 	s.allowLeft = allowLeft
 	return best
+}
+
+// Weight returns the weight of the callee for a key. Of the callees that may get a call, the one with the highest
+// weight gets it.
+func (e *Entry) Weight(key uint64) uint64 {
+	return mix(key ^ mix(cmp.Or(e.Standing().Identity, e.Stamp)))
 }
 
 // pickLeastBusy returns the callee with the fewest open calls for its concurrency. Of several, it
@@ -95,6 +101,8 @@ func (v *CalleeList) pickLeastBusy(cursor uint64, s *Skip) *Entry {
 		switch load := s.Load(e); {
 		case load.Full():
 			s.Full = true
+		case load.Open == 0:
+			return e // no callee is less busy
 		case best == nil || load.less(least):
 			best, least = e, load
 		}

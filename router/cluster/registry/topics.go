@@ -125,9 +125,7 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	first = len(t.subscribers) == 0
-	at, _ := slices.BinarySearchFunc(t.subscribers, s, func(a, b Subscriber) int {
-		return compareEntries(Entry{Stamp: a.Stamp, Session: a.Session}, Entry{Stamp: b.Stamp, Session: b.Session})
-	})
+	at, _ := slices.BinarySearchFunc(t.subscribers, s, compareSubscribers)
 	t.subscribers = slices.Insert(t.subscribers, at, s)
 	if remote {
 		t.countRemote(s.Member, 1)
@@ -135,12 +133,27 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 	return first
 }
 
+func compareSubscribers(a, b Subscriber) int {
+	return compareEntries(Entry{Stamp: a.Stamp, Session: a.Session}, Entry{Stamp: b.Stamp, Session: b.Session})
+}
+
 // Remove removes a subscriber and reports whether it was the last one. The topic is removed with
 // its last subscriber.
 func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
+	return s.RemoveSubscriber(t, Subscriber{Session: session, Member: who})
+}
+
+// RemoveSubscriber is Remove. It needs no linear search if the subscriber has its stamp.
+func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
+	who := subscriber.Member
 	t.mu.Lock()
 	before := len(t.subscribers)
-	t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == who && o.Session == session })
+	at, found := slices.BinarySearchFunc(t.subscribers, subscriber, compareSubscribers)
+	if found && t.subscribers[at] == subscriber {
+		t.subscribers = slices.Delete(t.subscribers, at, at+1)
+	} else {
+		t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == who && o.Session == subscriber.Session })
+	}
 	if slices.ContainsFunc(t.receivers(), func(r Receiver) bool { return r.Member == who }) {
 		t.countRemote(who, len(t.subscribers)-before)
 	}

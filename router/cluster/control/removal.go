@@ -1,0 +1,72 @@
+package control
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// removeCallees removes registrations of a member, which are all for one procedure. It replaces the list of
+// callees once, so that the loss of a router with a large pool does not copy the list for each of them.
+func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey) {
+	p, ok := m.Table.Find(keys[0].Procedure())
+	if !ok {
+		return
+	}
+	sessions := make(map[wamp.ID]bool, len(keys))
+	for _, k := range keys {
+		sessions[k.Session] = true
+	}
+	selected := func(e *registry.Entry) bool { return e.Member == who && sessions[e.Session] }
+	var entries []*registry.Entry
+	var records []registry.Record
+	list := p.Callees()
+	for i := range list.Entries {
+		if e := &list.Entries[i]; selected(e) {
+			entries = append(entries, e)
+			records = append(records, p.Record(e))
+		}
+	}
+	if len(entries) == 0 {
+		return
+	}
+	for i, entry := range entries {
+		m.count(p.Key.Realm, -m.sizeOfRecord(who, &records[i]))
+		m.noteCalleeRemoval(p, entry, &records[i])
+	}
+	last := &records[len(records)-1]
+	m.updateCallees(p, last, nil, selected)
+	for i, entry := range entries {
+		if !entry.Left() {
+			m.emitProcedure(RegistrationUnregistered, p, &records[i])
+		}
+	}
+	m.finishCalleeRemoval(p, last)
+}
+
+// noteCalleeRemoval updates what the machine derives from a callee. It is called before the list changes.
+func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
+	own := entry.Member == m.Self
+	m.hashSum -= e.Hash()
+	if w := m.touch(p, e); w != nil {
+		if seat := w.seats[entry.Stamp]; seat != nil && own {
+			m.dropLeaseCalls(seat)
+		}
+		w.noteChange(entry)
+		w.forget(entry)
+	}
+	m.noteServiceRecord(p, entry)
+	if own {
+		m.noteOwnChange(p, entry, nil)
+	}
+	m.noteTerms(entry.Standing().Term, 0)
+}
+
+// finishCalleeRemoval reports the change of a procedure, and its end if e was its last callee.
+func (m *Machine) finishCalleeRemoval(p *registry.Procedure, e *registry.Record) {
+	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
+	if len(p.Callees().Entries) == 0 {
+		m.count(e.Key.Realm, -sizeOfName(&e.Key))
+		m.saveRotation(p)
+		m.emitProcedure(RegistrationDeleted, p, e)
+	}
+}

@@ -14,9 +14,16 @@ func (m *Machine) Check() error {
 	}
 	waiting := map[*Caller]int32{}
 	dirty := 0
+	indexed := 0
 	for i, q := range m.deadlines {
 		if m.queues[q.Key] != q || q.index != i {
 			return fmt.Errorf("queue %s is misplaced", q.Key.URI)
+		}
+		if index := m.indexFor(q); q.indexedIn != index || index != nil && !index.Has(q) {
+			return fmt.Errorf("queue %s is not in its index", q.Key.URI)
+		}
+		if q.indexedIn != nil {
+			indexed++
 		}
 		if q.dirty {
 			dirty++
@@ -24,6 +31,9 @@ func (m *Machine) Check() error {
 		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkTickets()); err != nil {
 			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
 		}
+	}
+	if indexed != m.unserved.Len()+m.wildcards.Len() {
+		return errors.New("an index has a queue that has ended")
 	}
 	if dirty != len(m.dirty) {
 		return fmt.Errorf("%d queues are dirty, and %d are listed as that", dirty, len(m.dirty))
@@ -100,7 +110,11 @@ func (q *Queue) checkTickets() error {
 	if len(q.tickets) != len(q.byStamp) {
 		return fmt.Errorf("it has %d tickets and %d stamps", len(q.tickets), len(q.byStamp))
 	}
+	limited := 0
 	for i, t := range q.tickets {
+		if t.reason == Limit {
+			limited++
+		}
 		stamp := t.callee.Stamp
 		switch {
 		case t.index != i || q.byStamp[stamp] != t || q.callees.FindAt(t.callee.Member, stamp) != t.callee:
@@ -109,7 +123,12 @@ func (q *Queue) checkTickets() error {
 			return fmt.Errorf("the ticket for %d is not scheduled", stamp)
 		case slices.Contains(q.paused, t) != (t.reason == Paused && t.callee.Handle != nil):
 			return fmt.Errorf("the pause of %d is not noted", stamp)
+		case t.backlog && t.reason != Paused:
+			return fmt.Errorf("the ticket for %d has a backlog without a pause", stamp)
 		}
+	}
+	if limited != q.limited {
+		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.limited)
 	}
 	if q.invalid || q.hashReach(q.procedure, q.callees) != q.reach {
 		return nil // the next step takes the tickets

@@ -34,7 +34,10 @@
 //
 // A step routes a bounded number of calls. Adding or removing a call, and a credit, cost O(log n) in the
 // number of waiting calls, whatever the number of callees. A change of the callees costs O(callees).
-// Waiting calls are routed again only if they wait for one certain callee, and that may have changed.
+// Waiting calls are routed again only if they wait for one certain callee, and that may have changed. A backlog
+// follows the active callee as a whole (follow.go). Calls with keys are compared with a new callee, and only
+// those that it wins are routed again (keys.go). A new pattern finds its queues in an index (patterns.go).
+// Package growth tests these bounds.
 //
 // The invariants stand at the fields that they bind. [Machine.Check] verifies them, and the simulation of
 // package cluster calls it after each step.

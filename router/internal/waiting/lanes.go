@@ -94,8 +94,13 @@ func (q *Queue) charge(c *Call) {
 // reroute moves the calls of a lane to ForCallee, so that their callees are chosen again.
 func (q *Queue) reroute(l *lane) {
 	for len(l.calls) > 0 {
-		q.put(l.calls[len(l.calls)-1], &q.unrouted, ForCallee)
+		q.rerouteCall(l.calls[len(l.calls)-1])
 	}
+}
+
+// rerouteCall is reroute for one call.
+func (q *Queue) rerouteCall(c *Call) {
+	q.put(c, &q.unrouted, ForCallee)
 	q.rerouted = true
 	q.touch()
 }

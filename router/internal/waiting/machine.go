@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
 const (
@@ -42,6 +41,9 @@ type Machine struct {
 	// queues and deadlines have the same queues. A queue exists while it has calls, tickets or a recall.
 	queues    map[registry.ProcedureKey]*Queue
 	deadlines deadlineHeap
+	// unserved has the queues of exact URIs without callees, and wildcards those of wildcard patterns.
+	// A new pattern finds the queues that it concerns in these.
+	unserved, wildcards *queueIndex
 	// dirty has the queues with Queue.dirty, once each, in the order in which they are advanced.
 	dirty []*Queue
 	// chains has no empty chain.
@@ -57,6 +59,7 @@ func New(router Router, self *registry.Member, table *registry.Table) *Machine {
 	return &Machine{
 		MaxStep: StepSize, router: router, self: self, table: table,
 		queues: map[registry.ProcedureKey]*Queue{}, chains: map[chainKey]chain{},
+		unserved: newQueueIndex(), wildcards: newQueueIndex(),
 	}
 }
 
@@ -111,41 +114,6 @@ func (m *Machine) CalleesChanged(key registry.ProcedureKey) {
 	if q := m.queues[key]; q != nil {
 		q.changed = true
 		q.touch()
-	}
-}
-
-// ProcedureCreated reports that a procedure has got its first callee. It may take calls over from the
-// queues of other procedures.
-func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
-	if key.Match == registry.Exact {
-		if wider := m.table.MatchPattern(key.Realm, key.URI); wider != nil && m.queues[wider.Key] != nil {
-			m.queues[wider.Key].invalidate()
-		}
-		return
-	}
-	m.gathered = nil
-	m.touchUnserved(key)
-	for _, q := range m.deadlines {
-		if q.Key.Match != registry.Exact && q.Key != key && mayOverlap(key, q.Key) {
-			q.invalidate()
-		}
-	}
-}
-
-// mayOverlap reports whether a URI can match two patterns. It is exact only for two prefixes.
-func mayOverlap(a, b registry.ProcedureKey) bool {
-	if a.Match != registry.Prefix || b.Match != registry.Prefix {
-		return true
-	}
-	return strings.HasPrefix(a.URI, b.URI) || strings.HasPrefix(b.URI, a.URI)
-}
-
-// touchUnserved marks the queues of the URIs that have no callee and match a pattern.
-func (m *Machine) touchUnserved(key registry.ProcedureKey) {
-	for _, q := range m.deadlines {
-		if q.procedure == nil && q.Key.Match == registry.Exact && pattern.Matches(key.Match, key.URI, q.Key.URI) {
-			q.touch()
-		}
 	}
 }
 
@@ -229,6 +197,7 @@ func (m *Machine) queue(key registry.ProcedureKey) *Queue {
 func (m *Machine) close(q *Queue) {
 	delete(m.queues, q.Key)
 	heap.Remove(&m.deadlines, q.index)
+	q.setIndex(nil)
 	m.router.Closed(q)
 }
 

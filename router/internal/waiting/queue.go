@@ -18,6 +18,8 @@ type Queue struct {
 	m *Machine
 	// index is the position in Machine.deadlines.
 	index int
+	// indexedIn is the index of the machine that has the queue, or nil; see Machine.indexFor.
+	indexedIn *queueIndex
 	// deadline is when the queue is advanced without an input. It is zero only while the queue is dirty.
 	deadline time.Time
 	dirty    bool

@@ -14,7 +14,9 @@ type routes struct {
 	callees   *registry.CalleeList
 	// members are those of callees.
 	members []*registry.Member
-	rules   rules
+	// healthyMembers are those of them that were up and not draining at the last refresh.
+	healthyMembers []*registry.Member
+	rules          rules
 	// reach is a hash of what the choice among callees depends on, and what changes without a new list.
 	reach uint64
 	// invalid reports that all calls must be routed again, whatever has changed.
@@ -77,6 +79,11 @@ func (q *Queue) refresh() {
 	}
 	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState()}
 	all := q.invalid || now != q.rules
+	var challengers []*registry.Entry
+	byKey := list.Selection == registry.ByKey
+	if byKey && !all {
+		challengers = q.challengers(list)
+	}
 	q.procedure = p
 	q.callees = list
 	q.reach = reach
@@ -84,11 +91,19 @@ func (q *Queue) refresh() {
 	q.invalid = false
 	q.changed = false
 	q.pass = 0
+	q.setIndex(m.indexFor(q))
 	q.noteServed()
+	q.noteHealthyMembers()
+	if !all {
+		q.followActive()
+	}
 	q.refreshTickets()
-	if all {
+	switch {
+	case all:
 		q.rerouteAll()
-	} else {
+	case byKey:
+		q.revalidateKeys(challengers)
+	default:
 		q.revalidate()
 	}
 	q.refreshChains()
@@ -129,6 +144,11 @@ func (q *Queue) revalidate() {
 			}
 		}
 	}
+	q.revalidateShared()
+}
+
+// revalidateShared is revalidate for the calls for which any callee will do.
+func (q *Queue) revalidateShared() {
 	for _, l := range slices.Clone(q.shared) {
 		if !q.stillShared(l) {
 			q.reroute(l)
@@ -139,8 +159,10 @@ func (q *Queue) revalidate() {
 // stillWaitsFor reports whether all calls of a lane still wait for the room of a ticket's callee. With an
 // open choice they are in that lane because of their keys, or are bound, so each has to be checked.
 func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
-	return !q.callees.Open() && t.reason != Paused && l.first().Request.SoleCallee(q.callees) == t.callee &&
-		!q.m.router.Paused(q.procedure, q.callees, t.callee)
+	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
+		return false
+	}
+	return t.backlog || t.reason != Paused && !q.m.router.Paused(q.procedure, q.callees, t.callee)
 }
 
 // stillShared reports whether the calls of a shared lane still have callees, and takes tickets for new ones.

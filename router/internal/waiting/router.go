@@ -64,6 +64,8 @@ type Selector interface {
 	Class(list *registry.CalleeList) Class
 	// Keyed reports whether the key of the call selects its callee.
 	Keyed(list *registry.CalleeList) bool
+	// KeyPrefers reports whether the key of the call weighs at least as much for one callee as for another.
+	KeyPrefers(callee, other *registry.Entry) bool
 	// DealtByOwner reports whether the owner of the procedure chooses the callee.
 	DealtByOwner(list *registry.CalleeList) bool
 	// SoleCallee returns the callee of the call, or nil if the policy leaves the choice open.

@@ -17,6 +17,8 @@ type ticket struct {
 	// index is the position in ticketSet.tickets, or -1 after the ticket has ended.
 	index  int
 	reason Reason
+	// backlog reports that reason is Paused, and that the calls waited for concurrency before; see follow.go.
+	backlog bool
 	// lanes has the calls in ForRoom that wait for this callee and no other.
 	lanes laneSet
 	// sent is when the ticket was last sent to the arbiter. It is zero before that.
@@ -34,6 +36,8 @@ type ticketSet struct {
 	// tickets and byStamp have the same tickets. The order of tickets keeps simulations reproducible.
 	tickets []*ticket
 	byStamp map[uint64]*ticket
+	// limited is the number of tickets with reason Limit.
+	limited int
 	// due has every ticket that is new or has a credit, and those that must be repeated. So each call in
 	// ForRoom has asked for room, or will in the next step.
 	due []*ticket
@@ -77,6 +81,9 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 
 // HasBlocked reports whether any callee is Blocked.
 func (q *Queue) HasBlocked() bool { return len(q.tickets) > 0 }
+
+// OnlyLimited reports whether every callee that is Blocked is at its concurrency.
+func (q *Queue) OnlyLimited() bool { return q.limited == len(q.tickets) }
 
 // Saturated reports whether calls of the same class wait for any of their callees. All of these are Blocked then.
 func (q *Queue) Saturated(c *Call) bool {
@@ -122,11 +129,11 @@ func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
 	if q.byStamp == nil {
 		q.byStamp = map[uint64]*ticket{}
 	}
-	t = &ticket{callee: callee, index: len(q.tickets), reason: why}
+	t = &ticket{callee: callee, index: len(q.tickets)}
 	q.tickets = append(q.tickets, t)
 	q.byStamp[callee.Stamp] = t
 	q.unrecalled = true
-	q.notePause(t)
+	q.noteReason(t, why)
 	q.schedule(t)
 	return t
 }
@@ -171,6 +178,9 @@ func (q *Queue) dropTicket(t *ticket) {
 	delete(q.byStamp, t.callee.Stamp)
 	t.index = -1
 	q.covered = nil
+	if t.reason == Limit {
+		q.limited--
+	}
 	q.notePause(t)
 }
 
@@ -193,9 +203,12 @@ func (q *Queue) setReason(t *ticket, why Reason) {
 	if t.reason == why {
 		return
 	}
-	t.reason = why
-	q.notePause(t)
-	q.rerouteSet(&t.lanes)
+	stays := q.followsActive(t) && (why == Limit || why == Paused && !q.mayPassPause(t.callee))
+	q.noteReason(t, why)
+	t.backlog = stays && why == Paused
+	if !stays {
+		q.rerouteSet(&t.lanes)
+	}
 	q.rerouteSet(&q.behind)
 	if why == Paused && q.m.router.Calling(t.callee) || len(q.callees.Entries) == 1 {
 		q.rerouteSet(&q.shared) // for passPause, or for their chains
@@ -205,6 +218,18 @@ func (q *Queue) setReason(t *ticket, why Reason) {
 		q.revalidate()
 	}
 	q.touch()
+}
+
+// noteReason sets the reason of a ticket, and keeps what the ticketSet derives from it current.
+func (q *Queue) noteReason(t *ticket, why Reason) {
+	if t.reason == Limit {
+		q.limited--
+	}
+	if why == Limit {
+		q.limited++
+	}
+	t.reason = why
+	q.notePause(t)
 }
 
 // firstFor returns the first call that waits for a callee's room, or nil, and the ticket for all.

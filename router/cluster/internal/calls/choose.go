@@ -41,7 +41,8 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 	candidates := v.Group(group)
 	q := r.queue()
 	if q != nil {
-		if len(v.Entries) > 1 && !r.Keyed(v) && q.Saturated(&r.wait.Call) {
+		takesAny := !r.Keyed(v) || !v.KeyWaits && q.OnlyLimited()
+		if len(v.Entries) > 1 && takesAny && q.Saturated(&r.wait.Call) {
 			return waiting.Verdict{Reason: waiting.Limit}
 		}
 		for stamp, why := range q.BlockedOf(candidates) {
@@ -147,6 +148,11 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 // Keyed implements waiting.Selector.
 func (r *routing) Keyed(v *registry.CalleeList) bool {
 	return v.Selection == registry.ByKey && r.skip.Key != 0
+}
+
+// KeyPrefers implements waiting.Selector.
+func (r *routing) KeyPrefers(callee, other *registry.Entry) bool {
+	return callee.Weight(r.skip.Key) >= other.Weight(r.skip.Key)
 }
 
 // DealtByOwner implements waiting.Selector.

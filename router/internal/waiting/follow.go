@@ -1,0 +1,71 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// With the policies single, first and last, all calls of a lane wait for the same callee. A backlog that waits
+// for concurrency is in no chain, so nothing in its calls depends on which callee that is. Its lanes therefore
+// follow the active callee as a whole, also through the pause of a handover, and no call is visited.
+
+// followsActive reports whether the lanes of a ticket can move, and change their reason, as a whole.
+func (q *Queue) followsActive(t *ticket) bool {
+	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
+}
+
+// mayPassPause reports whether some calls may be delivered to a paused callee, so that each has to be visited.
+func (q *Queue) mayPassPause(callee *registry.Entry) bool {
+	return q.m.router.Calling(callee) || q.m.router.TakesCallbacks(q.callees, callee)
+}
+
+// followActive moves each backlog to the ticket of the callee that gets its calls now. It runs before
+// refreshTickets, which would route the calls of a callee that is gone one by one.
+func (q *Queue) followActive() {
+	if q.callees.Open() {
+		return
+	}
+	for _, t := range slices.Clone(q.tickets) {
+		if !q.followsActive(t) {
+			continue
+		}
+		for _, l := range slices.Clone(t.lanes) {
+			if !q.follow(l, t) {
+				q.reroute(l)
+			}
+		}
+	}
+}
+
+// follow moves a lane of a ticket to its callee. It reports false if its calls have to be routed instead.
+func (q *Queue) follow(l *lane, from *ticket) bool {
+	callee := l.first().Request.SoleCallee(q.callees)
+	if callee == nil {
+		return false
+	}
+	why := Limit
+	if q.m.router.Paused(q.procedure, q.callees, callee) {
+		why = Paused
+	}
+	if why == Paused && q.mayPassPause(callee) {
+		return false
+	}
+	to := q.byStamp[callee.Stamp]
+	if to != nil && to != from && (to.reason == Gone || len(to.lanes) > 0) {
+		return false
+	}
+	to = q.takeTicket(callee, why)
+	if to != from {
+		from.lanes = slices.DeleteFunc(from.lanes, func(other *lane) bool { return other == l })
+		to.lanes = append(to.lanes, l)
+		l.set = &to.lanes
+		q.schedule(to)
+	}
+	if to.reason != why {
+		q.noteReason(to, why)
+		q.schedule(to)
+	}
+	to.backlog = why == Paused
+	return true
+}

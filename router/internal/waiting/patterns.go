@@ -1,0 +1,97 @@
+package waiting
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/google/btree"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+)
+
+// queueIndex has queues in the order of their URIs.
+type queueIndex = btree.BTreeG[*Queue]
+
+func newQueueIndex() *queueIndex {
+	const degree = 8
+	return btree.NewG(degree, func(a, b *Queue) bool { return cmp.Less(a.Key.URI, b.Key.URI) })
+}
+
+// ProcedureCreated reports that a procedure has got its first callee. It may take calls over from the
+// queues of other procedures.
+func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
+	if key.Match == registry.Exact {
+		if wider := m.table.MatchPattern(key.Realm, key.URI); wider != nil && m.queues[wider.Key] != nil {
+			m.queues[wider.Key].invalidate()
+		}
+		return
+	}
+	m.gathered = nil
+	m.touchUnserved(key)
+	if key.Match == registry.Prefix { // it precedes shorter prefixes and all wildcards
+		shorter := key
+		for length := range len(key.URI) {
+			shorter.URI = key.URI[:length]
+			if q := m.queues[shorter]; q != nil {
+				q.invalidate()
+			}
+		}
+	}
+	start := fixedStart(key)
+	m.wildcards.Ascend(func(q *Queue) bool {
+		other := fixedStart(q.Key)
+		if q.Key != key && (strings.HasPrefix(start, other) || strings.HasPrefix(other, start)) {
+			q.invalidate()
+		}
+		return true
+	})
+}
+
+// fixedStart returns what every URI that matches a pattern begins with.
+func fixedStart(key registry.ProcedureKey) string {
+	switch {
+	case key.Match != registry.Wildcard:
+		return key.URI
+	case strings.HasPrefix(key.URI, "."):
+		return ""
+	}
+	start, _, _ := strings.Cut(key.URI, "..")
+	return start
+}
+
+// touchUnserved marks the queues of the URIs that have no callee and match a pattern.
+func (m *Machine) touchUnserved(key registry.ProcedureKey) {
+	start := fixedStart(key)
+	m.unserved.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{URI: start}}, func(q *Queue) bool {
+		if pattern.Matches(key.Match, key.URI, q.Key.URI) {
+			q.touch()
+		}
+		return strings.HasPrefix(q.Key.URI, start)
+	})
+}
+
+// indexFor returns the index that a queue belongs in, or nil.
+func (m *Machine) indexFor(q *Queue) *queueIndex {
+	switch {
+	case q.Key.Match == registry.Wildcard:
+		return m.wildcards
+	case q.Key.Match == registry.Exact && q.procedure == nil:
+		return m.unserved
+	}
+	return nil
+}
+
+// setIndex moves a queue to an index, or out of its index if that is nil.
+func (q *Queue) setIndex(index *queueIndex) {
+	if q.indexedIn == index {
+		return
+	}
+	if q.indexedIn != nil {
+		q.indexedIn.Delete(q)
+	}
+	if index != nil {
+		index.ReplaceOrInsert(q)
+	}
+	q.indexedIn = index
+}

@@ -49,6 +49,7 @@ type Router struct {
 	bars        waiting.Bars
 	departures  departures
 	audits      audits
+	unsent      unsentReplies
 	invocations invocationIndex
 	ordering    *ordering.Keeper
 	// balanced are the procedures for which this replica, as the owner, chooses the least busy

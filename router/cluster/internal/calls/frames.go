@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
@@ -85,25 +84,6 @@ func (x *Router) routingOf(via *backlog.Via, request *wire.Request, key uint64) 
 // refuse returns a whole call to the caller's replica, so that this one need not store it.
 func (x *Router) refuse(to *registry.Member, f *wire.Frame, why waiting.Reason) {
 	x.reply(to, f.Via, f.Refusal(why))
-}
-
-// reply sends a frame that the caller's replica waits for. The links to it may be down for a moment
-// although it has not lost the call, if an owner forwarded the call after they broke. Then the
-// frame is sent when they are up again.
-func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
-	if !peer.Send(to, via, f) {
-		x.replyLater(to, x.copyFrame(&f), x.clock.Now())
-	}
-}
-
-func (x *Router) replyLater(to *registry.Member, f *wire.Frame, since time.Time) {
-	x.clock.AfterFunc(RoutePause, func() {
-		if !peer.Send(to, nil, *f) && x.clock.Now().Sub(since) < RouteWait && x.table.Member(to.Hash) == to {
-			x.replyLater(to, f, since)
-			return
-		}
-		x.freeFrame(f)
-	})
 }
 
 // onCall delivers a call whose callee the caller's router has chosen.

@@ -24,8 +24,8 @@ router:
 imagePullSecrets: []
 
 # -- Namespaces to watch. If empty, all are watched. With a list, the operator gets roles only in these, and
-# cannot read Secrets elsewhere. Any user who can create a WampRealm in a watched namespace can have any
-# Secret of that namespace checked against a log-in and copied to the WampCluster's credentials Secret.
+# cannot read Secrets elsewhere. Any user who can create a WampRealm in a watched namespace can use any
+# Secret of that namespace as a password, so grant that permission only to users who may know these Secrets.
 # @section -- Scope and permissions
 watchNamespaces: []
 
@@ -48,8 +48,9 @@ serviceAccount:
 rbac:
   # -- Add WampClusters, WampRealms, WampProcedures and WampServices to the default view and edit roles.
   aggregate: true
-  # -- Set this if the API server has the admission plugin OwnerReferencesPermissionEnforcement; OpenShift is
-  # detected. The operator may then delete the kinds that it owns, without which it cannot adopt them after a restore.
+  # -- Set this if the API server has the admission plugin OwnerReferencesPermissionEnforcement; on OpenShift
+  # this is automatic. It lets the operator delete the kinds of objects that it owns, which that plugin requires before
+  # the operator may adopt restored objects.
   ownerReferencesEnforced: false
 
 # -- Labels of every object of the chart. For the objects of a WampCluster, see its spec.commonMetadata.

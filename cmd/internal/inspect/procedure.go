@@ -28,6 +28,7 @@ of the procedure.
   INSTANCE    the instance of the callee, else its address
 
 With traffic, a second table has the calls, errors and latency of each entry since it was declared.
+A warning names each entry that applies to no callee.
 
 The realm and the kind of match can be omitted if only one procedure matches.`
 

@@ -37,7 +37,7 @@ func (r *Realm) subscriptionKey(s Subscription) registry.RecordKey {
 
 // Publish sends an event to the other replicas that have subscribers of its topic, or to all of
 // them, in the order of the calls. It blocks while the realm has too many events under way to one of them,
-// but no longer than 10 s. Then it waits briefly for slow subscribers on other replicas.
+// as long as that one delivers some every 10 s. Then it waits briefly for slow subscribers on other replicas.
 func (r *Realm) Publish(e *Event) { r.node.events.Publish(r.name, e) }
 
 // RequestKeptEvents requests the events of the realm that the other replicas keep. They are passed to

@@ -12,7 +12,7 @@
 //
 //   - The link to a receiver is full (awaitRoom).
 //   - Its realm has too many unconfirmed events on that link. Package fanout has that protocol, and a [Link]
-//     connects it with frames.
+//     connects it with frames. A large event passes that window in fragments (fragments.go).
 //   - A subscriber at the receiver is slow. The receiver reports that with wire.Slow, and ends it with
 //     wire.SlowOver. The report also ends with the link, so a lost frame cannot slow a topic for ever
 //     (slowtopics.go).

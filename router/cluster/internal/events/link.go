@@ -15,13 +15,19 @@ import (
 type Link struct {
 	link   peer.Link
 	outbox fanout.Outbox
+	// See fragments.go.
+	turns      fragmentTurns
+	assemblies assemblies
 }
 
 // NewLink returns the state for a new link.
 func NewLink(l peer.Link) *Link { return &Link{link: l} }
 
-// Close releases the publishers that wait for the link, which has broken.
-func (l *Link) Close() { l.outbox.Close() }
+// Close releases the publishers that wait for the link, which has broken. Its reader must have ended.
+func (l *Link) Close() {
+	l.outbox.Close()
+	l.assemblies.drop()
+}
 
 // Carrier is a link between routers that carries events.
 type Carrier interface {
@@ -56,6 +62,12 @@ func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event 
 		return peer.Send(to.Member, via, f)
 	}
 	cost := fanout.Cost{Subscribers: to.Subscribers, Bytes: wire.Size(&f)}
+	if from != nil && event.Payload.Size() > largePayload {
+		via.BeforeWait()
+		endTurn := l.turns.take(event.Realm)
+		defer endTurn()
+		l.sendFragments(from, via, &event)
+	}
 	l.outbox.Send(from, via, event.Realm, cost, func(header fanout.Header) {
 		event.Header = header
 		sent = peer.SendOn(l.link, via, frameOf(&event, kept))

@@ -57,6 +57,10 @@ func (r *Router) Receive(from *registry.Member, l *Link, f *wire.Frame) bool {
 	switch f.Kind {
 	case wire.KindEvent, wire.KindKeep:
 		r.onEvent(from, l, f)
+	case wire.KindFragment:
+		fragment := f.Fragment()
+		l.assemblies.add(&fragment, r.config.Memory)
+		r.confirmInOrder(fanout.Source{Router: string(from.ID), Realm: fragment.Realm}, l, fragment.Header)
 	case wire.KindDelivered:
 		delivered := f.Delivered()
 		l.outbox.Confirm(delivered.Realm, delivered.Position)
@@ -76,6 +80,14 @@ func (r *Router) Receive(from *registry.Member, l *Link, f *wire.Frame) bool {
 func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	event := f.Event()
 	source := fanout.Source{Router: string(from.ID), Realm: event.Realm}
+	if event.Fragmented {
+		payload, complete := l.assemblies.take(&event)
+		if !complete {
+			r.confirmInOrder(source, l, event.Header)
+			return
+		}
+		event.Payload = payload
+	}
 	if !r.inbox.MustQueue(source, event.Header) {
 		r.deliver(from, f.Via, f.Kind, &event)
 		if event.Header.Confirm {
@@ -84,15 +96,29 @@ func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 		return
 	}
 	own := f.Copy()
+	queued := own.Event()
+	size := wire.Size(own)
+	if event.Fragmented { // the payload is a copy already
+		queued.Payload = event.Payload
+		size += event.Payload.Size()
+	}
 	r.inbox.Add(source, fanout.Event{
 		Position: event.Header.Position,
-		Bytes:    wire.Size(own),
+		Bytes:    size,
 		Link:     l,
-		Deliver: func(via *backlog.Via) {
-			queued := own.Event()
-			r.deliver(from, via, own.Kind, &queued)
-		},
+		Deliver:  func(via *backlog.Via) { r.deliver(from, via, own.Kind, &queued) },
 	})
+}
+
+// confirmInOrder confirms a frame that has nothing to deliver. A confirmation includes all earlier events, so it
+// waits in the queue behind them.
+func (r *Router) confirmInOrder(source fanout.Source, l *Link, header fanout.Header) {
+	switch {
+	case r.inbox.MustQueue(source, header):
+		r.inbox.Add(source, fanout.Event{Position: header.Position, Link: l, Deliver: func(*backlog.Via) {}})
+	case header.Confirm:
+		l.ConfirmEvents(source.Realm, header.Position)
+	}
 }
 
 func (r *Router) deliver(from *registry.Member, via *backlog.Via, kind wire.Kind, event *wire.Event) {

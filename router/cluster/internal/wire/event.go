@@ -18,6 +18,10 @@ type Event struct {
 	Payload wamp.Payload
 	// Header is the zero value on a link without ProtocolWindows.
 	Header fanout.Header
+	// Fragmented reports that the bytes of Payload were sent ahead as [Fragment]. The first ArgsSize of them are the
+	// arguments, and the rest the keyword arguments.
+	Fragmented bool
+	ArgsSize   uint64
 }
 
 // Frame implements Message.
@@ -31,8 +35,10 @@ func (e Event) Frame() Frame {
 		details: e.Details,
 		options: e.Options,
 		payload: e.Payload,
+		epoch:   one(e.Fragmented),
+		origin:  e.ArgsSize,
 		seq:     e.Header.Position,
-		bits:    bit(bitProgress, e.Header.Queued) | bit(bitCredited, e.Header.Confirm),
+		bits:    headerBits(e.Header),
 	}
 }
 
@@ -46,8 +52,44 @@ func (f *Frame) Event() Event {
 		Details:     f.details,
 		Options:     f.options,
 		Payload:     f.payload,
-		Header:      fanout.Header{Position: f.seq, Queued: f.has(bitProgress), Confirm: f.has(bitCredited)},
+		Header:      f.header(),
+		Fragmented:  f.epoch != 0,
+		ArgsSize:    f.origin,
 	}
+}
+
+func headerBits(h fanout.Header) uint8 {
+	return bit(bitProgress, h.Queued) | bit(bitCredited, h.Confirm)
+}
+
+func (f *Frame) header() fanout.Header {
+	return fanout.Header{Position: f.seq, Queued: f.has(bitProgress), Confirm: f.has(bitCredited)}
+}
+
+// Fragment goes ahead of a large Event or Keep of its realm, with the next part of the payload.
+type Fragment struct {
+	Realm string
+	// Total is the size of the whole payload.
+	Total  uint64
+	Bytes  []byte
+	Header fanout.Header
+}
+
+// Frame implements Message.
+func (p Fragment) Frame() Frame {
+	return Frame{
+		Kind:    KindFragment,
+		realm:   p.Realm,
+		number:  p.Total,
+		payload: wamp.Payload{Args: p.Bytes},
+		seq:     p.Header.Position,
+		bits:    headerBits(p.Header),
+	}
+}
+
+// Fragment returns the content of a frame of KindFragment.
+func (f *Frame) Fragment() Fragment {
+	return Fragment{Realm: f.realm, Total: f.number, Bytes: f.payload.Args, Header: f.header()}
 }
 
 // Keep goes to a router that has requested the retained events and the history of a realm, with one of them.

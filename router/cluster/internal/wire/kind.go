@@ -37,6 +37,7 @@ const (
 	KindAudit          Kind = 27
 	KindOver           Kind = 28
 	KindDelivered      Kind = 64
+	KindFragment       Kind = 65
 )
 
 var kindNames = map[Kind]string{
@@ -68,6 +69,7 @@ var kindNames = map[Kind]string{
 	KindAudit:          "Audit",
 	KindOver:           "Over",
 	KindDelivered:      "Delivered",
+	KindFragment:       "Fragment",
 }
 
 // String returns the name of the kind's type.

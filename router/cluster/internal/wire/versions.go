@@ -11,6 +11,6 @@ const (
 
 	// ProtocolPositions is the first version with Deal.Position.
 	ProtocolPositions = 6
-	// ProtocolWindows is the first version with Event.Header and Delivered.
+	// ProtocolWindows is the first version with Event.Header, Delivered and Fragment.
 	ProtocolWindows = 6
 )

@@ -97,6 +97,8 @@ func examples(protocol int) []example {
 		{"audit", Audit{Calls: calls}, 0},
 		{"over", Over{Calls: calls}, 0},
 		{"delivered", Delivered{Realm: "realm1", Position: 0x66}, 6},
+		{"fragment", Fragment{Realm: "realm1", Total: 0x11, Bytes: []byte("[1"), Header: fanout.Header{Position: 0x66, Queued: true}}, 6},
+		{"fragmented event", Event{Realm: "realm1", Topic: "com.news", Fragmented: true, ArgsSize: 0x33}, 6},
 	}
 	return slices.DeleteFunc(all, func(e example) bool { return e.since > protocol })
 }

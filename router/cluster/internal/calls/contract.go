@@ -148,12 +148,6 @@ type Call struct {
 	described registry.RegistrationFlags // see callRecord
 }
 
-// memoryWait has the times of a call that waits for memory.
-type memoryWait struct {
-	since  time.Time
-	absent time.Time // since when it has found no callee; zero while there is one
-}
-
 // Delivery is a call for a callee of this replica.
 type Delivery struct {
 	// Via is the connection that the call came in on. Callee.Deliver may send with it, but must not
@@ -238,4 +232,10 @@ type Answer struct {
 	Served  time.Duration
 	Details wamp.Dict
 	Payload wamp.Payload
+}
+
+// Waiter is what a call waits for if there is no room for it.
+type Waiter interface {
+	// WaitRoom blocks until there may be room.
+	WaitRoom(ctx context.Context) error
 }

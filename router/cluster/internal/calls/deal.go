@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
@@ -136,4 +137,36 @@ func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 // owns reports whether this router acts as the owner of a procedure.
 func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
+}
+
+// onDeal chooses the callee for a call of another router, as the owner of its procedure.
+func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
+	deal := f.Deal()
+	way := waiting.Way{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
+	why := x.bars.Check(way, deal.Number)
+	if why == 0 {
+		why = x.dealFor(f.Via, from, &deal)
+	}
+	if why == 0 {
+		return
+	}
+	if why != waiting.NoCallee && why != waiting.AllDeclined {
+		x.raiseBar(way, deal.Procedure.ID, deal.Number, why)
+	}
+	x.refuse(from, f, why)
+}
+
+// dealFor deals a call of another replica.
+func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
+	p, ok := deal.Procedure.Find(x.table)
+	if !ok {
+		// Only the owner can decide that there is no callee.
+		if !x.owns(deal.Procedure.ID) {
+			return waiting.NotOwner
+		}
+		return waiting.NoCallee
+	}
+	r := x.routingOf(via, &deal.Request, deal.Key)
+	r.position = deal.Position
+	return x.deal(p, from, deal.Number, &r).Reason
 }

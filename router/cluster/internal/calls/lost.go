@@ -2,12 +2,14 @@ package calls
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 // LinkDown answers the calls that a member had when the links to it broke, up to the call
@@ -127,4 +129,29 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 				"the call was lost: router %s, which had it, cannot be reached", m.Replica))
 		}
 	})
+}
+
+// lossPause is what each loss of a call adds to the pause of answerUnreachable.
+const lossPause = 250 * time.Millisecond
+
+// answerUnreachable answers a call that an owner has forwarded beyond the links of this replica. While a
+// split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
+func (x *Router) answerUnreachable(caller Caller, losses int) {
+	answer := func() { answerLost(caller, "the call was lost: the router of its callee cannot be reached") }
+	if losses == 0 {
+		answer()
+		return
+	}
+	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, waiting.OrderWait), answer)
+}
+
+// mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call
+// began, and before this replica knew that the member has it. In that case no other replica will
+// report the loss.
+func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
+	if !m.Up.Load() || call <= m.LastLostCall.Load() {
+		return true
+	}
+	before, ok := m.LastLostCallVia.Load(owner)
+	return ok && call <= before.(uint64)
 }

@@ -165,3 +165,17 @@ func (x *Router) dropProgress(m *registry.Member) {
 		}
 	})
 }
+
+// pause waits for a short time.
+type pause struct{ clock Clock }
+
+func (p pause) WaitRoom(ctx context.Context) error {
+	over := make(chan struct{})
+	p.clock.AfterFunc(RoutePause, func() { close(over) })
+	select {
+	case <-over:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

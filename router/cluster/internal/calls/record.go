@@ -71,33 +71,6 @@ type waitState struct {
 	left chan struct{}
 }
 
-// describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what
-// the call must wait for before it can be sent.
-func (r *routing) describeFor(flags registry.RegistrationFlags) Waiter {
-	missing := flags &^ r.described
-	if missing == 0 || r.describe == nil {
-		return nil
-	}
-	c := r.original
-	if c == nil {
-		c = &Call{
-			URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
-			Describe: r.describe, Key: r.skip.Key, Must: true, Lost: int(r.lost),
-		}
-	}
-	details, lacks := r.describe(c, missing)
-	if lacks != nil {
-		return lacks
-	}
-	r.described |= missing
-	r.details = details
-	r.must = r.must || c.Must
-	// Realm.Call gets the same Call again after a wait for memory.
-	c.described = r.described
-	c.Details = details
-	return nil
-}
-
 // Location is where an open call of a caller here is.
 type Location struct {
 	// Waiting reports that the call waits at this replica.

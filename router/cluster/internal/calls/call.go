@@ -1,0 +1,188 @@
+package calls
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Call implements cluster.Realm.Call, which has the contract.
+func (x *Router) Call(realm string, c *Call) Waiter {
+	route := x.newRouting(realm, c)
+	if c.Must && x.refuseForbidden(&route) || !c.Caller.Open() {
+		return nil
+	}
+	var departing *sync.RWMutex
+	if !x.Alone {
+		departing = &x.departures[c.Via.Number()%uint32(len(x.departures))].RWMutex
+		departing.RLock()
+	}
+	sent := !x.othersWait(&route) && x.attempt(&route).Reason == 0
+	if departing != nil {
+		departing.RUnlock()
+	}
+	if sent {
+		return nil
+	}
+	now := x.clock.Now()
+	if c.wait == nil {
+		c.wait = &memoryWait{since: now}
+	}
+	waited, room := now.Sub(c.wait.since), route.lacks
+	if room == nil {
+		route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
+		room = x.wait(route)
+	}
+	if room != nil && waited > RouteWait+time.Second { // the dealer ends the wait before, and names the limit
+		route.fail(wamp.ErrUnavailable, "there is no memory for a copy of the call")
+		return nil
+	}
+	return room
+}
+
+// noteAbsence returns for how long a call that waits for memory has had no callee.
+func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
+	if !absent {
+		w.absent = time.Time{}
+		return 0
+	}
+	if w.absent.IsZero() {
+		w.absent = now
+	}
+	return now.Sub(w.absent)
+}
+
+// attempt chooses a callee for a call of a caller here, and sends the call to it. Every such call leaves through
+// here, also one that has waited or has a credit.
+func (x *Router) attempt(r *routing) waiting.Verdict {
+	p := x.resolve(r)
+	v := registry.NoCallees
+	if p != nil {
+		v = p.Callees()
+	}
+	q := r.queue()
+	switch {
+	case p == nil && r.credit == nil:
+		return waiting.Verdict{Reason: x.withoutCallee(r)}
+	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
+		return waiting.Verdict{Reason: waiting.Changed}
+	case v.Exclusive && x.table.InMinority.Load():
+		x.refuseInMinority(r)
+		return waiting.Verdict{}
+	case v.AllDrained() && x.mayHold(r):
+		return waiting.Verdict{Reason: waiting.NoCallee}
+	case v.AllDrained():
+		x.failDrained(r)
+		return waiting.Verdict{}
+	}
+	if !r.pattern {
+		r.name = p.Key.URI
+	}
+	if v.Flags != 0 {
+		r.lacks = r.describeFor(v.Flags)
+		if r.lacks != nil {
+			return waiting.Verdict{Reason: waiting.NoMemory}
+		}
+	}
+	r.findKey(v)
+	verdict := x.route(p, v, r)
+	if verdict.Reason == waiting.AllDeclined {
+		x.failNoneAvailable(r)
+		return waiting.Verdict{}
+	}
+	return verdict
+}
+
+// withoutCallee handles a call for which this replica knows no callee.
+func (x *Router) withoutCallee(r *routing) waiting.Reason {
+	if x.mayHold(r) {
+		return waiting.NoCallee
+	}
+	if p, ok := x.table.Find(r.called()); ok {
+		// Its callees are drained, or are standbys of a service. The owner has no other one.
+		if v := p.Callees(); len(v.Entries) > 0 && !v.Served() {
+			x.failNoProcedure(r)
+			return 0
+		}
+	}
+	q := r.queue()
+	if q != nil && q.Held() && r.wait.Absent() >= waiting.OrderWait && !x.table.InMinority.Load() {
+		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
+		return 0
+	}
+	return x.askOwner(r)
+}
+
+// describeIdempotent informs the caller's dealer that the procedure is declared idempotent. That is
+// necessary if the call goes to the owner because this replica knows no callee. It returns what the
+// call must wait for before it can be sent.
+func (x *Router) describeIdempotent(r *routing) Waiter {
+	d := x.table.Declaration(r.called())
+	if d == nil || !d.Idempotent {
+		return nil
+	}
+	return r.describeFor(registry.Idempotent)
+}
+
+// sendToOwner sends a call to the owner of the slot, which chooses the callee.
+func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
+	owner := s.Owner.Load()
+	if owner == nil || owner == x.self || !owner.Up.Load() {
+		if x.table.InMinority.Load() {
+			x.refuseInMinority(r)
+			return 0
+		}
+		return waiting.NotOwner // a new one will be elected soon
+	}
+	q := r.queue()
+	if owner.Full() || q != nil && q.AwaitsOwner(owner) {
+		return waiting.NotOwner
+	}
+	p, ok := x.table.Procedures.Get(r.procedure)
+	if !ok || !r.isFor(p) {
+		p = nil
+	}
+	deal := wire.Deal{Request: r.request(p), Key: r.skip.Key}
+	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
+		r.group(p.Callees())
+		deal.Position = r.position
+	}
+	x.beginSend(r, &deal.Request, owner, ownerChooses)
+	if !x.endSend(r, deal.Number, owner, peer.Send(owner, r.via, deal)) {
+		return waiting.NotOwner
+	}
+	return 0
+}
+
+// askOwner handles a call to a procedure without callees on this replica's list. The owner already
+// knows a registration that was confirmed elsewhere a moment ago.
+func (x *Router) askOwner(r *routing) waiting.Reason {
+	s := &x.table.Slots[registry.SlotOf(r.procedure)]
+	if x.OwnedEpoch(s) == 0 {
+		if r.name == "" {
+			r.name = strings.Clone(r.uri)
+		}
+		r.lacks = x.describeIdempotent(r)
+		if r.lacks != nil {
+			return waiting.NoMemory
+		}
+		return x.sendToOwner(s, r)
+	}
+	if p, ok := x.table.Find(r.called()); ok && p.Callees().Served() {
+		return waiting.Changed
+	}
+	x.failNoProcedure(r)
+	return 0
+}
+
+// memoryWait has the times of a call that waits for memory.
+type memoryWait struct {
+	since  time.Time
+	absent time.Time // since when it has found no callee; zero while there is one
+}

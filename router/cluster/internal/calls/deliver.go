@@ -1,0 +1,117 @@
+package calls
+
+import (
+	"cmp"
+	"errors"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// onCall delivers a call whose callee the caller's router has chosen.
+func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
+	call := f.Call()
+	p, ok := call.Procedure.Find(x.table)
+	if !ok {
+		x.refuse(from, f, waiting.Gone)
+		return
+	}
+	r := x.routingOf(f.Via, &call.Request, call.Key)
+	r.credited = call.Credited
+	why := x.deliver(p, call.Callee, &r, from, newRemoteCaller(x, from, r.number, r.flags))
+	if why != 0 {
+		x.refuse(from, f, why)
+	}
+}
+
+// deliver delivers a call that has arrived to the callee with this stamp, if that is still connected here. origin is
+// the caller's router.
+func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	e := p.Callees().FindAt(x.self, stamp)
+	if e == nil {
+		return waiting.Gone
+	}
+	toCallee := waiting.Way{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
+	toSession := waiting.Way{Origin: origin.Hash, Callee: uint64(e.Session)}
+	why := cmp.Or(x.bars.Check(toCallee, r.number), x.bars.Check(toSession, r.number))
+	if why == 0 {
+		why = x.admit(p, e, r, origin, caller)
+		if why == waiting.Busy {
+			x.raiseBar(toSession, p.ID, r.number, why)
+		}
+	}
+	if why == 0 {
+		x.delivered(caller, calleeOf(e))
+	} else if why.LacksRoom() {
+		x.raiseBar(toCallee, p.ID, r.number, why)
+	}
+	return why
+}
+
+// delivered notes that a callee here has a call.
+func (x *Router) delivered(caller Caller, callee Callee) {
+	if c, ok := caller.(*remoteCaller); ok {
+		x.invocations.add(c, callee)
+		x.auditLater()
+		x.startProgress(c, callee)
+	}
+}
+
+// calleeOf returns the session of a callee that is connected here.
+func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
+
+// deliveries recycles deliveries. Each one would be allocated otherwise, since Callee is an
+// interface.
+var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
+
+// deliverTo delivers a call to a callee that is connected here.
+func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
+	d := deliveries.Get().(*Delivery)
+	*d = Delivery{
+		Via: r.via, Registration: p.ID, Caller: caller, Details: r.details, Payload: r.payload, Flags: r.flags,
+		Timeout: r.timeout, Stamp: stamp, Tried: r.skip.Tried, Must: r.must, Role: r.role, called: p.Key.URI,
+		record: r.in(stateDelivered), key: r.skip.Key, calls: x, procedure: p,
+	}
+	v := p.Callees()
+	d.Reports, d.Watched = r.reports || v.Selection == registry.LeastBusy, v.DetectsOutliers
+	if p.Key.Match != registry.Exact {
+		d.URI = r.uri
+	}
+	behind := r.behind
+	if r.order != nil && r.order.paths.Remote() {
+		behind = x.ordering.DepartHere(&r.order.paths)
+	}
+	var err error
+	if behind == "" {
+		err = to.Deliver(d)
+	} else {
+		err = x.deliverBehind(to, d, behind, r.number)
+	}
+	*d = Delivery{}
+	deliveries.Put(d)
+	if err == nil {
+		return 0
+	}
+	if lacks, ok := errors.AsType[NoRoom](err); ok && r.caller != nil && !r.must {
+		r.lacks = lacks.Waiter
+		return waiting.NoMemory
+	}
+	return reasonOf(err)
+}
+
+// reasonOf returns the reason for an error of Callee.Deliver.
+func reasonOf(err error) waiting.Reason {
+	switch {
+	case err == nil:
+		return 0
+	case errors.Is(err, waiting.ErrPaused):
+		return waiting.Paused
+	case errors.Is(err, ErrLimit):
+		return waiting.Limit
+	case errors.Is(err, ErrBusy):
+		return waiting.Busy
+	}
+	return waiting.Gone
+}

@@ -1,0 +1,180 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+)
+
+// answerStream keeps the answers of one call in order: if one must wait for the links, the later
+// ones wait behind it. It also counts the results that the caller has not received yet, and slows
+// down the callee if there are too many.
+type answerStream struct {
+	mu     sync.Mutex
+	late   bool // an answer could not be sent at once
+	unsent []*wire.Frame
+
+	sent, taken uint64        // bytes
+	wake        chan struct{} // closed when the caller has received some; nil if nothing waits
+}
+
+func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.late && peer.Send(c.to, via, *f) {
+		return
+	}
+	s.unsent = append(s.unsent, c.x.copyFrame(f))
+	if !s.late {
+		s.late = true
+		s.retry(c, c.x.clock.Now())
+	}
+}
+
+func (s *answerStream) retry(c *remoteCaller, since time.Time) {
+	c.x.clock.AfterFunc(RoutePause, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for len(s.unsent) > 0 && peer.Send(c.to, nil, *s.unsent[0]) {
+			c.x.freeFrame(s.unsent[0])
+			s.unsent = s.unsent[1:]
+		}
+		switch {
+		case len(s.unsent) == 0:
+			s.late = false
+		case c.x.clock.Now().Sub(since) < RouteWait && c.x.table.Member(c.to.Hash) == c.to:
+			s.retry(c, since)
+		default:
+			for _, f := range s.unsent {
+				c.x.freeFrame(f)
+			}
+			s.unsent = nil
+		}
+	})
+}
+
+const (
+	// answerWindow is how many bytes of progressive results may be on their way to a caller on
+	// another replica, or wait for it there. If there are more, the callee must wait.
+	answerWindow = 1 << 20
+	// answerOverhead is the size that a result counts in addition to its payload.
+	answerOverhead = 64
+	// maxTakenPause is the longest pause before the caller's replica checks again whether a slow
+	// caller has received its results.
+	maxTakenPause = 50 * time.Millisecond
+)
+
+// count adds a progressive result to what was sent.
+func (s *answerStream) count(c *remoteCaller, a *Answer) {
+	s.mu.Lock()
+	first := s.sent == 0
+	s.sent += uint64(a.Payload.Size() + answerOverhead)
+	s.mu.Unlock()
+	if first {
+		c.x.streams.Set(c.key(), s)
+	}
+}
+
+// room returns nil while less than answerWindow is on its way.
+func (s *answerStream) room() Waiter {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.sent-s.taken < answerWindow {
+		return nil
+	}
+	return s
+}
+
+// WaitRoom implements Waiter.
+func (s *answerStream) WaitRoom(ctx context.Context) error {
+	s.mu.Lock()
+	if s.sent-s.taken < answerWindow {
+		s.mu.Unlock()
+		return nil
+	}
+	if s.wake == nil {
+		s.wake = make(chan struct{})
+	}
+	wake := s.wake
+	s.mu.Unlock()
+	select {
+	case <-wake:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// onResultsTaken handles the report of how many bytes the caller has received.
+func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) {
+	s, ok := x.streams.Get(remoteCall{from, taken.Number})
+	if !ok {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.taken = max(s.taken, min(taken.Bytes, s.sent))
+	if s.wake != nil {
+		close(s.wake)
+		s.wake = nil
+	}
+}
+
+// resultWindow is the counterpart of answerStream at the caller's replica. It counts the results, and
+// reports what the caller has received.
+type resultWindow struct {
+	mu                 sync.Mutex
+	received, reported uint64 // bytes
+	waits              bool   // for the caller
+}
+
+// countTaken counts a progressive result for a caller here.
+func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, size int) {
+	window := c.window
+	if window == nil {
+		window = &resultWindow{}
+		open := x.open.update(call, func(c *openCall) {
+			c.window = cmp.Or(c.window, window)
+			window = c.window
+		})
+		if !open {
+			return
+		}
+	}
+	window.mu.Lock()
+	window.received += uint64(size + answerOverhead)
+	due := window.received-window.reported >= answerWindow/4 && !window.waits
+	window.mu.Unlock()
+	if due {
+		x.reportTaken(from, call, c.caller, window, 0)
+	}
+}
+
+// reportTaken reports the received bytes to the callee's replica when the caller has room, now or
+// later.
+func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
+	room := caller.Room() == nil
+	t.mu.Lock()
+	t.waits = !room
+	received := t.received
+	if room {
+		t.reported = received
+	}
+	t.mu.Unlock()
+	switch {
+	case room:
+		peer.Send(to, nil, wire.ResultsTaken{Number: call, Bytes: received})
+	case caller.Open():
+		pause = min(max(RoutePause, 2*pause), maxTakenPause)
+		x.clock.AfterFunc(pause, func() { x.reportTaken(to, call, caller, t, pause) })
+	}
+}
+
+// Origin returns the replica of the caller, and the number that Caller.Sent received there.
+func (c *remoteCaller) Origin() (replica string, call uint64) { return c.to.Replica, c.call }

@@ -1,0 +1,80 @@
+package calls
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// onTurn delivers a call whose callee an owner has chosen.
+func (x *Router) onTurn(f *wire.Frame) {
+	turn := f.Turn()
+	origin := x.table.Member(turn.Origin)
+	switch origin {
+	case nil: // the caller's router is gone, and the caller with it
+		x.skipTurn(&turn)
+	case x.self:
+		x.onOwnTurn(f, &turn)
+	default:
+		r := x.routingOf(f.Via, &turn.Request, 0)
+		why := x.deliverTurn(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
+		if why != 0 {
+			x.refuse(origin, f, why)
+		}
+	}
+}
+
+// onOwnTurn delivers a call of a caller here that an owner has sent back to a callee here.
+func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
+	c, ok := x.open.remove(turn.Number)
+	if !ok { // already answered, because it was canceled or the links to the owner broke
+		x.skipTurn(turn)
+		return
+	}
+	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So it still counts on its path.
+	defer c.departure.End()
+
+	// The call is delivered like one of another router: its marks came with the frame, and the link's reader
+	// cannot wait for memory.
+	r := x.routingOf(f.Via, &turn.Request, 0)
+	r.callRecord = c.callRecord
+	r.caller = nil
+	r.order = nil
+	why := x.deliverTurn(turn, &r, x.self, c.caller)
+	if why != 0 {
+		x.takeRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
+	}
+}
+
+// deliverTurn delivers a turn, unless this router has promised a later owner to refuse it.
+func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	p, ok := turn.Procedure.Find(x.table)
+	if !ok {
+		return waiting.Gone
+	}
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	t := turn.Turn
+	if t.Epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
+		return waiting.Stale
+	}
+	rotation := p.EnsureRotation()
+	newOwner := rotation.Seen.Epoch != t.Epoch
+	rotation.Seen = t
+	r.reports = turn.WantsLoad
+	why := x.deliver(p, t.Stamp, r, origin, caller)
+	// The load is reported here if no end of a call will report it, or the owner is new.
+	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
+		x.reportLoad(p, t.Stamp, nil)
+	}
+	if why != 0 {
+		return why
+	}
+	if t.After(rotation.Delivered) {
+		rotation.Delivered = t
+	}
+	if x.Observe != nil {
+		x.Observe(p, t, nil, true)
+	}
+	return 0
+}

@@ -92,8 +92,6 @@ type (
 	NoRoom = calls.NoRoom
 	// CalleeHealth is the record of one registration of a callee, for outlier detection.
 	CalleeHealth = calls.CalleeHealth
-	// Location is where an open call of a caller here is.
-	Location = calls.Location
 )
 
 // Event is a publication on its way to the subscribers of a topic.

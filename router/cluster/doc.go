@@ -1,33 +1,30 @@
-// Package cluster makes a set of replicas act as one dealer. A [Node] is one replica, and a [Realm] is
-// the part of it that one realm uses. Dealer, broker and meta API pass registrations, calls,
-// subscriptions and events to it, and it sends them to the replicas that need them. It does not handle
-// WAMP sessions: the dealer implements [Callee] and [Caller] for them.
+// Package cluster makes a set of routers act as one dealer and one broker. A [Node] is one router, and a [Realm] is
+// the part of it that one realm uses. Dealer, broker and meta API pass registrations, calls, subscriptions and
+// events to it, and it sends them to the routers that need them. It does not handle WAMP sessions: the dealer
+// implements [Callee] and [Caller] for them.
 //
-// Each package below it has one task:
+// In exported names, a replica is a router by its stable name, and a member is one run of its process.
 //
-//   - member: the names and protocol versions of replicas;
-//   - membership: finding the replicas with memberlist;
-//   - founding: when replicas that start may begin to serve;
-//   - link: connections between replicas, which transport opaque frames;
-//   - registry: the table of procedures, callees, topics and sessions that calls read;
-//   - control: the protocol that writes that table, as steps without I/O.
+// This package has the sockets, the goroutines and the exported names. The protocols are in the packages below it,
+// each of which imports only those listed before it:
 //
-// The node drives control with membership, links and the clock (node.go, nodelinks.go). Calls and events
-// read the registry and never wait for a step of control (calls.go, deal.go, events.go).
+//   - member: the names and protocol versions of routers;
+//   - founding: when routers that start may begin to serve;
+//   - membership: finding the routers with memberlist;
+//   - link: connections between routers, which transport opaque frames;
+//   - registry: the table of procedures, callees, topics and sessions that calls and events read;
+//   - control: the protocol that writes that table, as steps without I/O;
+//   - internal/wire: the frames of calls and events;
+//   - internal/peer: sending a frame to a member;
+//   - internal/ordering: the order of a session's calls across paths;
+//   - internal/calls: routing calls;
+//   - internal/events: routing events;
+//   - internal/core: control and calls joined to one router without I/O, which the simulation runs too.
+//
+// The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Callbacks and meta
+// events leave a step through queues with goroutines of their own, so a slow receiver delays no step.
 //
 // # Locks
 //
-// A call takes locks in this order, and may leave any out:
-//
-//  1. audits.mu or invocationIndex.building
-//  2. waitingRoom.mu, of one realm; link readers only try it
-//  3. departures
-//  4. Procedure.RotationMu, of one procedure
-//  5. arbiters.mu, then arbiter.mu
-//  6. Order.mu
-//  7. marks.mu
-//  8. the locks of the dealer, in the methods of [Callee] and [Caller]
-//  9. shards, bars, the inbox of a waitingRoom, budgets and the output of connections
-//
-// Calls never take Node.mu, and a step of control takes none of the first three.
+// The lock of the core is for control. Calls and events never take it. Package calls has the order of its own locks.
 package cluster

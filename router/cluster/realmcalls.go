@@ -74,15 +74,8 @@ func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, regi
 	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
 }
 
-// Locate returns where a call is. call is the last number that Caller.Sent received. It reports false if the
-// call has ended, or a callee here has it.
-func (r *Realm) Locate(call uint64) (Location, bool) {
-	return r.node.calls.Locate(call)
-}
-
 // InFlight reports whether a call of a caller here is at another replica, or on its way there. call is the last
 // number that Caller.Sent received.
 func (r *Realm) InFlight(call uint64) bool {
-	at, ok := r.Locate(call)
-	return ok && !at.Waiting
+	return r.node.calls.InFlight(call)
 }

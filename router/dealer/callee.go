@@ -322,7 +322,7 @@ func (cl *Client) Leave() {
 	suspect, why := cl.findSuspect()
 	lost, back := cl.abandon()
 	for id := range cl.registrations {
-		cl.dealer.ids.ReleaseProcedureID(id)
+		cl.dealer.realm.ReleaseProcedureID(id)
 	}
 	cl.gone, cl.registrations, cl.byGivenID = true, nil, nil
 	cl.uris.Close()

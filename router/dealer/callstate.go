@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/contract"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -114,17 +115,11 @@ func (i *invocation) dropCopy() {
 	i.copy = nil
 }
 
-// remoteCaller is what the cluster adds to the Caller of a call from another replica.
-type remoteCaller interface {
-	// Invocation returns where the id of the call's INVOCATION is kept. The callee's mu guards it.
-	Invocation() *wamp.ID
-}
-
 // noteInvocation stores the id of an invocation with its caller, for findInvocation. Called with mu held.
 func noteInvocation(caller cluster.Caller, id wamp.ID) {
 	if c := localState(caller); c != nil {
 		c.invocation.Store(uint64(id))
-	} else if c, ok := caller.(remoteCaller); ok {
+	} else if c, ok := caller.(contract.RemoteCaller); ok {
 		*c.Invocation() = id
 	}
 }
@@ -134,7 +129,7 @@ func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
 	var id wamp.ID
 	if c := localState(caller); c != nil {
 		id = wamp.ID(c.invocation.Load())
-	} else if c, ok := caller.(remoteCaller); ok {
+	} else if c, ok := caller.(contract.RemoteCaller); ok {
 		id = *c.Invocation()
 	} else {
 		id = cl.searchInvocation(caller)

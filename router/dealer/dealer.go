@@ -37,8 +37,7 @@ type Realm interface {
 type Dealer struct {
 	refusedInMinority sync.Map // the ids of sessions; see NoteRefusedInMinority
 
-	realm       Realm
-	ids         procedureIDs
+	realm       clusterRealm
 	name        string
 	meta        MetaProcedures
 	limits      Limits
@@ -57,7 +56,7 @@ type Dealer struct {
 // New returns the dealer of a realm. Meta answers the calls of procedures that begin with wamp.; it
 // may be nil.
 func New(name string, realm Realm, meta MetaProcedures, limits Limits) *Dealer {
-	return &Dealer{realm: realm, ids: idsOf(name, realm), name: name, meta: meta, limits: limits}
+	return &Dealer{realm: completeRealm(name, realm), name: name, meta: meta, limits: limits}
 }
 
 // counts are the totals of rare events, which all sessions of the realm share.
@@ -88,10 +87,7 @@ type Counts struct {
 
 // Counts returns the totals for metrics.
 func (d *Dealer) Counts() Counts {
-	queued := int(d.counts.queued.Load())
-	if realm, ok := d.realm.(waitingRealm); ok {
-		queued += realm.QueuedCalls()
-	}
+	queued := int(d.counts.queued.Load()) + d.realm.QueuedCalls()
 	return Counts{
 		Canceled: d.counts.canceled.Load(), TimedOut: d.counts.timedOut.Load(), Rerouted: d.counts.rerouted.Load(),
 		Resent: d.counts.resent.Load(), Again: d.counts.resent.Load(),

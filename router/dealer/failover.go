@@ -9,12 +9,9 @@ import (
 )
 
 var (
-	_ handover.Callee = (*Client)(nil)
-	_ handover.Caller = (*call)(nil)
-
-	_ handover.ServiceCallee  = (*Client)(nil)
-	_ handover.Prober         = (*Client)(nil)
-	_ handover.MinorityCaller = (*call)(nil)
+	_ handover.Callee        = (*Client)(nil)
+	_ handover.ServiceCallee = (*Client)(nil)
+	_ handover.Prober        = (*Client)(nil)
 )
 
 // Unfinished implements handover.Callee.
@@ -40,13 +37,13 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	return work
 }
 
-// Serving implements handover.Caller.
+// Serving implements contract.Caller.
 func (c *call) Serving() bool {
 	_, invocations := c.client.OpenCalls()
 	return invocations > 0
 }
 
-// RefusedInMinority implements handover.MinorityCaller.
+// RefusedInMinority implements contract.Caller.
 func (c *call) RefusedInMinority() { c.client.dealer.NoteRefusedInMinority(c.client.session.ID) }
 
 // NoteRefusedInMinority notes that a request of a session was refused because the replica has no majority.

@@ -113,7 +113,7 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 	}
 	now := &declaredFigures{byID: make(map[wamp.ID]*Figures, len(declared)), exact: map[string]*Figures{}, covering: map[*Figures]bool{}}
 	for _, p := range declared {
-		id := d.ids.ProcedureID(p.Match, p.URI)
+		id := d.realm.ProcedureID(p.Match, p.URI)
 		var f *Figures
 		if before != nil {
 			f = before.byID[id]

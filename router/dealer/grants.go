@@ -26,7 +26,7 @@ func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
 
 // RecheckGrant is Recheck for one of Grants.
 func (cl *Client) RecheckGrant(r access.Request) {
-	cl.Recheck(cl.dealer.ids.ProcedureID(r.Match, r.URI), r.Match, r.URI)
+	cl.Recheck(cl.dealer.realm.ProcedureID(r.Match, r.URI), r.Match, r.URI)
 }
 
 // Grants returns the registrations of the session. It may be called from any goroutine.

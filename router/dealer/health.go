@@ -20,7 +20,7 @@ func (cl *Client) recordAnswer(inv *invocation, failure string) {
 	reg := inv.registration
 	reg.failing, reg.silence = false, 0
 	switch {
-	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.declaredTimeout(reg), inv.age()):
+	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// It has enforced what was left of a timeout.
 	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
 		cl.recordFailure(reg, inv.period)
@@ -37,13 +37,6 @@ func (i *invocation) age() time.Duration {
 	return time.Duration(backlog.Now() - i.since)
 }
 
-func (cl *Client) declaredTimeout(reg *registration) time.Duration {
-	if realm, ok := cl.dealer.realm.(waitingRealm); ok {
-		return realm.DeclaredTimeout(reg.id)
-	}
-	return 0
-}
-
 // usedUp reports whether a callee has had the declared timeout. A tenth of it is left for the way there.
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
@@ -54,7 +47,7 @@ func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interr
 	if i.Reason != wamp.ErrTimeout || !reg.watched {
 		return
 	}
-	timeout := cl.declaredTimeout(reg)
+	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
 	if reg.failing && reg.limit > 0 {
 		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
 		reg.silence += inv.age() / time.Duration(reg.limit)

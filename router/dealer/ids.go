@@ -1,51 +1,18 @@
 package dealer
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // The dealer and the cluster know a registration by an id that is local to this replica. The client knows it by
 // the id that it was given in REGISTERED.
 
-// procedureIDs is a Realm that gives each procedure an id of its own.
-type procedureIDs interface {
-	ProcedureID(match cluster.Match, uri string) wamp.ID
-	HoldProcedureID(match cluster.Match, uri string) wamp.ID
-	ReleaseProcedureID(id wamp.ID)
-	PublicID(registration, session wamp.ID) wamp.ID
-}
-
-var _ procedureIDs = (*cluster.Realm)(nil)
-
-// hashedIDs are the ids for a Realm that does not implement procedureIDs. The value is the name of the realm.
-type hashedIDs string
-
-func (h hashedIDs) ProcedureID(match cluster.Match, uri string) wamp.ID {
-	return cluster.RegistrationID(string(h), match, uri)
-}
-
-func (h hashedIDs) HoldProcedureID(match cluster.Match, uri string) wamp.ID {
-	return h.ProcedureID(match, uri)
-}
-
-func (hashedIDs) ReleaseProcedureID(wamp.ID) {}
-
-func (hashedIDs) PublicID(registration, _ wamp.ID) wamp.ID { return registration }
-
-func idsOf(name string, realm Realm) procedureIDs {
-	if ids, ok := realm.(procedureIDs); ok {
-		return ids
-	}
-	return hashedIDs(name)
-}
-
 // giveID chooses the id that the client gets for a registration, unless it has one. Called with mu held.
 func (cl *Client) giveID(reg *registration) {
 	if reg.given != 0 {
 		return
 	}
-	public := cl.dealer.ids.PublicID(reg.id, cl.session.ID)
+	public := cl.dealer.realm.PublicID(reg.id, cl.session.ID)
 	reg.given = cl.session.GivenID(public)
 	for public == 0 || cl.byGivenID[reg.given] != nil { // the cluster has revoked it already, or two hashes are equal
 		public = wamp.RandomID()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -73,7 +74,7 @@ func refOf(caller cluster.Caller) CallRef {
 	switch c := caller.(type) {
 	case *call:
 		return CallRef{Caller: c.client.session.ID, Request: c.request}
-	case interface{ Origin() (string, uint64) }:
+	case contract.RemoteCaller:
 		replica, number := c.Origin()
 		return CallRef{Replica: replica, Number: number}
 	}

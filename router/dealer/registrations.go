@@ -102,8 +102,8 @@ func (cl *Client) Register(m *wamp.Message) {
 // beginRegister adds a registration before the cluster can route calls to it, and returns its id. It returns an
 // error when the session may not have another one.
 func (cl *Client) beginRegister(uri string, options *registerOptions) (wamp.ID, error) {
-	id := cl.dealer.ids.HoldProcedureID(options.match, uri)
-	defer cl.dealer.ids.ReleaseProcedureID(id)
+	id := cl.dealer.realm.HoldProcedureID(options.match, uri)
+	defer cl.dealer.realm.ReleaseProcedureID(id)
 	return id, cl.addRegistration(id, uri, options)
 }
 
@@ -132,7 +132,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 			}
 			return err
 		}
-		reg = &registration{id: cl.dealer.ids.HoldProcedureID(options.match, uri), uri: uri, match: options.match}
+		reg = &registration{id: cl.dealer.realm.HoldProcedureID(options.match, uri), uri: uri, match: options.match}
 		cl.applyOptions(reg, options)
 		cl.registrations[id] = reg
 	}
@@ -195,7 +195,7 @@ func (cl *Client) remove(id wamp.ID) []*queuedCall {
 	}
 	delete(cl.registrations, id)
 	delete(cl.byGivenID, reg.given)
-	cl.dealer.ids.ReleaseProcedureID(id)
+	cl.dealer.realm.ReleaseProcedureID(id)
 	reg.removed = true
 	cl.dealer.finishing.add(id, reg.open)
 	cl.uris.Give(reg.uri)
@@ -210,8 +210,8 @@ func (cl *Client) Unregister(m *wamp.Message) {
 		cl.session.Refuse(wamp.Unregister, request, wamp.ErrNoSuchRegistration, fmt.Sprintf("this session has no registration %d", m.ID))
 		return
 	}
-	if realm, ok := cl.dealer.realm.(waitingRealm); ok && cl.callsOpen.Load() > 0 {
-		realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.order, id)
+	if cl.callsOpen.Load() > 0 {
+		cl.dealer.realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.order, id)
 	}
 	cl.session.BeginChange()
 	cl.dealer.realm.Unregister(cl.session.ID, id, func(err error) { cl.unregistered(id, request, err) })

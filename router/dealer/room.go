@@ -1,26 +1,21 @@
 package dealer
 
 import (
-	"context"
 	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Calls wait in the cluster. This file has what the cluster asks callees and callers about them.
 
-// waitingRealm is what *cluster.Realm adds to Realm.
-type waitingRealm interface {
-	QueuedCalls() int
-	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
-	DeclaredTimeout(registration wamp.ID) time.Duration
-}
-
-var _ waitingRealm = (*cluster.Realm)(nil)
+var (
+	_ contract.Callee = (*Client)(nil)
+	_ contract.Caller = (*call)(nil)
+)
 
 // Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
 // return. Realm.Ended is called once when there may be more. It may be called from any goroutine.
@@ -78,7 +73,7 @@ func (cl *Client) Pause(registration wamp.ID, paused bool) {
 }
 
 // Is reports whether the caller's session is this callee.
-func (c *call) Is(callee cluster.Callee) bool { return callee == c.client }
+func (c *call) Is(callee contract.Callee) bool { return callee == c.client }
 
 // Waited adds the wait to the trace of the call.
 func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {

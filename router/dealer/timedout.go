@@ -18,7 +18,7 @@ func (c *call) whereabouts() (running bool, since time.Duration) {
 		if _, inv := callee.findInvocation(c); inv != nil {
 			return true, inv.age()
 		}
-	} else if realm, ok := c.client.dealer.realm.(interface{ InFlight(uint64) bool }); ok && realm.InFlight(c.sentNumber.Load()) {
+	} else if c.client.dealer.realm.InFlight(c.sentNumber.Load()) {
 		return true, time.Duration(now - backlog.Moment(c.extras.sent.Load()))
 	}
 	return false, time.Duration(now - c.since)

@@ -1,5 +1,12 @@
-// Package link connects each pair of replicas with one connection for control messages and one for
-// calls. It transports opaque frames in order, detects silent members by heartbeats, and encrypts
-// with the keys of the cluster. If two members cannot reach each other, a third one relays their
-// link.
+// Package link connects each pair of routers with one connection for control messages and one for calls and
+// events. It transports opaque frames, and encrypts them with the keys of the cluster.
+//
+// The handshake names the cluster and both members, and chooses the highest protocol version that both support
+// (handshake.go). The two connections then form one [Link], and break together. Frames on one connection arrive in
+// order, and none is sent again on a later link. So a receiver gets a prefix of what was sent, followed by the news
+// that the link broke. The protocols above rely on that and on nothing else.
+//
+// Heartbeats detect a member that is silent (monitor.go). Each one also confirms a heartbeat of the other side, from
+// which that side knows until when it was heard. If two members cannot reach each other, a third one copies the
+// bytes of their link, which it cannot read if the cluster has a key (relay.go).
 package link

@@ -1,4 +1,9 @@
-// Package membership finds the other replicas of a cluster and reports which ones join, leave or
-// die. It runs memberlist, looks up the names of the others, and tries their addresses until they
-// are members. It refuses replicas without a common protocol version.
+// Package membership finds the other routers of a cluster and reports which ones join, leave or die.
+//
+// It runs memberlist, looks up the names of the others, and tries their addresses until they are members. That
+// continues while the router serves, which is how a healed split is noticed. Routers without a common protocol
+// version are refused (versions.go).
+//
+// Gossip only says whom to link to. Its reports can be late or wrong, so no decision about a call depends on them
+// alone: package control also uses the links, and what other members report about theirs.
 package membership

@@ -29,12 +29,6 @@ type Prober interface {
 	Drop(why string)
 }
 
-// Caller is a call of a session.
-type Caller interface {
-	// Serving reports whether the session has an open invocation, which may have caused the call.
-	Serving() bool
-}
-
 // Work describes unanswered invocations of one session.
 type Work struct {
 	// Oldest and Newest are their smallest and largest ids, or 0.
@@ -53,12 +47,6 @@ func (w *Work) Add(o Work) {
 	} else if !o.Done() {
 		*w = Work{min(w.Oldest, o.Oldest), max(w.Newest, o.Newest), w.Calling || o.Calling}
 	}
-}
-
-// MinorityCaller is a call whose session is sent away if a replica without a majority has to refuse it.
-type MinorityCaller interface {
-	// RefusedInMinority is called before the refusal. It must not block.
-	RefusedInMinority()
 }
 
 // The meta procedures with which the active callee takes and releases its lease.

@@ -1,33 +1,63 @@
 package calls
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Callee and Caller are released, so they cannot get further methods. The interfaces here are the rest of the
-// contract with package dealer. Other implementations work without them, with less.
+// Package contract has the methods that the dealer adds to Callee and Caller. The adapters here supply them for
+// other implementations.
 
-// dealerCallee is what the dealer's callees add to Callee.
-type dealerCallee interface {
-	// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
-	// return. The callee calls Realm.Ended when there may be more.
-	Room(registration wamp.ID) (int, error)
-	// OpenCalls returns how many calls of the session, and how many of its invocations, have no answer.
-	OpenCalls() (calls, invocations int)
-	// WhenResponsive calls f when the callee has answered a ping.
-	WhenResponsive(f func())
+var _ contract.RemoteCaller = (*remoteCaller)(nil)
+
+// sessionOf returns the rest of the contract of a callee that is connected here.
+func sessionOf(e *registry.Entry) contract.Callee {
+	if complete, ok := e.Handle.(contract.Callee); ok {
+		return complete
+	}
+	return basicCallee{calleeOf(e)}
 }
 
-// dealerCaller is what the dealer's callers add to Caller.
-type dealerCaller interface {
-	// Copy returns the payload if the caller keeps a copy of it anyway. It stays valid.
-	Copy() (wamp.Payload, bool)
-	// Waited records that the call has waited.
-	Waited(uri string, details wamp.Dict, since time.Time)
-	// TimeoutLeft returns Call.Timeout less the time that has passed.
-	TimeoutLeft() uint32
-	// Is reports whether the caller's session is this callee.
-	Is(Callee) bool
+// basicCallee adapts a callee that has only the released methods.
+type basicCallee struct{ callee Callee }
+
+func (c basicCallee) Room(registration wamp.ID) (int, error) {
+	open, limit := c.callee.Load(registration)
+	limit = cmp.Or(limit, waiting.Unlimited)
+	if open >= limit {
+		return 0, ErrLimit
+	}
+	return limit - open, nil
 }
+
+func (basicCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
+
+func (basicCallee) WhenResponsive(f func()) { f() }
+
+// dealerCall returns the rest of the contract of the caller.
+func (c *callRecord) dealerCall() contract.Caller {
+	if complete, ok := c.caller.(contract.Caller); ok {
+		return complete
+	}
+	return basicCaller{}
+}
+
+// basicCaller adapts a caller that has only the released methods, such as the router itself.
+type basicCaller struct{}
+
+func (basicCaller) Copy() (wamp.Payload, bool) { return wamp.Payload{}, false }
+
+func (basicCaller) Waited(string, wamp.Dict, time.Time) {}
+
+func (basicCaller) TimeoutLeft() uint32 { return 0 }
+
+func (basicCaller) Is(contract.Callee) bool { return false }
+
+func (basicCaller) Serving() bool { return false }
+
+func (basicCaller) RefusedInMinority() {}

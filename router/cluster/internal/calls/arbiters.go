@@ -53,7 +53,8 @@ func (s *arbiters) find(key calleeKey) *arbiter {
 // lockArbiter returns the arbiter of a callee with its lock held, and adds one if there is none.
 func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	s := &x.arbiters
-	if a := s.find(key); a != nil {
+	a := s.find(key)
+	if a != nil {
 		a.mu.Lock()
 		if !a.removed {
 			return a
@@ -62,7 +63,7 @@ func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := s.find(key)
+	a = s.find(key)
 	if a == nil {
 		a = &arbiter{key: key}
 		s.byKey.Set(key, a)
@@ -116,19 +117,11 @@ func (x *Router) roomAt(key calleeKey) (int, waiting.Reason) {
 	case x.paused(p, v, e):
 		return 0, waiting.Paused
 	}
-	if c, ok := e.Handle.(dealerCallee); ok {
-		room, err := c.Room(p.ID)
-		return room, reasonOf(err)
-	}
-	open, limit := calleeOf(e).Load(p.ID)
-	limit = cmp.Or(limit, waiting.Unlimited)
-	if open < limit {
-		return limit - open, 0
-	}
-	return 0, waiting.Limit
+	room, err := sessionOf(e).Room(p.ID)
+	return room, reasonOf(err)
 }
 
-// admit delivers a call to a callee here, unless others wait for it. origin is the caller's replica.
+// admit delivers a call to a callee here, unless others wait for it. origin is the caller's router.
 func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	v := p.Callees()
 	switch {
@@ -136,7 +129,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
 		return waiting.Paused
-	case e.Unreachable() && !v.Held && v.HasOther(&r.skip): // the replica that chose it does not know that yet
+	case e.Unreachable() && !v.Held && v.HasOther(&r.skip): // the router that chose it does not know that yet
 		return waiting.Gone
 	}
 	key := calleeKey{p.ID, e.Stamp}
@@ -147,15 +140,16 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	room, lacks := x.roomAt(key)
-	if why := a.Admit(origin, r.credited, room); why != 0 {
+	why := a.Admit(origin, r.credited, room)
+	if why != 0 {
 		return cmp.Or(lacks, why)
 	}
-	why := x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+	why = x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	a.resting = a.resting || why != 0 && lacks == 0
 	return why
 }
 
-// sendTicket sends a ticket of this replica to the arbiter of a callee. If that is here, it returns its answer.
+// sendTicket sends a ticket of this router to the arbiter of a callee. If that is here, it returns its answer.
 func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.Ticket) waiting.Credit {
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
@@ -172,7 +166,7 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 	return x.grant(via, a)
 }
 
-// grant sends credits for the room of a callee. It returns the one for this replica, which is empty
+// grant sends credits for the room of a callee. It returns the one for this router, which is empty
 // if there is none. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 	if a.Empty() || a.resting {

@@ -12,19 +12,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A cancellation can be lost with a link or an owner, and a lost replica sends none. So the callee's
-// replica audits its invocations: it asks the callers' replicas which of the calls are over.
+// A cancellation can be lost with a link or an owner, and a lost router sends none. So the callee's
+// router audits its invocations: it asks the callers' routers which of the calls are over.
 
 // AuditInterval is the time between audits. A call is asked about when two in a row have found it.
 const AuditInterval = time.Second
 
 type audits struct {
+	// scheduled is true while a callee here has a call from another router, except during an audit.
 	scheduled atomic.Bool
-	mu        sync.Mutex
-	found     map[remoteCall]bool // by the last audit
+
+	mu sync.Mutex
+	// found are the calls that the last audit has found.
+	found map[remoteCall]bool
 }
 
-// auditLater schedules an audit after a call from another replica was delivered.
+// auditLater schedules an audit after a call from another router was delivered.
 func (x *Router) auditLater() {
 	a := &x.audits
 	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load saves most calls a write to shared memory
@@ -36,7 +39,7 @@ func (x *Router) auditLater() {
 	})
 }
 
-// audit ends the invocations of callers whose replica is lost, and asks about the others.
+// audit ends the invocations of callers whose router is lost, and asks about the others.
 func (x *Router) audit() {
 	if flaw.Is(flaw.NoAudit) {
 		return
@@ -91,7 +94,7 @@ func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 	}
 }
 
-// onOver interrupts the calls that their caller's replica no longer has.
+// onOver interrupts the calls that their caller's router no longer has.
 func (x *Router) onOver(from *registry.Member, over wire.Over) {
 	for call := range over.Calls.All {
 		if inv, ok := x.findInvocation(remoteCall{from, call}); ok {

@@ -2,7 +2,6 @@ package calls
 
 import (
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
@@ -18,32 +17,35 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 	if c.Must && x.refuseForbidden(&route) || !c.Caller.Open() {
 		return nil
 	}
-	var departing *sync.RWMutex
-	if !x.Alone {
-		departing = &x.departures[c.Via.Number()%uint32(len(x.departures))].RWMutex
-		departing.RLock()
-	}
-	sent := !x.othersWait(&route) && x.attempt(&route).Reason == 0
-	if departing != nil {
-		departing.RUnlock()
-	}
-	if sent {
+	if x.sendAtOnce(&route) {
 		return nil
 	}
 	now := x.clock.Now()
 	if c.wait == nil {
 		c.wait = &memoryWait{since: now}
 	}
-	waited, room := now.Sub(c.wait.since), route.lacks
-	if room == nil {
+	lacks := route.lacks
+	if lacks == nil {
 		route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
-		room = x.wait(route)
+		lacks = x.wait(route)
 	}
-	if room != nil && waited > RouteWait+time.Second { // the dealer ends the wait before, and names the limit
+	// The dealer ends the wait for memory earlier, with an error that names the limit.
+	if lacks != nil && now.Sub(c.wait.since) > RouteWait+time.Second {
 		route.fail(wamp.ErrUnavailable, "there is no memory for a copy of the call")
 		return nil
 	}
-	return room
+	return lacks
+}
+
+// sendAtOnce is the fast path. It reports whether the call was sent or answered without a queue.
+func (x *Router) sendAtOnce(r *routing) bool {
+	if !x.Alone {
+		// A recall must not be sent between the check for a queue and the frame; see lastSent.
+		sending := &x.sending[r.via.Number()%uint32(len(x.sending))]
+		sending.RLock()
+		defer sending.RUnlock()
+	}
+	return !x.othersWait(r) && x.attempt(r).Reason == 0
 }
 
 // noteAbsence returns for how long a call that waits for memory has had no callee.
@@ -68,7 +70,7 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	}
 	q := r.queue()
 	switch {
-	case p == nil && r.credit == nil:
+	case p == nil && r.creditFrom == nil:
 		return waiting.Verdict{Reason: x.withoutCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
 		return waiting.Verdict{Reason: waiting.Changed}
@@ -99,14 +101,15 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	return verdict
 }
 
-// withoutCallee handles a call for which this replica knows no callee.
+// withoutCallee handles a call for which this router knows no callee.
 func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	if x.mayHold(r) {
 		return waiting.NoCallee
 	}
 	if p, ok := x.table.Find(r.called()); ok {
 		// Its callees are drained, or are standbys of a service. The owner has no other one.
-		if v := p.Callees(); len(v.Entries) > 0 && !v.Served() {
+		v := p.Callees()
+		if len(v.Entries) > 0 && !v.Served() {
 			x.failNoProcedure(r)
 			return 0
 		}
@@ -120,7 +123,7 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 }
 
 // describeIdempotent informs the caller's dealer that the procedure is declared idempotent. That is
-// necessary if the call goes to the owner because this replica knows no callee. It returns what the
+// necessary if the call goes to the owner because this router knows no callee. It returns what the
 // call must wait for before it can be sent.
 func (x *Router) describeIdempotent(r *routing) Waiter {
 	d := x.table.Declaration(r.called())
@@ -153,14 +156,14 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		r.group(p.Callees())
 		deal.Position = r.position
 	}
-	x.beginSend(r, &deal.Request, owner, ownerChooses)
+	x.beginSend(r, &deal.Request, owner, true)
 	if !x.endSend(r, deal.Number, owner, peer.Send(owner, r.via, deal)) {
 		return waiting.NotOwner
 	}
 	return 0
 }
 
-// askOwner handles a call to a procedure without callees on this replica's list. The owner already
+// askOwner handles a call to a procedure without callees on this router's list. The owner already
 // knows a registration that was confirmed elsewhere a moment ago.
 func (x *Router) askOwner(r *routing) waiting.Reason {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
@@ -174,7 +177,8 @@ func (x *Router) askOwner(r *routing) waiting.Reason {
 		}
 		return x.sendToOwner(s, r)
 	}
-	if p, ok := x.table.Find(r.called()); ok && p.Callees().Served() {
+	p, ok := x.table.Find(r.called())
+	if ok && p.Callees().Served() {
 		return waiting.Changed
 	}
 	x.failNoProcedure(r)

@@ -22,7 +22,7 @@ func (x *Router) Cancel(call uint64, i *Interruption) {
 
 // cancelAt sends the cancellation on the path of the call, through the owner that forwarded it if
 // there is one, so that it does not overtake the call. It reports false if the call is not on
-// another replica.
+// another router.
 func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
@@ -67,7 +67,7 @@ func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Membe
 }
 
 // onCancel interrupts the callee if it is here. The owner of a rotation does not store which
-// callees got the calls that it forwarded. So it forwards the cancellation to all replicas that may
+// callees got the calls that it forwarded. So it forwards the cancellation to all routers that may
 // have the call, unless the frame names one.
 func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
 	origin := x.table.Member(cancel.Origin)
@@ -94,7 +94,7 @@ func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.C
 	}
 }
 
-// interrupt interrupts a call from another replica, and reports whether a callee here had it.
+// interrupt interrupts a call from another router, and reports whether a callee here had it.
 func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool {
 	inv, ok := x.findInvocation(call)
 	if !ok {

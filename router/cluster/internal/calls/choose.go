@@ -20,8 +20,8 @@ import (
 
 // route sends a call of a caller here to a callee of a list.
 func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
-	if r.credit != nil {
-		return waiting.Verdict{Reason: x.sendToCallee(p, r.credit, r)}
+	if r.creditFrom != nil {
+		return waiting.Verdict{Reason: x.sendToCallee(p, r.creditFrom, r)}
 	}
 	switch x.chooser(p, v, r) {
 	case registry.LocalRotation:
@@ -29,7 +29,7 @@ func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing
 	case registry.Owner:
 		return x.rotateByOwner(p, v, r)
 	}
-	// All replicas choose from the same list by the same rule.
+	// All routers choose from the same list by the same rule.
 	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
 }
 
@@ -134,7 +134,8 @@ func (r *routing) Resolve() registry.ProcedureKey {
 	x := r.wait.room.x
 	r.procedure = x.table.LikelyID(r.called())
 	r.pattern = false
-	if p := x.resolve(r); p != nil {
+	p := x.resolve(r)
+	if p != nil {
 		return p.Key
 	}
 	return r.called()
@@ -182,13 +183,14 @@ var undeclared registry.Declaration
 
 // declared returns the declaration of a procedure, or an empty one.
 func (x *Router) declared(p *registry.Procedure) *registry.Declaration {
-	if d := x.table.Declaration(p.Key); d != nil {
+	d := x.table.Declaration(p.Key)
+	if d != nil {
 		return d
 	}
 	return &undeclared
 }
 
-// chooser returns the replica that chooses the callee. A call without a key follows the policy.
+// chooser returns the router that chooses the callee. A call without a key follows the policy.
 func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routing) registry.Chooser {
 	switch {
 	case v.Selection != registry.ByKey || r.skip.Key != 0 || v.Invoke != registry.RoundRobin:
@@ -199,8 +201,8 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 	return registry.Owner
 }
 
-// rotateLocally gives a call the next turn of this replica's own rotation. A turn that a callee on
-// another replica refused is used up.
+// rotateLocally gives a call the next turn of this router's own rotation. A turn that a callee on
+// another router refused is used up.
 func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
@@ -228,7 +230,7 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 		return waiting.Busy
 	}
 	call := wire.Call{Request: r.request(p), Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
-	x.beginSend(r, &call.Request, e.Member, e.Stamp)
+	x.beginSend(r, &call.Request, e.Member, false)
 	if !x.endSend(r, call.Number, e.Member, peer.Send(e.Member, r.via, call)) {
 		return waiting.Gone
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Callee is a session connected to this replica that registered a procedure.
+// Callee is a session connected to this router that registered a procedure.
 type Callee interface {
 	// Deliver writes an INVOCATION for the call to the session and returns nil. If it returns an
 	// error it has written nothing: ErrGone if the session is closed or closing, ErrBusy if its
@@ -48,14 +48,14 @@ type Caller interface {
 	// call was canceled, timed out, or its caller has left.
 	Open() bool
 	// Sent sets the number of the call for Realm.Cancel and Realm.Continue. It is called when the
-	// call has been sent to another replica or waits here. A call that is sent again gets another
+	// call has been sent to another router or waits here. A call that is sent again gets another
 	// number.
 	Sent(call uint64)
 	// Room returns nil if the caller can take further progressive results, else what to wait for.
 	Room() Waiter
 	// Memory is the budget for copies of the call. It is nil if they are not counted.
 	Memory() *budget.Budget
-	// Role is the name of the caller's role, for callees on other replicas that queue the call. It
+	// Role is the name of the caller's role, for callees on other routers that queue the call. It
 	// is nil if the caller may do everything. It must not be modified.
 	Role() []byte
 	// Refusal returns an error if the caller may not call the procedure by the current rules, else
@@ -92,7 +92,7 @@ func (NoRoom) Error() string { return "there is no memory for a copy of the call
 // Is makes errors.Is report that NoRoom is an ErrBusy.
 func (NoRoom) Is(target error) bool { return target == ErrBusy }
 
-// CallFlags are options of a call that its callee's replica must know.
+// CallFlags are options of a call that its callee's router must know.
 type CallFlags uint8
 
 const (
@@ -102,7 +102,7 @@ const (
 	// Progress reports that further pieces of this call follow (CALL.Options.progress).
 	Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
-	// The cluster does not set it: calls wait at their caller's replica.
+	// The cluster does not set it: calls wait at their caller's router.
 	Queue
 	// Disclosed reports that the caller's identity is disclosed to every callee
 	// (CALL.Options.disclose_me).
@@ -111,7 +111,7 @@ const (
 	LastAttempt
 )
 
-// Call is a CALL from a client of this replica.
+// Call is a CALL from a client of this router.
 type Call struct {
 	// Via is the connection that the call came in on, if Realm.Call is called by the goroutine that
 	// reads it. Then messages may be sent with the next flush of Via. If Realm.Call returns a
@@ -119,8 +119,8 @@ type Call struct {
 	Via    *backlog.Via
 	URI    string
 	Caller Caller
-	// Details are the part of INVOCATION.Details that the caller's replica determines: everything
-	// except procedure and timeout, which the callee's replica adds.
+	// Details are the part of INVOCATION.Details that the caller's router determines: everything
+	// except procedure and timeout, which the callee's router adds.
 	Details wamp.Dict
 	Payload wamp.Payload
 	Flags   CallFlags
@@ -148,7 +148,7 @@ type Call struct {
 	described registry.RegistrationFlags // see callRecord
 }
 
-// Delivery is a call for a callee of this replica.
+// Delivery is a call for a callee of this router.
 type Delivery struct {
 	// Via is the connection that the call came in on. Callee.Deliver may send with it, but must not
 	// keep it.
@@ -156,7 +156,7 @@ type Delivery struct {
 	Registration wamp.ID
 	// URI is the procedure that was called, if the registration is pattern-based.
 	URI string
-	// Caller receives the answers, on whichever replica the caller is.
+	// Caller receives the answers, on whichever router the caller is.
 	Caller  Caller
 	Details wamp.Dict
 	Payload wamp.Payload
@@ -168,7 +168,7 @@ type Delivery struct {
 	// Realm.Return.
 	Stamp uint64
 	Tried []uint64
-	// Must is that of the Call. Role is the role of a caller on another replica. It is empty if it
+	// Must is that of the Call. Role is the role of a caller on another router. It is empty if it
 	// is not known.
 	Must bool
 	Role []byte
@@ -185,7 +185,7 @@ type Delivery struct {
 	procedure *registry.Procedure
 	called    string     // the procedure that was called, even if it is not a pattern
 	key       uint64     // see Call.Key
-	record    callRecord // the zero value if the caller is on another replica
+	record    callRecord // the zero value if the caller is on another router
 }
 
 // Procedure returns the URI that was called.
@@ -224,7 +224,7 @@ type Answer struct {
 	Via      *backlog.Via
 	Progress bool
 	Error    string
-	// Lost reports that the callee or its replica was lost after the call was delivered, or may
+	// Lost reports that the callee or its router was lost after the call was delivered, or may
 	// have been.
 	Lost bool
 	// Served is how long the callee had the call. It is 0 if the callee did not answer, or its

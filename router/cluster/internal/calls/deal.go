@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,8 +38,8 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 }
 
 // deal gives a call to a callee, as the owner of the procedure's slot. In a rotation that is the
-// next turn. origin is the caller's replica, and call the number of the call there. Both are used
-// only if it is another replica.
+// next turn. origin is the caller's router, and call the number of the call there. Both are used
+// only if it is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
@@ -52,20 +51,21 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 	if len(v.Entries) == 0 {
 		return waiting.Verdict{Reason: waiting.NoCallee}
 	}
-	last := p.EnsureRotation()
-	next := registry.Turn{Epoch: epoch, Seq: last.Dealt.Seq + 1}
-	if last.Dealt.Epoch != epoch {
+	rotation := p.EnsureRotation()
+	next := registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
+	if rotation.Dealt.Epoch != epoch {
 		// Numbers start at the current time. So they continue to grow if the procedure was removed,
 		// because it had no callees, and is registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
-	routed := false
+	// rerouted reports that the caller's router was told of another router, to which the turn could not be sent.
+	rerouted := false
 	balance := x.balance(p, r)
 	r.findKey(v)
 	group := r.group(v)
-	cursor := &last.Dealt.Stamp
+	cursor := &rotation.Dealt.Stamp
 	if group != registry.AllCallees {
-		cursor = last.GroupCursor(group)
+		cursor = rotation.GroupCursor(group)
 	}
 	return x.choose(p, v, r, group, *cursor, func(e *registry.Entry) waiting.Reason {
 		next.Stamp = e.Stamp
@@ -75,11 +75,12 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 			if origin != x.self {
 				caller = newRemoteCaller(x, origin, call, r.flags)
 			}
-			if why := x.admit(p, e, r, origin, caller); why != 0 {
+			why := x.admit(p, e, r, origin, caller)
+			if why != 0 {
 				return why
 			}
 			x.delivered(caller, calleeOf(e))
-			if routed {
+			if rerouted {
 				peer.Send(origin, nil, wire.Routed{Number: call, To: x.self.Hash, Callee: e.Stamp})
 			}
 		case e.Member.Full():
@@ -87,13 +88,13 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 		default:
 			turn := wire.Turn{Request: r.request(p), Origin: origin.Hash, Turn: next, WantsLoad: balance != nil}
 			turn.Number = call
-			routed = origin != x.self
+			rerouted = origin != x.self
 			if !x.sendTurn(origin, e.Member, r, &turn) {
 				return waiting.Gone
 			}
 			balance.dealt(x, p, e, next)
 		}
-		last.Dealt = next
+		rotation.Dealt = next
 		*cursor = e.Stamp
 		if flaw.Is(flaw.StuckRotation) {
 			*cursor = 0
@@ -105,10 +106,10 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 	})
 }
 
-// sendTurn sends a turn to the replica of its callee.
+// sendTurn sends a turn to the router of its callee.
 func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
 	if origin == x.self {
-		x.beginSend(r, &turn.Request, to, turn.Turn.Stamp)
+		x.beginSend(r, &turn.Request, to, false)
 		return x.endSend(r, turn.Number, to, peer.Send(to, r.via, *turn))
 	}
 	// Routed must be sent before the turn. Then it arrives before the news that the link broke.
@@ -117,16 +118,14 @@ func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Tu
 }
 
 // refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority
-// mode a replica in the minority does not know the owner.
+// mode a router in the minority does not know the owner.
 func (x *Router) refuseInMinority(r *routing) {
 	refused := x.table.MinorityError(fmt.Sprintf("%q cannot be called", x.procedureName(r)))
-	if c, ok := r.caller.(handover.MinorityCaller); ok {
-		c.RefusedInMinority()
-	}
+	r.dealerCall().RefusedInMinority()
 	r.fail(refused.URI, refused.Message)
 }
 
-// OwnedEpoch returns the epoch in which this replica owns the slot, or 0.
+// OwnedEpoch returns the epoch in which this router owns the slot, or 0.
 func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 	if s.Active.Load() == 0 {
 		return 0 // avoids reading the clock
@@ -156,7 +155,7 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	x.refuse(from, f, why)
 }
 
-// dealFor deals a call of another replica.
+// dealFor deals a call of another router.
 func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
 	p, ok := deal.Procedure.Find(x.table)
 	if !ok {

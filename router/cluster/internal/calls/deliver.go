@@ -69,13 +69,27 @@ var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
 // deliverTo delivers a call to a callee that is connected here.
 func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
 	d := deliveries.Get().(*Delivery)
-	*d = Delivery{
-		Via: r.via, Registration: p.ID, Caller: caller, Details: r.details, Payload: r.payload, Flags: r.flags,
-		Timeout: r.timeout, Stamp: stamp, Tried: r.skip.Tried, Must: r.must, Role: r.role, called: p.Key.URI,
-		record: r.in(stateDelivered), key: r.skip.Key, calls: x, procedure: p,
-	}
 	v := p.Callees()
-	d.Reports, d.Watched = r.reports || v.Selection == registry.LeastBusy, v.DetectsOutliers
+	*d = Delivery{
+		Via:          r.via,
+		Registration: p.ID,
+		Caller:       caller,
+		Details:      r.details,
+		Payload:      r.payload,
+		Flags:        r.flags,
+		Timeout:      r.timeout,
+		Stamp:        stamp,
+		Tried:        r.skip.Tried,
+		Must:         r.must,
+		Role:         r.role,
+		Reports:      r.reports || v.Selection == registry.LeastBusy,
+		Watched:      v.DetectsOutliers,
+		calls:        x,
+		procedure:    p,
+		called:       p.Key.URI,
+		key:          r.skip.Key,
+		record:       r.in(stateDelivered),
+	}
 	if p.Key.Match != registry.Exact {
 		d.URI = r.uri
 	}
@@ -94,7 +108,8 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	if err == nil {
 		return 0
 	}
-	if lacks, ok := errors.AsType[NoRoom](err); ok && r.caller != nil && !r.must {
+	lacks, ok := errors.AsType[NoRoom](err)
+	if ok && r.caller != nil && !r.must {
 		r.lacks = lacks.Waiter
 		return waiting.NoMemory
 	}

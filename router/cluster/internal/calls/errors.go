@@ -24,7 +24,8 @@ func (x *Router) procedureName(r *routing) string {
 // failNoProcedure answers a call because there is no callee.
 func (x *Router) failNoProcedure(r *routing) {
 	text := "no callee has registered " + quote(x.procedureName(r))
-	switch hold := x.holdTime(r); {
+	hold := x.holdTime(r)
+	switch {
 	case r.lost > 0:
 		text += fmt.Sprintf(" within %v", hold)
 	case hold > 0:
@@ -55,7 +56,8 @@ func (x *Router) failTimeout(r *routing) {
 // wamp.error.canceled, since that callee may have executed it.
 func (r *routing) fail(uri, text string) {
 	if r.lost > 0 {
-		uri, text = wamp.ErrCanceled, "the call was lost with its callee, and could not be sent to another one: "+text
+		uri = wamp.ErrCanceled
+		text = "the call was lost with its callee, and could not be sent to another one: " + text
 	}
 	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: sentence(text)})
 }
@@ -77,7 +79,8 @@ func sentence(text string) wamp.Payload {
 // quote is strconv.Quote, and faster for usual URIs. A client can cause such an error with each message.
 func quote(s string) string {
 	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+		c := s[i]
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
 			return strconv.Quote(s)
 		}
 	}

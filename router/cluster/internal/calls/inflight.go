@@ -14,17 +14,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// openCall holds the record of a call that is on another replica, or on its way there.
+// openCall holds the record of a call that is on another router, or on its way there.
 type openCall struct {
 	callRecord
 	procedure wamp.ID
-	// at is the replica that has the call. If the links to it break, the call is lost.
+	// at is the router that has the call. If the links to it break, the call is lost.
 	at *registry.Member
 	// forwarder is the owner that forwarded the call to at, if there is one. If the links between
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
-	// stamp identifies the callee. It is 0 if that is not known.
-	stamp uint64
 	// killed reports that it was canceled with Kill.
 	killed bool
 	// departure counts the call on its path until it is answered. It is the zero value if the order does not matter.
@@ -33,8 +31,8 @@ type openCall struct {
 	window *resultWindow
 }
 
-// openCalls are the calls of callers here that are on another replica, by number. Numbers increase
-// by one.
+// openCalls are the calls of callers here that are on another router, by number. Consecutive numbers
+// are in different shards, so concurrent calls rarely share a lock.
 type openCalls struct {
 	shards [registry.ShardCount]struct {
 		sync.Mutex
@@ -53,8 +51,10 @@ func (o *openCalls) set(call uint64, c openCall) {
 func (o *openCalls) get(call uint64) (c openCall, ok bool) {
 	s := &o.shards[call%registry.ShardCount]
 	s.Lock()
-	if found := s.calls.Get(call/registry.ShardCount + 1); found != nil {
-		c, ok = *found, true
+	found := s.calls.Get(call/registry.ShardCount + 1)
+	if found != nil {
+		c = *found
+		ok = true
 	}
 	s.Unlock()
 	return c, ok
@@ -72,7 +72,7 @@ func (o *openCalls) update(call uint64, change func(*openCall)) bool {
 	return found != nil
 }
 
-// take removes a call and returns it.
+// take removes a call and returns it. Only one of several goroutines gets it.
 func (o *openCalls) take(call uint64) (openCall, bool) {
 	c, ok := o.remove(call)
 	c.departure.End()
@@ -105,19 +105,17 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 	}
 }
 
-// ownerChooses is the callee of a call that is sent to an owner.
-const ownerChooses = 0
-
 // beginSend puts a call of a caller here in flight to a member, and completes its request. The frame must be sent
 // next, and endSend called with the result. The record is stored first because the answer can arrive at once.
-func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, callee uint64) {
+// dealt reports that the member chooses the callee.
+func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, dealt bool) {
 	request.Number = x.last.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
-	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, stamp: callee}
+	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to}
 	if r.order != nil {
-		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, callee == ownerChooses)
+		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
 	}
 	x.open.set(request.Number, open)
 	r.caller.Sent(request.Number)
@@ -151,7 +149,6 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 		if to != nil {
 			c.at = to
 			c.forwarder = owner
-			c.stamp = routed.Callee
 		}
 	})
 	if !open {
@@ -195,4 +192,10 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	if answer.Progress {
 		x.countTaken(from, answer.Number, &c, answer.Payload.Size())
 	}
+}
+
+// InFlight implements cluster.Realm.InFlight, which has the contract.
+func (x *Router) InFlight(call uint64) bool {
+	_, ok := x.open.get(call)
+	return ok
 }

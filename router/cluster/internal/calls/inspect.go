@@ -22,7 +22,8 @@ func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }
 
 // Overtakes reports whether a call of a member would overtake others that wait for a callee here.
 func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64) bool {
-	if a := x.arbiters.find(calleeKey{procedure, stamp}); a != nil && !a.Empty() {
+	a := x.arbiters.find(calleeKey{procedure, stamp})
+	if a != nil && !a.Empty() {
 		return true
 	}
 	return x.bars.Check(waiting.Way{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0

@@ -7,19 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// remoteCall identifies a call from another replica.
+// remoteCall identifies a call from another router.
 type remoteCall struct {
 	origin *registry.Member
 	number uint64
 }
 
-// remoteInvocation is a call from another replica that a callee here has.
+// remoteInvocation is a call from another router that a callee here has.
 type remoteInvocation struct {
 	callee Callee
 	caller *remoteCaller
 }
 
-// invocationIndex finds the callee of a call from another replica, so that a cancellation searches no
+// invocationIndex finds the callee of a call from another router, so that a cancellation searches no
 // session.
 //
 // Most calls are never canceled and should not pay for an index. So the first cancellation builds it,
@@ -28,27 +28,29 @@ type remoteInvocation struct {
 type invocationIndex struct {
 	// building is held while the index is filled, so that no lookup sees a part of it.
 	building sync.Mutex
-	// byCall is nil while there is no index. Otherwise it has every open call from another replica.
+	// byCall is nil while there is no index. Otherwise it has every open call from another router.
 	// It may also have calls that have ended.
 	byCall atomic.Pointer[registry.Shards[remoteCall, remoteInvocation]]
 }
 
 // add records a call after its callee has accepted it.
 func (i *invocationIndex) add(caller *remoteCaller, callee Callee) {
-	if index := i.byCall.Load(); index != nil {
+	index := i.byCall.Load()
+	if index != nil {
 		index.Set(caller.key(), remoteInvocation{callee, caller})
 	}
 }
 
 func (i *invocationIndex) remove(caller *remoteCaller) {
-	if index := i.byCall.Load(); index != nil {
+	index := i.byCall.Load()
+	if index != nil {
 		index.Delete(caller.key())
 	}
 }
 
 func (i *invocationIndex) drop() { i.byCall.Store(nil) }
 
-// findInvocation returns the callee here that has a call from another replica.
+// findInvocation returns the callee here that has a call from another router.
 func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	i := &x.invocations
 	i.building.Lock()

@@ -11,16 +11,16 @@ import (
 )
 
 // The owner of the procedure's slot chooses the least busy callee. It deals the calls of all
-// replicas as turns of the rotation. It asks the callees of its own replica for their load. The
-// other replicas report the load of their callees whenever a call ends.
+// routers as turns of the rotation. It asks the callees of its own router for their load. The
+// other routers report the load of their callees whenever a call ends.
 
 // balancer is the owner's state of a procedure, for one epoch. Procedure.RotationMu guards it.
 type balancer struct {
 	epoch uint64
-	loads map[uint64]*remoteLoad // of callees on other replicas, by stamp
+	loads map[uint64]*remoteLoad // of callees on other routers, by stamp
 }
 
-// remoteLoad is the known load of a callee on another replica.
+// remoteLoad is the known load of a callee on another router.
 type remoteLoad struct {
 	member *registry.Member
 	registry.Load
@@ -40,7 +40,7 @@ func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	return b
 }
 
-// balancerOf returns the state of a procedure for the epoch in which this replica owns it. What an
+// balancerOf returns the state of a procedure for the epoch in which this router owns it. What an
 // earlier epoch left is void: other owners have dealt since.
 func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
@@ -58,13 +58,14 @@ func (b *balancer) load(p *registry.Procedure, e *registry.Entry) registry.Load 
 		open, limit := calleeOf(e).Load(p.ID)
 		return registry.Load{Open: open, Limit: limit}
 	}
-	if l := b.loads[e.Stamp]; l != nil {
+	l := b.loads[e.Stamp]
+	if l != nil {
 		return registry.Load{Open: l.Open + len(l.dealt), Limit: l.Limit}
 	}
 	return registry.Load{Limit: int(p.Callees().Concurrency)} // until the first call causes a report
 }
 
-// dealt notes that a callee on another replica got a turn. b may be nil.
+// dealt notes that a callee on another router got a turn. b may be nil.
 func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, turn registry.Turn) {
 	if b == nil {
 		return
@@ -120,7 +121,7 @@ func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	return open <= 1
 }
 
-// onLoad handles a report of another replica, or the question of an owner.
+// onLoad handles a report of another router, or the question of an owner.
 func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	p, ok := load.Procedure.Find(x.table)
 	if !ok {
@@ -130,7 +131,8 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	defer p.RotationMu.Unlock()
 	if load.Asker != 0 {
 		// The owner's turns up to this one came before the question, so the load includes them.
-		if e := p.Callees().FindLocal(load.Turn.Stamp); e != nil {
+		e := p.Callees().FindLocal(load.Turn.Stamp)
+		if e != nil {
 			sendLoad(from, p, e, load.Turn, nil)
 		}
 		return

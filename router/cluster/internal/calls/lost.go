@@ -134,7 +134,7 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 // lossPause is what each loss of a call adds to the pause of answerUnreachable.
 const lossPause = 250 * time.Millisecond
 
-// answerUnreachable answers a call that an owner has forwarded beyond the links of this replica. While a
+// answerUnreachable answers a call that an owner has forwarded beyond the links of this router. While a
 // split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
 func (x *Router) answerUnreachable(caller Caller, losses int) {
 	answer := func() { answerLost(caller, "the call was lost: the router of its callee cannot be reached") }
@@ -146,7 +146,7 @@ func (x *Router) answerUnreachable(caller Caller, losses int) {
 }
 
 // mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call
-// began, and before this replica knew that the member has it. In that case no other replica will
+// began, and before this router knew that the member has it. In that case no other router will
 // report the loss.
 func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
 	if !m.Up.Load() || call <= m.LastLostCall.Load() {

@@ -51,8 +51,11 @@ func (r *routing) own() Waiter {
 	}
 	if r.must || flaw.Is(flaw.UnboundedMemory) {
 		r.caller.Memory().Force(overhead + content)
-	} else if full := r.caller.Memory().Take(overhead + content); full != nil {
-		return full
+	} else {
+		full := r.caller.Memory().Take(overhead + content)
+		if full != nil {
+			return full
+		}
 	}
 	r.overhead = overhead
 	r.content = content
@@ -81,11 +84,7 @@ func (r *routing) PayForQueue() {
 
 // shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
 func (r *routing) shareCopy() bool {
-	c, ok := r.caller.(dealerCaller)
-	if !ok {
-		return false
-	}
-	payload, ok := c.Copy()
+	payload, ok := r.dealerCall().Copy()
 	if ok {
 		r.payload = payload
 		r.buffer = nil
@@ -101,7 +100,8 @@ func (r *routing) freeMemory() {
 		r.buffer.Free()
 		r.buffer = nil
 	}
-	if taken := r.overhead + r.content; taken > 0 && !flaw.Is(flaw.LeakedMemory) {
+	taken := r.overhead + r.content
+	if taken > 0 && !flaw.Is(flaw.LeakedMemory) {
 		r.caller.Memory().Give(taken)
 		r.overhead = 0
 		r.content = 0

@@ -9,9 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Outlier detection: the replica of a callee counts the calls that it fails in a row, whichever
-// replicas they come from. When there are too many, it marks the callee as ejected in its list.
-// Calls avoid the callee at every replica until the mark is removed.
+// Outlier detection: the router of a callee counts the calls that it fails in a row, whichever
+// routers they come from. When there are too many, it records in its list that the callee is ejected.
+// Calls avoid the callee at every router until the ejection ends.
 
 // CalleeHealth is the record of one registration of a callee. The callee keeps it, from the first
 // call that failed. The zero value is that of a callee that has not failed.
@@ -50,7 +50,8 @@ func (h *CalleeHealth) Answered(period uint32) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if period == h.period {
-		h.failures, h.answered = 0, true
+		h.failures = 0
+		h.answered = true
 	}
 }
 
@@ -75,7 +76,8 @@ func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now tim
 		pause = min(2*pause, max(d.Base, d.Most))
 	}
 	h.ejections = min(h.ejections+1, maxEjections)
-	h.ejected, h.failures = true, 0
+	h.ejected = true
+	h.failures = 0
 	return pause
 }
 
@@ -83,7 +85,9 @@ func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now tim
 func (h *CalleeHealth) readmit(now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.ejected, h.answered, h.back = false, false, now
+	h.ejected = false
+	h.answered = false
+	h.back = now
 	h.period++
 }
 
@@ -114,9 +118,6 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 		x.Eject(&e, time.Time{})
 	}
 	// A callee that is still silent would only fail further calls.
-	if callee, ok := entry.Handle.(dealerCallee); ok {
-		x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
-		return
-	}
-	x.clock.AfterFunc(pause, readmit)
+	callee := sessionOf(entry)
+	x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
 }

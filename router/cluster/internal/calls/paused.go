@@ -8,7 +8,7 @@ import (
 
 // paused reports whether calls for a callee must wait: it is away, drained, finishing its calls, or has no term.
 func (x *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
-	if v.Drained(e) { // a replica with older documents has chosen it
+	if v.Drained(e) { // a router with older documents has chosen it
 		return true
 	}
 	if !v.Guarded || e.Member != x.self {
@@ -55,7 +55,8 @@ func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
 // AdmittedAsCallback is Admitted for a callee that is finishing, and may need calls of other services for that.
 func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 	v := d.procedure.Callees()
-	if e := v.FindLocal(d.Stamp); e != nil && takesCallbacks(v, e) {
+	e := v.FindLocal(d.Stamp)
+	if e != nil && takesCallbacks(v, e) {
 		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 	}
 	return 0, false

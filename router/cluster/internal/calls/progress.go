@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// progressiveCall is a progressive call on another replica. A piece is sent when the callee has
+// progressiveCall is a progressive call on another router. A piece is sent when the callee has
 // taken the previous one. So the pieces keep their order, and a slow callee slows down its caller.
 type progressiveCall struct{ taken chan struct{} }
 
@@ -59,7 +59,7 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	return nil
 }
 
-// waitForNumber handles a piece of a call that is not on another replica. The call is over, or it
+// waitForNumber handles a piece of a call that is not on another router. The call is over, or it
 // waits and will be sent with another number.
 func (x *Router) waitForNumber(call uint64, c *Call) Waiter {
 	if !c.Caller.Open() {
@@ -88,7 +88,7 @@ func (c untilClosed) WaitRoom(ctx context.Context) error {
 }
 
 // startProgress notes that a callee here has the first piece of a progressive call from another
-// replica. It requests the next piece, unless the callee has already answered.
+// router. It requests the next piece, unless the callee has already answered.
 func (x *Router) startProgress(c *remoteCaller, callee Callee) {
 	if !c.progressive {
 		return

@@ -1,11 +1,11 @@
 package calls
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
@@ -29,15 +29,14 @@ func (r *routing) Send(credit *registry.Entry) waiting.Verdict {
 	}
 	r.skip = registry.Skip{Random: w.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
 	r.via = w.via
-	r.credit = credit
+	r.creditFrom = credit
 	r.credited = credit != nil
-	caller, ok := r.caller.(dealerCaller)
-	if ok && r.timeout > 0 {
-		r.timeout = caller.TimeoutLeft()
+	if r.timeout > 0 {
+		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}
 	verdict := w.x.attempt(r)
-	if ok && verdict.Reason == 0 && r.wait.number != 0 {
-		caller.Waited(r.uri, r.details, r.wait.Since)
+	if verdict.Reason == 0 && r.wait.number != 0 {
+		r.dealerCall().Waited(r.uri, r.details, r.wait.Since)
 	} else if verdict.Reason != 0 && r.owned {
 		r.shareCopy()
 	}
@@ -48,8 +47,10 @@ func (r *routing) Send(credit *registry.Entry) waiting.Verdict {
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.room.x
 	q := r.queue()
-	caller, ok := r.caller.(dealerCaller)
-	if !ok || !caller.Is(calleeOf(callee)) || x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
+	if !r.dealerCall().Is(sessionOf(callee)) {
+		return false, false
+	}
+	if x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
 		return false, false
 	}
 	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
@@ -57,8 +58,7 @@ func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 
 // Serving implements waiting.Request.
 func (r *routing) Serving() bool {
-	caller, ok := r.caller.(handover.Caller)
-	return ok && caller.Serving()
+	return r.dealerCall().Serving()
 }
 
 // Hold implements waiting.Request.

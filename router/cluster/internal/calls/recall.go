@@ -11,11 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Package waiting explains bars and recalls. This file has the part outside of its machine: the replica that
+// Package waiting explains bars and recalls. This file has the part outside of its machine: the router that
 // raises a bar, and the way of a recall.
 
-// departures has the calls that found no queue and are being sent. Each holds one of the locks for reading.
-type departures [8]struct {
+// sendLocks are held for reading, one by each call that has found no queue and is being sent.
+type sendLocks [8]struct {
 	sync.RWMutex
 	_ [40]byte // fills a cache line
 }
@@ -24,10 +24,10 @@ type departures [8]struct {
 // current queues.
 func (x *Router) lastSent() uint64 {
 	var last uint64
-	for i := range x.departures {
-		x.departures[i].Lock()
+	for i := range x.sending {
+		x.sending[i].Lock()
 		last = x.last.Add(1)
-		x.departures[i].Unlock()
+		x.sending[i].Unlock()
 	}
 	return last
 }

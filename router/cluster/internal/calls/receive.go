@@ -7,7 +7,7 @@ import (
 )
 
 // Receive handles a frame from the link for calls. It never blocks: calls that cannot be delivered
-// are returned to the caller's replica. The frame is valid only during the call.
+// are returned to the caller's router. The frame is valid only during the call.
 func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 	f.UseLocalID(x.table)
 	switch f.Kind {
@@ -56,7 +56,7 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 	}
 }
 
-// refuse returns a whole call to the caller's replica, so that this one need not store it.
+// refuse returns a whole call to the caller's router, so that this one need not store it.
 func (x *Router) refuse(to *registry.Member, f *wire.Frame, why waiting.Reason) {
 	x.reply(to, f.Via, f.Refusal(why))
 }

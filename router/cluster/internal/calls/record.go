@@ -19,13 +19,13 @@ const (
 	stateRouted callState = iota
 	// stateQueued is a call that waits. The routing is the request of a waiting.Call.
 	stateQueued
-	// stateInFlight is a call that is at another replica, or on its way there. An openCall holds the record.
+	// stateInFlight is a call that is at another router, or on its way there. An openCall holds the record.
 	stateInFlight
 	// stateDelivered is a call that a callee here has. Its Delivery holds the record.
 	stateDelivered
 )
 
-// callRecord is what the caller's replica knows about a call from CALL to the answer. It has everything that
+// callRecord is what the caller's router knows about a call from CALL to the answer. It has everything that
 // must survive when the call is returned, apart from the content, which comes back with it.
 //
 // It is a value that moves from one holder to the next, so that a call that does not wait costs no
@@ -41,7 +41,7 @@ type callRecord struct {
 	order *Order
 	// describe is Call.Describe.
 	describe func(*Call, registry.RegistrationFlags) (wamp.Dict, Waiter)
-	// progress is set once a progressive call was sent to another replica.
+	// progress is set once a progressive call was sent to another router.
 	progress *progressiveCall
 	// wait is nil until the call has waited.
 	wait *waitState
@@ -69,22 +69,4 @@ type waitState struct {
 	number uint64
 	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
 	left chan struct{}
-}
-
-// Location is where an open call of a caller here is.
-type Location struct {
-	// Waiting reports that the call waits at this replica.
-	Waiting bool
-	// Replica has the call otherwise. Stamp identifies the callee there, and is 0 if that is not known.
-	Replica string
-	Stamp   uint64
-}
-
-// Locate implements cluster.Realm.Locate, which has the contract.
-func (x *Router) Locate(call uint64) (Location, bool) {
-	if open, ok := x.open.get(call); ok {
-		return Location{Replica: open.at.Replica, Stamp: open.stamp}, true
-	}
-	_, waits := x.rooms.byNumber.Get(call)
-	return Location{Waiting: waits}, waits
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// refusing is the link to a replica that refuses every call after a millisecond on a clock of
+// refusing is the link to a router that refuses every call after a millisecond on a clock of
 // its own.
 type refusing struct {
 	calls  *Router
@@ -106,7 +106,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	}
 }
 
-// Whichever replica says that there is no such procedure, the sentence names it.
+// Whichever router says that there is no such procedure, the sentence names it.
 func TestUnknownProcedureIsNamed(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(waiting.NoCallee)
@@ -119,7 +119,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	}
 }
 
-// While a split heals, an owner forwards every attempt of a call to a replica that is not known here yet.
+// While a split heals, an owner forwards every attempt of a call to a router that is not known here yet.
 func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}

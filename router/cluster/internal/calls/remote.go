@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// remoteCaller is a caller on another replica.
+// remoteCaller is a caller on another router.
 type remoteCaller struct {
 	x           *Router
 	to          *registry.Member
@@ -34,19 +34,19 @@ func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlag
 	return c
 }
 
-// Open implements Caller. The caller's replica decides whether an answer is still expected.
+// Open implements Caller. The caller's router decides whether an answer is still expected.
 func (c *remoteCaller) Open() bool { return true }
 
-// Sent implements Caller. A call from another replica is not sent any further.
+// Sent implements Caller. A call from another router is not sent any further.
 func (c *remoteCaller) Sent(uint64) {}
 
-// Memory implements Caller. The caller's replica counts its own copies.
+// Memory implements Caller. The caller's router counts its own copies.
 func (c *remoteCaller) Memory() *budget.Budget { return c.x.Memory }
 
-// Role implements Caller. Only the caller's replica knows it.
+// Role implements Caller. Only the caller's router knows it.
 func (c *remoteCaller) Role() []byte { return nil }
 
-// Refusal implements Caller. The caller's replica checks the permission.
+// Refusal implements Caller. The caller's router checks the permission.
 func (c *remoteCaller) Refusal(string) *registry.Error { return nil }
 
 // Room implements Caller.
@@ -83,7 +83,7 @@ func (c *remoteCaller) Answer(a *Answer) {
 	c.x.reply(c.to, a.Via, f)
 }
 
-// forget removes what this replica stores about a call that has left its callee.
+// forget removes what this router stores about a call that has left its callee.
 func (c *remoteCaller) forget() {
 	c.x.invocations.remove(c)
 	if c.stream != nil {

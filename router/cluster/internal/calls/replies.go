@@ -22,7 +22,7 @@ type unsentReply struct {
 	since time.Time
 }
 
-// reply sends a frame that the caller's replica waits for. The links to it may be down for a moment
+// reply sends a frame that the caller's router waits for. The links to it may be down for a moment
 // although it has not lost the call, if an owner forwarded the call after they broke. Then the
 // frame is sent when they are up again.
 func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {

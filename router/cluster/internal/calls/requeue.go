@@ -10,18 +10,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
-// A call comes back to its caller's replica in three ways: a replica refuses it, a callee declines it or leaves
+// A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or leaves
 // before it got it, or it is lost with its callee and its procedure is idempotent. Each way joins the content
 // with the call's record, and ends in waitingRoom.requeue.
 
-// requeue puts a call that has come back into its queue. refusal is the zero value unless a replica has refused
+// requeue puts a call that has come back into its queue. refusal is the zero value unless a router has refused
 // the call. The room must be locked.
 func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	x := w.x
 	if x.Returned != nil {
 		x.Returned(r.caller, refusal)
 	}
-	// After a split, an owner that has just met this replica may not have every list yet.
+	// After a split, an owner that has just met this router may not have every list yet.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
 	switch {
 	case noCallee && !x.mayHold(r):
@@ -95,6 +95,7 @@ func (x *Router) Reroute(realm string, d *Delivery) { x.takeBack(realm, d, waiti
 // Return implements cluster.Realm.Return, which has the contract.
 func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Gone) }
 
+// takeBack returns a delivery to the router of its caller, which may be this one.
 func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 	if c, ok := d.Caller.(*remoteCaller); ok {
 		c.forget()
@@ -112,9 +113,16 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 		return
 	}
 	route := &routing{
-		callRecord: d.record.in(stateRouted), procedure: d.Registration, uri: d.Procedure(), pattern: d.URI != "",
-		details: d.Details, payload: d.Payload, flags: d.Flags &^ Queue, timeout: d.Timeout, callMemory: callMemory{must: true},
-		skip: registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
+		callRecord: d.record.in(stateRouted),
+		callMemory: callMemory{must: true},
+		procedure:  d.Registration,
+		uri:        d.Procedure(),
+		pattern:    d.URI != "",
+		flags:      d.Flags &^ Queue,
+		timeout:    d.Timeout,
+		details:    d.Details,
+		payload:    d.Payload,
+		skip:       registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
 	route.caller = d.Caller // the callee may have made the delivery itself
 	route.realm = realm

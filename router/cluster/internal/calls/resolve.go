@@ -13,12 +13,13 @@ func (x *Router) Serving(realm, uri string) *registry.Procedure {
 }
 
 // resolve returns the procedure for a call: the one with exactly its URI, else the best matching
-// pattern. It returns nil if this replica knows neither.
+// pattern. It returns nil if this router knows neither.
 func (x *Router) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
 	other := ok && !r.isFor(p)
 	if other || r.pattern && (!ok || !p.Callees().Served()) { // it is gone, or another name has the id
-		r.procedure, r.pattern = x.table.IDOf(r.called()), false
+		r.procedure = x.table.IDOf(r.called())
+		r.pattern = false
 		p, ok = x.table.Procedures.Get(r.procedure)
 		ok = ok && r.isFor(p)
 	}
@@ -28,8 +29,10 @@ func (x *Router) resolve(r *routing) *registry.Procedure {
 	if r.uri == "" {
 		return nil
 	}
-	if p := x.table.MatchPattern(r.realm, r.uri); p != nil && p.Callees().Served() {
-		r.procedure, r.pattern = p.ID, true
+	p = x.table.MatchPattern(r.realm, r.uri)
+	if p != nil && p.Callees().Served() {
+		r.procedure = p.ID
+		r.pattern = true
 		return p
 	}
 	return nil

@@ -61,11 +61,11 @@ func (s *answerStream) retry(c *remoteCaller, since time.Time) {
 
 const (
 	// answerWindow is how many bytes of progressive results may be on their way to a caller on
-	// another replica, or wait for it there. If there are more, the callee must wait.
+	// another router, or wait for it there. If there are more, the callee must wait.
 	answerWindow = 1 << 20
 	// answerOverhead is the size that a result counts in addition to its payload.
 	answerOverhead = 64
-	// maxTakenPause is the longest pause before the caller's replica checks again whether a slow
+	// maxTakenPause is the longest pause before the caller's router checks again whether a slow
 	// caller has received its results.
 	maxTakenPause = 50 * time.Millisecond
 )
@@ -126,7 +126,7 @@ func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) 
 	}
 }
 
-// resultWindow is the counterpart of answerStream at the caller's replica. It counts the results, and
+// resultWindow is the counterpart of answerStream at the caller's router. It counts the results, and
 // reports what the caller has received.
 type resultWindow struct {
 	mu                 sync.Mutex
@@ -156,7 +156,7 @@ func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, siz
 	}
 }
 
-// reportTaken reports the received bytes to the callee's replica when the caller has room, now or
+// reportTaken reports the received bytes to the callee's router when the caller has room, now or
 // later.
 func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
 	room := caller.Room() == nil
@@ -176,5 +176,5 @@ func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t 
 	}
 }
 
-// Origin returns the replica of the caller, and the number that Caller.Sent received there.
+// Origin returns the router of the caller, and the number that Caller.Sent received there.
 func (c *remoteCaller) Origin() (replica string, call uint64) { return c.to.Replica, c.call }

@@ -19,43 +19,55 @@ const (
 	RoutePause = 5 * time.Millisecond
 )
 
-// Router routes calls: at the caller's replica, at the owner of the procedure's slot, and at the
-// callee's replica. Calls that do not wait share no exclusive lock. The order of the locks is in doc.go.
+// Router routes the calls of one router, in all three roles: for callers here, as an owner, and for callees here.
+// Its exported fields are set before the first call.
 type Router struct {
 	self  *registry.Member
 	table *registry.Table
-	Alone bool // there is no network, so no call is ever in transit
-	// open are the calls of callers here that are on another replica.
-	open openCalls
-	// progressive are the callees here that have progressive calls from other replicas.
-	progressive registry.Shards[remoteCall, remoteInvocation]
-	// streams are the progressive results from callees here to callers on other replicas.
-	streams     registry.Shards[remoteCall, *answerStream]
-	rooms       waitingRooms
+	clock Clock
+	// last is the last number given to a call, a mark or a recall. A number is used once, and a later call of a
+	// session has a larger one.
+	last     atomic.Uint64
+	ordering *ordering.Keeper
+
+	// For callers here. A call is in at most one of open and rooms; see callState.
+
+	// open has the calls in flight. Whoever removes one must answer it or route it again.
+	open    openCalls
+	rooms   waitingRooms
+	sending sendLocks
+
+	// As an owner.
+
+	// balanced has the procedures with a balancer. It may also have some that were removed.
+	balanced registry.Shards[wamp.ID, *registry.Procedure]
+
+	// For callees here.
+
+	// pending calls f with the callee and the caller of each call that a callee here has not answered. The
+	// dealer has those calls, and this package keeps no list of its own.
+	pending     func(f func(Callee, Caller))
+	invocations invocationIndex
+	audits      audits
 	arbiters    arbiters
 	bars        waiting.Bars
-	departures  departures
-	audits      audits
 	unsent      unsentReplies
-	invocations invocationIndex
-	ordering    *ordering.Keeper
-	// balanced are the procedures for which this replica, as the owner, chooses the least busy
-	// callee.
-	balanced registry.Shards[wamp.ID, *registry.Procedure]
-	last     atomic.Uint64
-	clock    Clock
-	Random   func(n int) int
-	// pending calls f with the callee and the caller of each call that a callee here has not
-	// answered.
-	pending func(f func(Callee, Caller))
-	// Eject marks the callee of a record here as ejected until a time, or removes the mark if that is
-	// zero.
+	// progressive has the progressive calls from other routers, from their first piece to their answer.
+	progressive registry.Shards[remoteCall, remoteInvocation]
+	// streams has the calls from other routers, from their first progressive result to their answer.
+	streams registry.Shards[remoteCall, *answerStream]
+
+	// Alone reports that there is no network, so no call is ever in flight.
+	Alone bool
+	// Random returns a number from 0 to below n.
+	Random func(n int) int
+	// Eject ejects a callee here until a time, or ends its ejection if that is zero.
 	Eject func(callee *registry.Record, until time.Time)
-	// Memory is the budget of the router for frames that must be copied because they cannot be sent
-	// at once.
+	// Memory is the budget for copies of frames that cannot be sent or handled at once.
 	Memory *budget.Budget
+
 	// Observe is called, if a test sets it, for each turn of a rotation, with the callees that were
-	// skipped. It is called when the owner deals the turn, and when the callee's replica delivers
+	// skipped. It is called when the owner deals the turn, and when the callee's router delivers
 	// it.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// Displaced is called, if a test sets it, for each call that stays in a queue.
@@ -70,6 +82,7 @@ type Clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
+// New returns the Router for a table. pending is cluster.Host.Pending.
 func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Callee, Caller))) *Router {
 	x := &Router{self: self, table: t, clock: c, Random: rand.IntN, pending: pending}
 	x.ordering = ordering.NewKeeper(self, t, c, &x.last)

@@ -9,42 +9,71 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// routing is a call with its content while a callee is chosen for it, or while it waits. The record is the zero
-// value if the caller is on another replica.
+// routing is a call with its content while a callee is chosen for it, or while it waits.
+//
+// Until own has been called, uri, details and payload refer to the message or frame that brought the call, so the
+// routing must not outlive the function that received it.
 type routing struct {
+	// callRecord is the zero value if the caller is on another router.
 	callRecord
-	procedure wamp.ID
-	uri       string // the URI that was called; empty if only the procedure's id is known
-	pattern   bool   // procedure is a pattern that matches the URI
-	flags     CallFlags
-	timeout   uint32
-	details   wamp.Dict
-	payload   wamp.Payload
-	skip      registry.Skip
-
-	// These fields belong to one attempt.
-	original *Call           // set while Realm.Call runs
-	via      *backlog.Via    // the connection it came in on; nil if another goroutine reads that
-	role     []byte          // of a caller on another replica
-	behind   wire.Marks      // the marks that it must arrive behind, as received from the caller's replica
-	number   uint64          // the number that it was sent with
-	held     time.Duration   // how much of its hold it used while it waited for memory
-	lacks    Waiter          // the memory that it needs, after waiting.NoMemory
-	credit   *registry.Entry // the callee that has given a credit for it
-	credited bool            // it is sent for a credit
-	reports  bool            // the owner wants to know the load of the callee
-
 	callMemory
+
+	// procedure is the id of the procedure that gets the call, as far as is known. resolve corrects it.
+	procedure wamp.ID
+	// uri is the URI that was called. It is empty in a call from another router unless pattern is true.
+	uri string
+	// pattern reports that procedure is a pattern that matches uri.
+	pattern bool
+	flags   CallFlags
+	timeout uint32
+	details wamp.Dict
+	payload wamp.Payload
+	// skip has the key, and the callees that the call is not offered to. Only Tried and Key outlast an attempt.
+	skip registry.Skip
+
+	// The other fields belong to one attempt.
+
+	// original is the argument of Router.Call while that runs, and nil afterwards.
+	original *Call
+	// via is the connection that the current goroutine reads, or nil.
+	via *backlog.Via
+	// role, behind and number are those of the wire.Request that brought the call. Otherwise they are zero.
+	role   []byte
+	behind wire.Marks
+	number uint64
+	// held is how much of its hold the call used while it waited for memory.
+	held time.Duration
+	// lacks is the memory to wait for, after waiting.NoMemory.
+	lacks Waiter
+	// credited reports that the call uses room that a credit has reserved. At the caller's router, creditFrom is
+	// the callee then, and no other one may get the call.
+	credited   bool
+	creditFrom *registry.Entry
+	// reports is wire.Turn.WantsLoad.
+	reports bool
 }
 
+// newRouting returns a new call of a caller here. Whatever a Call has for routing or waiting is copied here.
 func (x *Router) newRouting(realm string, c *Call) routing {
 	return routing{
 		callRecord: callRecord{
-			caller: c.Caller, realm: realm, order: c.Order, describe: c.Describe, described: c.described, lost: int32(c.Lost),
+			caller:    c.Caller,
+			realm:     realm,
+			order:     c.Order,
+			describe:  c.Describe,
+			described: c.described,
+			lost:      int32(c.Lost),
 		},
-		procedure: x.table.LikelyID(registry.ProcedureKey{Realm: realm, Match: registry.Exact, URI: c.URI}), uri: c.URI,
-		details: c.Details, payload: c.Payload, flags: c.Flags, timeout: c.Timeout,
-		skip: registry.Skip{Random: x.Random, Key: c.Key}, original: c, via: c.Via, callMemory: callMemory{must: c.Must},
+		callMemory: callMemory{must: c.Must},
+		procedure:  x.table.LikelyID(registry.ProcedureKey{Realm: realm, Match: registry.Exact, URI: c.URI}),
+		uri:        c.URI,
+		flags:      c.Flags,
+		timeout:    c.Timeout,
+		details:    c.Details,
+		payload:    c.Payload,
+		skip:       registry.Skip{Random: x.Random, Key: c.Key},
+		original:   c,
+		via:        c.Via,
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// waitingRooms has the waiting calls of this replica.
+// waitingRooms has the waiting calls of this router.
 type waitingRooms struct {
 	byRealm sync.Map // *waitingRoom
 	// queues has the id of every waiting.Queue, and queueCount is its size. They tell a new call whether
@@ -96,7 +96,8 @@ func (w *waitingRoom) begin(via *backlog.Via) {
 func (w *waitingRoom) unlock() {
 	w.machine.Step()
 	w.arm()
-	if check := w.x.rooms.afterStep; check != nil {
+	check := w.x.rooms.afterStep
+	if check != nil {
 		check(w.machine)
 	}
 	w.via = nil
@@ -173,6 +174,9 @@ func (x *Router) wait(r routing) Waiter {
 }
 
 // prepare makes a call ready for the machine. It may still refer to its message, so keep must follow.
+//
+// Everything that the machine sorts by is set here, when the call waits for the first time. It stays with the
+// record, so a call that comes back gets its old position. See compare in waiting/call.go for the rules.
 func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = &waitState{room: w}
@@ -203,7 +207,8 @@ func (w *waitingRoom) keep(r *routing) Waiter {
 	if r.state != stateQueued {
 		return r.lacks
 	}
-	if lacks := r.own(); lacks != nil {
+	lacks := r.own()
+	if lacks != nil {
 		w.machine.Remove(&r.wait.Call)
 		return lacks
 	}
@@ -279,7 +284,8 @@ func (w *waitingRoom) Closed(q *waiting.Queue) {
 
 // Held implements waiting.Router.
 func (w *waitingRoom) Held() {
-	if held := w.x.rooms.held; held != nil {
+	held := w.x.rooms.held
+	if held != nil {
 		held()
 	}
 }
@@ -296,11 +302,10 @@ func (w *waitingRoom) TakesCallbacks(list *registry.CalleeList, callee *registry
 
 // Calling implements waiting.Router.
 func (w *waitingRoom) Calling(callee *registry.Entry) bool {
-	session, ok := callee.Handle.(dealerCallee)
-	if !ok {
+	if callee.Handle == nil {
 		return false
 	}
-	calls, _ := session.OpenCalls()
+	calls, _ := sessionOf(callee).OpenCalls()
 	return calls > 0
 }
 
@@ -339,12 +344,13 @@ func (x *Router) calleesChanged(p *registry.Procedure) {
 	}
 	x.clock.AfterFunc(0, func() {
 		for _, id := range x.waitingProcedures() {
-			waiting, ok := x.table.Procedures.Get(id)
+			follower, ok := x.table.Procedures.Get(id)
 			if !ok {
 				continue
 			}
-			if service, _ := waiting.Callees().Follows(); service == p.Key {
-				x.listChanged(waiting)
+			service, _ := follower.Callees().Follows()
+			if service == p.Key {
+				x.listChanged(follower)
 			}
 		}
 	})

@@ -17,18 +17,18 @@ type Event struct {
 	Topic       string
 	Publication wamp.ID
 	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's
-	// replica.
+	// router.
 	Stamp uint64
 	// Details are EVENT.Details, except for what depends on the subscription.
 	Details wamp.Dict
-	// Options are the PUBLISH.Options that other replicas need: who is eligible or excluded, and
+	// Options are the PUBLISH.Options that other routers need: who is eligible or excluded, and
 	// retain. It is the zero Dict if there are none.
 	Options wamp.Dict
 	Payload wamp.Payload
-	// Everywhere sends the event to every replica, not only to those with subscribers.
+	// Everywhere sends the event to every router, not only to those with subscribers.
 	Everywhere bool
 	// Origin and Previous order the events of a history: the broker of its publisher, and the stamp of that
-	// broker's event before it. They are not sent to other replicas.
+	// broker's event before it. They are not sent to other routers.
 	Origin   uint32
 	Previous uint64
 }

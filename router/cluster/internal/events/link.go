@@ -91,7 +91,7 @@ func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 	}
 }
 
-// publishWait is how long a publisher waits for room on the link to another replica.
+// publishWait is how long a publisher waits for room on the link to another router.
 const publishWait = 10 * time.Second
 
 // awaitRoom waits while the link to a member is full.

@@ -153,7 +153,7 @@ func (r *Router) Publish(realm string, e *Event) {
 	}
 }
 
-// withAllMembers returns the receivers of an event, and the other replicas that have no subscriber.
+// withAllMembers returns the receivers of an event, and the other routers that have no subscriber.
 func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Receiver {
 	to := slices.Clip(subscribed)
 	for _, m := range r.table.AllMembers() {
@@ -164,7 +164,7 @@ func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Recei
 	return to
 }
 
-// SendKept sends the kept events of a realm to the replica that requested them.
+// SendKept sends the kept events of a realm to the router that requested them.
 func (r *Router) SendKept(w control.KeptRequest) {
 	var from fanout.Publisher
 	r.config.Kept(w.Realm, func(e *Event) bool {

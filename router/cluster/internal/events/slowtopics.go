@@ -16,8 +16,8 @@ import (
 // maxSlowTime is how long a subscriber is reported as slow at most.
 const maxSlowTime = 5 * time.Second
 
-// slowTopics are the topics with a slow subscriber on another replica. Publishers here wait a
-// moment before the next event, as they do for a slow subscriber of their own replica.
+// slowTopics are the topics with a slow subscriber on another router. Publishers here wait a
+// moment before the next event, as they do for a slow subscriber of their own router.
 type slowTopics struct {
 	count atomic.Int64 // the size of at, so that publishers need no lock if it is empty
 	mu    sync.Mutex
@@ -31,13 +31,13 @@ type slowTopic struct {
 	over chan struct{}                   // closed when the topic is removed
 }
 
-// slowReport is what a replica has reported about its subscribers of a topic.
+// slowReport is what a router has reported about its subscribers of a topic.
 type slowReport uint8
 
 const (
 	noneSlow slowReport = iota
 	someSlow            // and others keep up
-	allSlow             // also what replicas of link protocol 5 and older report
+	allSlow             // also what routers of link protocol 5 and older report
 )
 
 // reportOf returns the report of a router that has a slow subscriber.
@@ -56,7 +56,7 @@ func (r slowReport) send(to *registry.Member, k topicKey) {
 	peer.Send(to, nil, wire.Slow{Realm: k.realm, Topic: k.topic, OthersKeepUp: r == someSlow})
 }
 
-// set notes whether a replica has slow subscribers of a topic.
+// set notes whether a router has slow subscribers of a topic.
 func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,7 +80,7 @@ func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 	}
 }
 
-// forget removes the reports of a replica that is no longer linked.
+// forget removes the reports of a router that is no longer linked.
 func (c *slowTopics) forget(by *registry.Member) {
 	c.mu.Lock()
 	var crowded []topicKey
@@ -127,8 +127,8 @@ func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, kep
 	})
 }
 
-// reportedTopics are the topics for which this replica has reported a slow subscriber to a
-// publisher's replica.
+// reportedTopics are the topics for which this router has reported a slow subscriber to a
+// publisher's router.
 type reportedTopics struct {
 	mu     sync.Mutex
 	topics map[reportedTopic]slowReport
@@ -139,7 +139,7 @@ type reportedTopic struct {
 	publisher *registry.Member
 }
 
-// reportSlow reports to the publisher's replica that a subscriber here is slow, and again when it
+// reportSlow reports to the publisher's router that a subscriber here is slow, and again when it
 // is not any more.
 func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
 	others, ok := room.(interface{ OthersKeepUp() bool })

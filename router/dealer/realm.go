@@ -1,0 +1,62 @@
+package dealer
+
+import (
+	"context"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// clusterRealm is all that the dealer needs of the cluster. Realm is released, so it cannot get further methods.
+type clusterRealm interface {
+	Realm
+
+	ProcedureID(match cluster.Match, uri string) wamp.ID
+	HoldProcedureID(match cluster.Match, uri string) wamp.ID
+	ReleaseProcedureID(id wamp.ID)
+	PublicID(registration, session wamp.ID) wamp.ID
+
+	QueuedCalls() int
+	InFlight(call uint64) bool
+	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
+	DeclaredTimeout(registration wamp.ID) time.Duration
+}
+
+var _ clusterRealm = (*cluster.Realm)(nil)
+
+// completeRealm returns the realm with an adapter, unless it needs none.
+func completeRealm(name string, realm Realm) clusterRealm {
+	if complete, ok := realm.(clusterRealm); ok {
+		return complete
+	}
+	return basicRealm{Realm: realm, name: name}
+}
+
+// basicRealm adapts a Realm that has only the released methods. The id of a procedure is the hash of its name, and
+// nothing is known about calls that wait or are in flight.
+type basicRealm struct {
+	Realm
+	name string
+}
+
+func (r basicRealm) ProcedureID(match cluster.Match, uri string) wamp.ID {
+	return cluster.RegistrationID(r.name, match, uri)
+}
+
+func (r basicRealm) HoldProcedureID(match cluster.Match, uri string) wamp.ID {
+	return r.ProcedureID(match, uri)
+}
+
+func (basicRealm) ReleaseProcedureID(wamp.ID) {}
+
+func (basicRealm) PublicID(registration, _ wamp.ID) wamp.ID { return registration }
+
+func (basicRealm) QueuedCalls() int { return 0 }
+
+func (basicRealm) InFlight(uint64) bool { return false }
+
+func (basicRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}
+
+func (basicRealm) DeclaredTimeout(wamp.ID) time.Duration { return 0 }

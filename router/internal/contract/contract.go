@@ -1,0 +1,50 @@
+// Package contract completes the interfaces between the dealer and the cluster.
+//
+// cluster.Callee and cluster.Caller are released, so they cannot get further methods. The interfaces here have the
+// rest of what the cluster needs. The dealer implements all of it, which the compiler checks. For another
+// implementation of the released interfaces, the cluster uses the adapters in calls/adapters.go. A new method is
+// added here and to its adapter, and needs no type assertion of its own.
+//
+// No method blocks or calls the cluster.
+package contract
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Callee is what a session with registrations adds to cluster.Callee.
+type Callee interface {
+	// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
+	// return. The callee calls Realm.Ended when there may be more.
+	Room(registration wamp.ID) (int, error)
+	// OpenCalls returns how many calls of the session, and how many of its invocations, have no answer.
+	OpenCalls() (calls, invocations int)
+	// WhenResponsive calls f when the callee has answered a ping.
+	WhenResponsive(f func())
+}
+
+// Caller is what the call of a session adds to cluster.Caller.
+type Caller interface {
+	// Copy returns the payload if the caller keeps a copy of it anyway. It stays valid.
+	Copy() (wamp.Payload, bool)
+	// Waited records that the call has waited in a queue.
+	Waited(uri string, details wamp.Dict, since time.Time)
+	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
+	TimeoutLeft() uint32
+	// Is reports whether the caller's session is this callee.
+	Is(callee Callee) bool
+	// Serving reports whether the session has an open invocation, which may have caused the call.
+	Serving() bool
+	// RefusedInMinority is called before a router without a majority refuses the call.
+	RefusedInMinority()
+}
+
+// RemoteCaller is what the cluster adds to the cluster.Caller of a call from another router.
+type RemoteCaller interface {
+	// Invocation returns where the callee keeps the id of the call's INVOCATION. The callee's lock guards it.
+	Invocation() *wamp.ID
+	// Origin returns the name of the caller's router, and the number that Caller.Sent received there.
+	Origin() (router string, call uint64)
+}

@@ -58,6 +58,7 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, last *v1a
 			continue
 		case <-changes.wake:
 		}
+		began := time.Now()
 		if line := s.difference(changes, last); line != nil {
 			if line.Router != nil {
 				last = line.Router
@@ -70,10 +71,20 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, last *v1a
 		select { // the first change is reported at once, and those that follow it together
 		case <-r.Context().Done():
 			return
-		case <-time.After(coalesce):
+		case <-time.After(pauseAfter(time.Since(began))):
 		}
 	}
 }
+
+// pauseAfter returns how long changes are gathered after a line that took some time. A line has all callees of a
+// changed procedure. While thousands of them come or go, the stream must leave the processor to the clients.
+func pauseAfter(took time.Duration) time.Duration {
+	const idleFactor = 20
+	return min(max(coalesce, idleFactor*took), maxPause)
+}
+
+// maxPause bounds how late the state stream reports a change.
+const maxPause = 500 * time.Millisecond
 
 // everything returns the state of the replica and of all wanted procedures.
 func (s *Server) everything(wanted func(ProcedureKey) bool) *v1alpha1.RouterState {

@@ -45,6 +45,8 @@ type Bench struct {
 	Previous string
 	// Rounds replaces the number of faults, or of minutes, in the figures of docs/failover.md.
 	Rounds int
+	// Noises limits the figure "neighbours" to the rows that contain this text.
+	Noises string
 	// Loaded reports that other programs keep the processors busy, so the figure "lossy" need not.
 	Loaded bool
 	// Progress is told what is going on.

@@ -24,15 +24,16 @@ const (
 )
 
 // neighbours measures a quiet realm while another one makes each noise, at its size and at ten times that, in a
-// cluster that is new each time. With Bench.Rounds, only that many noises are measured, at the first size.
+// cluster that is new each time.
 func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
-	factors := []int{1, 10}
-	if b.Rounds > 0 {
-		factors = factors[:1]
-	}
-	for _, n := range noises[:min(len(noises), b.rounds(len(noises)))] {
-		for _, factor := range factors {
-			row, err := n.measure(ctx, b, n.size*factor)
+	for i, n := range noises {
+		for _, size := range []int{n.size, 10 * n.size} {
+			what := fmt.Sprintf(n.what, grouped(int64(size)))
+			if !strings.Contains(what, b.Noises) {
+				continue
+			}
+			row, err := measureNoise(ctx, b, i, size)
+			row.What = "a quiet realm beside " + what
 			if err != nil {
 				return rows, fmt.Errorf("%s: %w", row.What, err)
 			}
@@ -43,11 +44,11 @@ func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
 	return rows, nil
 }
 
-func (n *noise) measure(ctx context.Context, b *Bench, size int) (Row, error) {
-	row := Row{What: "a quiet realm beside " + fmt.Sprintf(n.what, grouped(int64(size))), Aim: "no error; calls p99 < 50 ms"}
+func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
+	row := Row{Aim: "no error; calls p99 < 50 ms"}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: neighbourDocuments(), Limits: n.limits}))
+	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: neighbourDocuments(), Limits: noises[noise].limits, Pprof: true}))
 	if err != nil {
 		return row, err
 	}
@@ -57,31 +58,47 @@ func (n *noise) measure(ctx context.Context, b *Bench, size int) (Row, error) {
 		return row, err
 	}
 	stopVisits := c.visit()
-	noisy, endNoise := context.WithTimeout(ctx, noiseTime)
-	noiseErr := n.make(&neighbour{cluster: &cluster{Lab: c.Lab, ctx: noisy}}, size)
-	cutOff := noisy.Err() != nil
-	if noiseErr == nil { // the neighbour's clients are still connected
-		noiseErr = c.pause(time.Second)
-	}
-	endNoise()
-	if err := c.pause(time.Second); err != nil { // their departure must cost nothing either
+	cutOff, noiseErr := c.makeNoise(noise, size)
+	if err := c.pause(3 * time.Second); err != nil { // their departure must cost nothing either
 		return row, err
 	}
 	visits, visitErr := stopVisits()
 	waits, callErr := calls.halt(c, b)
-	if cutOff {
-		noiseErr = nil
-	}
 	if err := errors.Join(noiseErr, visitErr, callErr); err != nil {
 		row.Measured = strings.ReplaceAll(err.Error(), "\n", "; ")
 		return row, ctx.Err()
 	}
 	row.Measured = fmt.Sprintf("calls %s; log-in, REGISTER and SUBSCRIBE at most %s", waits, short(visits.at(1)))
+	if noises[noise].throttled {
+		row.Measured += "; calls between the other two routers " + calls.apart.String()
+	}
 	if cutOff {
 		row.Measured += fmt.Sprintf("; the noise was cut off after %v", noiseTime)
 	}
 	row.Met = waits.at(.99) < neighbourDelay
 	return row, nil
+}
+
+// makeNoise runs a noise until it is done or noiseTime is over, and then ends its clients together.
+func (c *cluster) makeNoise(noise, size int) (cutOff bool, err error) {
+	if noises[noise].throttled {
+		lift, limitErr := limitCPU(c.Replicas[0].PID())
+		if limitErr != nil {
+			return false, fmt.Errorf("setting a CPU limit: %w", limitErr)
+		}
+		defer func() { err = errors.Join(err, lift()) }()
+	}
+	process, err := c.startNoise(noise, size)
+	if err != nil {
+		return false, err
+	}
+	defer process.kill()
+	select {
+	case err := <-process.outcome:
+		return false, errors.Join(err, c.pause(time.Second)) // the clients are still connected
+	case <-time.After(noiseTime):
+		return true, nil
+	}
 }
 
 // neighbourDocuments declares the quiet realm, which is that of the other figures, and the noisy one.

@@ -35,6 +35,8 @@ type noise struct {
 	size   int
 	make   func(n *neighbour, size int) error
 	limits v1alpha1.RouterLimits
+	// throttled gives the first router a CPU limit of 100m while the noise lasts.
+	throttled bool
 }
 
 var smallMemory = v1alpha1.RouterLimits{Memory: new(resource.MustParse("64Mi"))}
@@ -46,14 +48,11 @@ var noises = []noise{
 	{what: "%s subscriptions of 1 kB, with 64 MiB of memory", size: 50_000, make: subscriptions(950), limits: smallMemory},
 	{what: "%s held calls to distinct URIs, with 64 MiB of memory", size: 40_000, make: (*neighbour).holdCalls, limits: smallMemory},
 	{what: "events of 15 MB that are converted to JSON: %s", size: 1, make: (*neighbour).convertEvents},
-	{what: "%s clients that arrive at a router with a CPU limit of 100m", size: 1000, make: (*neighbour).arriveThrottled},
+	{what: "%s clients that arrive at a router with a CPU limit of 100m", size: 1000, make: (*neighbour).arrive, throttled: true},
 }
 
-// neighbour is the noisy realm. Its connections are closed when the context of its cluster ends.
-type neighbour struct{ *cluster }
-
-// connect joins clients at a replica, 64 at a time, and calls prepare for each. It returns them in their order.
-func (n *neighbour) connect(replica, count int, prepare func(i int, p *client.Plain) error) ([]*client.Plain, error) {
+// connect joins clients at a router, 64 at a time, and calls prepare for each. It returns them in their order.
+func (n *neighbour) connect(router, count int, prepare func(i int, p *client.Plain) error) ([]*client.Plain, error) {
 	if most, err := descriptors(count); err != nil || most < count {
 		return nil, errors.Join(err, fmt.Errorf("too few files may be open for %d clients", count))
 	}
@@ -63,7 +62,7 @@ func (n *neighbour) connect(replica, count int, prepare func(i int, p *client.Pl
 	for worker := range failures {
 		joining.Go(func() {
 			for i := worker; i < count && failures[worker] == nil; i += len(failures) {
-				p, err := n.opened(replica)
+				p, err := n.open(router)
 				if err == nil {
 					err = p.Join(noisyRealm, "", "")
 				}
@@ -116,7 +115,7 @@ func (n *neighbour) fanOut(subscribers int) error {
 func (n *neighbour) endStandbys(count int) error {
 	var callees []*client.Plain
 	for i := range count {
-		p, err := n.opened(0)
+		p, err := n.open(0)
 		if err != nil {
 			return err
 		}
@@ -177,12 +176,12 @@ func (n *neighbour) holdCalls(count int) error {
 // convertEvents publishes lists of booleans in MessagePack, which are six times as large in JSON.
 func (n *neighbour) convertEvents(count int) error {
 	const booleans = 15_000_000
-	dialer := transport.Dialer{NetDial: n.Dial}
-	subscriber, err := dialer.Dial(n.ctx, "ws://"+n.Replicas[1].Address+"/ws", wamp.JSON)
+	var dialer transport.Dialer
+	subscriber, err := dialer.Dial(n.ctx, "ws://"+n.routers[1]+"/ws", wamp.JSON)
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(n.ctx, subscriber.Abort)
+	context.AfterFunc(n.ctx, subscriber.Abort) // this also keeps the connection from being collected
 	for _, request := range []string{`[1,"noisy",{"roles":{"subscriber":{}}}]`, `[32,1,{},"` + noisyTopic + `"]`} {
 		if err := subscriber.SendEncoded([]byte(request)); err != nil {
 			return err
@@ -205,24 +204,24 @@ func (n *neighbour) convertEvents(count int) error {
 	return errors.Join(err, n.pause(2*time.Second))
 }
 
-// arriveThrottled lets clients log in, register and subscribe at a router with a CPU limit.
-func (n *neighbour) arriveThrottled(count int) error {
-	lift, err := limitCPU(n.Replicas[0].PID())
-	if err != nil {
-		return fmt.Errorf("setting a CPU limit: %w", err)
-	}
-	_, err = n.connect(0, count, func(i int, p *client.Plain) error {
+// arrive makes clients log in, register and subscribe at the first router.
+func (n *neighbour) arrive(count int) error {
+	_, err := n.connect(0, count, func(i int, p *client.Plain) error {
 		uri := fmt.Sprintf("noisy.arrived.n%d", i)
 		return errors.Join(requestURI(p, wamp.Register, uri, nil), requestURI(p, wamp.Subscribe, uri, nil))
 	})
-	return errors.Join(err, lift())
+	return err
 }
 
 // limitCPU moves a process into a new control group with a CPU limit of 100m. lift removes that group.
 func limitCPU(pid int) (lift func() error, err error) {
-	root, file, limit := "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "10000"
+	root := "/sys/fs/cgroup/cpu"
+	file := "cpu.cfs_quota_us"
+	limit := "10000"
 	if _, err := os.Stat(root); err != nil { // version 2
-		root, file, limit = "/sys/fs/cgroup", "cpu.max", "10000 100000"
+		root = "/sys/fs/cgroup"
+		file = "cpu.max"
+		limit = "10000 100000"
 	}
 	group := filepath.Join(root, fmt.Sprintf("wamp-figures-%d", pid))
 	if err := os.Mkdir(group, 0o755); err != nil {

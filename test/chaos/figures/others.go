@@ -16,6 +16,7 @@ import (
 type others struct {
 	mu             sync.Mutex
 	waits          samples
+	apart          samples // the waits of calls whose caller and callee are not at the first router
 	sent, answered int
 	failed         map[string]int
 	stop           chan struct{}
@@ -33,6 +34,7 @@ func (c *cluster) others() (*others, error) {
 		if err != nil {
 			return nil, err
 		}
+		apart := i != 0 && (i+1)%len(c.Replicas) != 0
 		o.ended.Go(func() {
 			tick := time.NewTicker(5 * time.Millisecond)
 			defer tick.Stop()
@@ -41,7 +43,7 @@ func (c *cluster) others() (*others, error) {
 				o.mu.Lock()
 				o.sent++
 				o.mu.Unlock()
-				s.Go(c.ctx, func(r *client.Result, err error) { o.note(begun, replied(r, err)) }, uri)
+				s.Go(c.ctx, func(r *client.Result, err error) { o.note(begun, apart, replied(r, err)) }, uri)
 				select {
 				case <-o.stop:
 					return
@@ -55,11 +57,14 @@ func (c *cluster) others() (*others, error) {
 	return o, nil
 }
 
-func (o *others) note(begun time.Time, r reply) {
+func (o *others) note(begun time.Time, apart bool, r reply) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.answered++
 	o.waits = append(o.waits, time.Since(begun))
+	if apart {
+		o.apart = append(o.apart, time.Since(begun))
+	}
 	if r.err != nil {
 		o.failed[r.err.Error()]++
 	}

@@ -31,6 +31,8 @@ func main() {
 	flag.StringVar(&b.Previous, "previous", "", "`program` that the figure overhead compares with (default: the router of the last release)")
 	flag.IntVar(&b.Rounds, "rounds", 0, "number of faults, or of minutes, in the figures of docs/failover.md (default: as documented)")
 	flag.BoolVar(&b.Loaded, "loaded", false, "other programs keep the processors busy: the figure lossy adds no load")
+	flag.StringVar(&b.Noises, "noises", "", "measure only the rows of the figure neighbours that contain this `text`")
+	noise := flag.String(figures.NoiseFlag, "", "for the program itself: be the noisy realm of the figure neighbours")
 	flag.Func("only", "`names` of figures to measure, separated by commas (default: all)", func(s string) error {
 		if s != "" {
 			names = strings.Split(s, ",")
@@ -40,7 +42,13 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, &b, names); err != nil {
+	var err error
+	if *noise != "" {
+		err = figures.MakeNoise(ctx, *noise)
+	} else {
+		err = run(ctx, &b, names)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
 	}

@@ -1,0 +1,137 @@
+package figures
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/test/chaos/client"
+)
+
+// The clients of the noisy realm run in a process of their own. The measuring process carries the quiet clients and
+// the packets between the routers, and thousands of goroutines there would delay both without the routers' doing.
+
+// NoiseFlag is the flag with which the measuring program starts itself. It must pass the value to MakeNoise.
+const NoiseFlag = "noise"
+
+// noiseDone is the line that the process prints when the noise has ended without an error.
+const noiseDone = "done"
+
+// noiseOrder is the value of NoiseFlag.
+type noiseOrder struct {
+	Noise   int // an index of noises
+	Size    int
+	Routers []string
+}
+
+// neighbour is the noisy realm. Its connections stay open until its process ends.
+type neighbour struct {
+	ctx     context.Context
+	routers []string
+}
+
+// open makes a RawSocket connection to a router.
+func (n *neighbour) open(router int) (*client.Plain, error) {
+	var dialer net.Dialer
+	conn, err := dialer.DialContext(n.ctx, "tcp", n.routers[router])
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(n.ctx, func() { _ = conn.Close() }) // this also keeps the connection from being collected
+	return client.Open(conn)
+}
+
+func (n *neighbour) pause(d time.Duration) error {
+	select {
+	case <-n.ctx.Done():
+		return n.ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// MakeNoise makes the noise that order names, and prints one line with its outcome. It returns when ctx or the
+// standard input ends.
+func MakeNoise(ctx context.Context, order string) error {
+	var o noiseOrder
+	if err := json.Unmarshal([]byte(order), &o); err != nil {
+		return fmt.Errorf("reading -%s: %w", NoiseFlag, err)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		cancel()
+	}()
+	go func() {
+		outcome := noiseDone
+		if err := noises[o.Noise].make(&neighbour{ctx: ctx, routers: o.Routers}, o.Size); err != nil {
+			outcome = strings.ReplaceAll(err.Error(), "\n", "; ")
+		}
+		fmt.Println(outcome)
+	}()
+	<-ctx.Done()
+	return nil
+}
+
+// noiseProcess is a running process of the noisy realm.
+type noiseProcess struct {
+	cmd *exec.Cmd
+	// outcome gets one value, when the noise has ended.
+	outcome chan error
+}
+
+// startNoise starts the process of a noise beside the other clients.
+func (c *cluster) startNoise(noise, size int) (*noiseProcess, error) {
+	order := noiseOrder{Noise: noise, Size: size}
+	for _, r := range c.Replicas {
+		order.Routers = append(order.Routers, r.Address)
+	}
+	encoded, err := json.Marshal(order)
+	if err != nil {
+		return nil, err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	p := &noiseProcess{cmd: exec.CommandContext(c.ctx, self, "-"+NoiseFlag, string(encoded)), outcome: make(chan error, 1)}
+	p.cmd.Stderr = os.Stderr
+	if _, err := p.cmd.StdinPipe(); err != nil { // the process ends with this one
+		return nil, err
+	}
+	output, err := p.cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Run(p.cmd); err != nil {
+		return nil, err
+	}
+	go func() { p.outcome <- readOutcome(output) }()
+	return p, nil
+}
+
+func readOutcome(output io.Reader) error {
+	line, err := bufio.NewReader(output).ReadString('\n')
+	if err != nil {
+		return fmt.Errorf("the process of the noisy realm ended: %w", err)
+	}
+	if outcome := strings.TrimSpace(line); outcome != noiseDone {
+		return errors.New(outcome)
+	}
+	return nil
+}
+
+// kill ends the process, and so all its connections at once.
+func (p *noiseProcess) kill() {
+	_ = p.cmd.Process.Kill()
+	_ = p.cmd.Wait() // the error names the signal
+}

@@ -35,7 +35,7 @@ type Exceptions struct {
 	// OrderGivenUp: a router was lost, or a callee did not read, for longer than routers hold a message back.
 	OrderGivenUp func(inv *Invocation) bool
 	// Waited: the call waited in the queue of its procedure, which calls of other procedures and keys can pass.
-	Waited func(inv *Invocation) bool
+	Waited func(inv *Invocation, later *Call) bool
 }
 
 // applies reports whether an exception with one argument applies.

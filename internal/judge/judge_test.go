@@ -218,7 +218,7 @@ var brokenHistories = []struct {
 	{"a refusal outside of a minority", "P6 " + Unavailable, func(s *scene) { s.answer(s.call(), Unavailable) }, func(s *scene) { s.Refused = always }},
 	{"calls are swapped", "P7 order", swapped, func(s *scene) { s.Redirected = alwaysFor }},
 	{"calls that waited in one queue are swapped", "P7 order", func(s *scene) {
-		s.Waited = always
+		s.Waited = alwaysFor
 		swapped(s)
 	}, func(s *scene) { s.OrderGivenUp = always }},
 	{"calls of two procedures of a callee are swapped", "P7 order", func(s *scene) {
@@ -227,7 +227,7 @@ var brokenHistories = []struct {
 		s.p = &Procedure{URI: "other"}
 		s.serve(s.call(), s.register(s.p, r.Callee))
 		s.serve(first, r)
-	}, func(s *scene) { s.Waited = always }},
+	}, func(s *scene) { s.Waited = alwaysFor }},
 	{"a piece is missing", "P7 pieces", func(s *scene) {
 		c := s.call()
 		c.Pieces = 2

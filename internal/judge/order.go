@@ -30,7 +30,7 @@ func (c *Call) arrive(at destination) *Call {
 // CheckOrder checks that a call arrived at its callee before the later calls of its caller.
 func (j *Judge) CheckOrder(inv *Invocation) {
 	later := inv.overtakenInQueue
-	if later == nil && inv.overtakenAtCallee != nil && !applies(j.Waited, inv) {
+	if later == nil && inv.overtakenAtCallee != nil && !appliesTo(j.Waited, inv, inv.overtakenAtCallee) {
 		later = inv.overtakenAtCallee
 	}
 	if later == nil || j.sentAgain(inv) || appliesTo(j.Redirected, inv, later) || applies(j.OrderGivenUp, inv) {

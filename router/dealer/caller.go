@@ -267,7 +267,7 @@ func (c *call) refuseAnswer(err error) {
 // those that rely on one, see session.Finishes.
 func (cl *Client) leaveCalls() {
 	i := cluster.Interruption{Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled}
-	for _, c := range cl.calls.All() {
+	for _, c := range cl.calls.Ascending() { // a fixed order keeps simulations reproducible
 		if c.endSilently() {
 			cl.failures.Add(1)
 			c.measure(nil, Canceled, 0)

@@ -138,7 +138,7 @@ func (cl *Client) count(reg *registration, calls, bytes int) {
 // dispatch writes queued calls as far as the concurrency limit allows, and returns those that could
 // not be written. Called with mu held.
 func (cl *Client) dispatch(reg *registration) (failed []failedDelivery) {
-	for reg.confirmed && !reg.busy() {
+	for reg.confirmed && !reg.busy() && cl.session.Open() { // Leave returns the calls of a session that has ended
 		w := reg.next()
 		if w == nil {
 			break
@@ -195,9 +195,12 @@ func (cl *Client) Release(registration wamp.ID, caller cluster.Caller) {
 	cl.mu.Lock()
 	var failed []failedDelivery
 	if reg := cl.registrations[registration]; reg != nil {
-		for _, w := range reg.queue {
+		for at, w := range reg.queue {
 			if w.early && cluster.SameCall(w.delivery.Caller, caller) {
 				w.early = false
+				if !reg.confirmed || reg.busy() { // the calls that it has waited for may be queued behind it
+					reg.queue = append(slices.Delete(reg.queue, at, at+1), w)
+				}
 				failed = cl.dispatch(reg)
 				break
 			}

@@ -55,7 +55,7 @@ func (r *run) newJudge() *judge.Judge {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
 		// Clients cannot see whether a call has waited. The simulation can, and checks the order across procedures.
-		Waited: func(*judge.Invocation) bool { return true },
+		Waited: func(*judge.Invocation, *judge.Call) bool { return true },
 	}
 	return &judge.Judge{
 		Exceptions: exceptions, Slack: slack, Transit: transit,

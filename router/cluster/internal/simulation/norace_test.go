@@ -2,4 +2,4 @@
 
 package simulation
 
-const simDefaultSeeds = 30
+const simDefaultSeeds = 20

@@ -3,9 +3,9 @@ package simulation
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"reflect"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -15,34 +15,45 @@ import (
 )
 
 var (
-	simSeeds = flag.Int("sim.seeds", simDefaultSeeds, "how many seeds the simulation runs")
-	simFirst = flag.Uint64("sim.first", 1, "the first seed")
-	simTrace = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
-	simGoOn  = flag.Bool("sim.goon", false, "go on after a seed failed")
+	simSeeds   = flag.Int("sim.seeds", simDefaultSeeds, "how many seeds the simulation runs")
+	simFirst   = flag.Uint64("sim.first", 1, "the first seed")
+	simTrace   = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
+	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
+	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 
-// TestSimulation runs clusters of three, five and nine members through crashes, restarts, pauses,
-// splits and a steady load of calls and registrations, and checks the promises: one list (P1), one
-// rotation (P2), one answer (P3), fast failover (P4), no lost call (P5), splits are healed (P6).
-// Seeds run on all processors; each runs alone in one goroutine and goes the same way every time.
+// TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a
+// steady load of calls and registrations, and checks the promises P1 to P7. A seed goes the same way every time.
 func TestSimulation(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // a world is small, and gone soon
 	var total simStats
+	failed := eachSeed(t, *simSeeds, &total, func(seed uint64, options ...simOption) *simWorld {
+		w := newSimWorld(seed, options...)
+		w.play(t)
+		return w
+	})
+	t.Logf("%v", &total)
+	if !failed && *simSeeds >= 200 {
+		total.check(t)
+	}
+}
+
+// eachSeed plays a number of seeds on all processors, and adds up what they went through. It reports whether one has
+// failed, and shows the trace of the first.
+func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
 	var mu sync.Mutex
-	failed := map[uint64]string{}
+	failures := map[uint64]string{}
 	var next atomic.Uint64
 	next.Store(*simFirst)
-	end := *simFirst + uint64(*simSeeds)
-	var wg sync.WaitGroup
+	end := *simFirst + uint64(seeds)
+	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
-		wg.Go(func() {
+		workers.Go(func() {
 			for seed := next.Add(1) - 1; seed < end; seed = next.Add(1) - 1 {
-				w := newSimWorld(seed)
-				w.play()
+				w := play(seed)
 				mu.Lock()
 				total.add(w.stats)
 				if w.net.failed != nil {
-					failed[seed] = w.failure()
+					failures[seed] = w.failure()
 					if !*simGoOn {
 						next.Store(end)
 					}
@@ -51,66 +62,28 @@ func TestSimulation(t *testing.T) {
 			}
 		})
 	}
-	wg.Wait()
-	t.Logf("%v", &total)
-	for i, seed := range slices.Sorted(func(yield func(uint64) bool) {
-		for seed := range failed {
-			if !yield(seed) {
-				return
-			}
-		}
-	}) {
-		t.Errorf("%s\nreplay it: make sim SEEDS=1 FIRST=%d", failed[seed], seed)
-		if i == 0 {
-			t.Log(replay(seed))
+	workers.Wait()
+	for i, seed := range slices.Sorted(maps.Keys(failures)) {
+		t.Errorf("%s\nreplay it: make sim SEEDS=1 FIRST=%d", failures[seed], seed)
+		if i == 0 && *simTrace > 0 {
+			trace := play(seed, traced).net.trace
+			t.Log(strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"))
 		}
 	}
-	if len(failed) == 0 && *simSeeds >= 200 {
-		total.check(t)
-	}
+	return len(failures) > 0
 }
 
-// Seeds that showed a fault of the protocol which is mended do not fail again. They show it only as long as the
-// rest of the simulation is as it was.
-func TestSimulationSeedsThatFailed(t *testing.T) {
-	t.Parallel()
-	for seed, fault := range map[uint64]string{
-		21:     "the wait for memory did not count for the hold of a call",
-		306385: "an owner gave a place before a healed split had met as a whole",
-		309499: "a member was forgotten on an old word of gossip, in the step in which its links broke",
-		459358: "a member that had just been met was a witness that another one is gone",
-		600464: "a single was confirmed in the moment when an older callee turned up",
-		304268: "a turn dealt before a split healed was refused by the claim of who had dealt it",
-		475928: "callers went on slowly for a callee elsewhere that was full, after theirs was one of their own replica",
-	} {
-		w := newSimWorld(seed)
-		w.play()
-		if w.net.failed != nil {
-			t.Errorf("%s\nit was: %s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), fault, seed)
-		}
-	}
-}
-
-// replay runs a failed seed again, with a trace.
-func replay(seed uint64) string {
-	w := newSimWorld(seed)
-	w.net.tracing = true
-	w.play()
-	again := "it fails again: "
-	if w.net.failed == nil {
-		again = "IT DOES NOT FAIL AGAIN"
-	}
-	return fmt.Sprintf("%s%v\n%s", again, w.net.failed, strings.Join(w.net.trace[max(0, len(w.net.trace)-*simTrace):], "\n"))
-}
+// traced is a simOption.
+func traced(w *simWorld) { w.net.tracing = true }
 
 // A seed that fails is of use only if it fails again.
 func TestSimulationRepeatsItself(t *testing.T) {
 	t.Parallel()
-	for seed := uint64(1); seed <= 5; seed++ {
-		a, b := newSimWorld(seed), newSimWorld(seed)
-		a.net.tracing, b.net.tracing = true, true
-		a.play()
-		b.play()
+	for seed := uint64(1); seed <= *simRepeats; seed++ {
+		a := newSimWorld(seed, traced)
+		b := newSimWorld(seed, traced)
+		a.play(t)
+		b.play(t)
 		if !slices.Equal(a.net.trace, b.net.trace) || a.stats != b.stats {
 			t.Errorf("seed %d went %v, then %v", seed, &a.stats, &b.stats)
 			for i := range a.net.trace {

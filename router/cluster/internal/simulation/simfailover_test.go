@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/handover"
@@ -22,16 +24,12 @@ import (
 type simFailover struct {
 	*simWorld
 	services    []*simService
-	last        map[string]simActivation // by URI
-	activations int
+	terms       judge.Terms[*simService]
 	leases      int
 	switchovers map[*simNode]int // without an answer
 }
 
-type simActivation struct {
-	service *simService
-	term    uint64
-}
+type simActivation = judge.Activation[*simService]
 
 // simService is a session that registers all procedures.
 type simService struct {
@@ -43,6 +41,8 @@ type simService struct {
 	// leasedUntil is when its background job stops.
 	leasedUntil time.Time
 }
+
+func (c *simService) String() string { return fmt.Sprint("session ", c.session) }
 
 func (*simService) WaitRoom(context.Context) error { return nil }
 
@@ -64,7 +64,7 @@ var simStandbys = []struct {
 }
 
 func playFailover(seed uint64, options ...simOption) *simFailover {
-	w := &simFailover{simWorld: newSimWorld(seed), last: map[string]simActivation{}, switchovers: map[*simNode]int{}}
+	w := &simFailover{simWorld: newSimWorld(seed), switchovers: map[*simNode]int{}}
 	s := w.net
 	w.size, s.quorum = min(w.size, 5), 0
 	if seed%4 != 0 {
@@ -178,7 +178,7 @@ func (w *simFailover) admitted(uri string) (all []simActivation) {
 				continue
 			}
 			if term, ok := n.m.Table.Admits(p, e.Stamp, n.Now); ok {
-				all = append(all, simActivation{service: e.Handle.(*simService), term: term})
+				all = append(all, simActivation{Callee: e.Handle.(*simService), Term: term})
 			}
 		}
 	}
@@ -190,18 +190,14 @@ func (w *simFailover) judgeExclusive() {
 		if !p.exclusive || w.net.quorum == 0 {
 			continue
 		}
-		all, last := w.admitted(p.uri), w.last[p.uri]
-		switch {
-		case len(all) > 1:
-			w.net.fail("P8: sessions %d and %d both get calls of %s", all[0].service.session, all[1].service.session, p.uri)
-		case len(all) == 0, all[0].service == last.service && all[0].term == last.term:
-		case all[0].term <= last.term:
-			w.net.fail("P8: session %d has term %d of %s after term %d", all[0].service.session, all[0].term, p.uri, last.term)
-		default:
-			w.net.note("session %d is active for %s in term %d", all[0].service.session, p.uri, all[0].term)
-			w.last[p.uri] = all[0]
-			w.activations++
-		}
+		w.report(w.terms.Observe(p.uri, w.admitted(p.uri)...))
+	}
+}
+
+// report fails the world if the judge has found a violation.
+func (w *simFailover) report(violation error) {
+	if violation != nil {
+		w.net.fail("%v", violation)
 	}
 }
 
@@ -217,7 +213,7 @@ func (w *simFailover) judgeQuiet() {
 			if len(v.Entries) == 0 {
 				continue
 			}
-			if e := v.Holder(); len(all) != 1 || e == nil || e.Session != all[0].service.session || v.Find((*registry.Entry).Left) != nil || len(v.Rivals()) > 0 {
+			if e := v.Holder(); len(all) != 1 || e == nil || e.Session != all[0].Callee.session || v.Find((*registry.Entry).Left) != nil || len(v.Rivals()) > 0 {
 				for _, e := range v.Entries {
 					w.net.note("session %d at %s: %+v", e.Session, e.Member.ID, e.Standing())
 				}
@@ -230,22 +226,19 @@ func (w *simFailover) judgeQuiet() {
 // TestSimulationOfFailover checks P8, and that every procedure comes to rest with one active callee.
 func TestSimulationOfFailover(t *testing.T) {
 	t.Parallel()
-	seeds, activations := *simSeeds, 0
-	leases := 0
+	seeds := *simSeeds
 	if seeds == simDefaultSeeds {
 		seeds = min(seeds, 12)
 	}
-	for seed := *simFirst; seed < *simFirst+uint64(seeds) && (*simGoOn || !t.Failed()); seed++ {
-		w := playFailover(seed)
-		activations += w.activations
-		leases += w.leases
-		if w.net.failed != nil {
-			trace := playFailover(seed, func(w *simWorld) { w.net.tracing = true }).net.trace
-			t.Errorf("%s\n%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"), seed)
-		}
-	}
-	t.Logf("%d activations of exclusive procedures, %d renewals of leases", activations, leases)
-	if seeds > 1 && min(activations, leases) < seeds {
+	var activations, leases atomic.Int64
+	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
+		w := playFailover(seed, options...)
+		activations.Add(int64(w.terms.Count))
+		leases.Add(int64(w.leases))
+		return w.simWorld
+	})
+	t.Logf("%d activations of exclusive procedures and services, %d renewals of leases", activations.Load(), leases.Load())
+	if seeds > 1 && min(activations.Load(), leases.Load()) < int64(seeds) {
 		t.Error("too few activations or leases")
 	}
 }

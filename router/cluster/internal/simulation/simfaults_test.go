@@ -96,10 +96,8 @@ func (w *simWorld) someCrash(silent bool) {
 func (w *simWorld) kill(n *simNode, silent bool) {
 	w.net.crash(n, silent)
 	n.died = w.net.now
-	for _, c := range w.callees {
-		if c.node == n && c.ended.IsZero() {
-			c.ended = w.net.now
-		}
+	for _, s := range slices.Clone(w.sessions[n]) {
+		s.end()
 	}
 	w.watchDeath(n)
 }

@@ -29,15 +29,16 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 		{"an owner in the minority goes on", registry.FlawNoLease, 1, 20, majority(simTrouble{split: 2 * time.Second})},
 		{"two callees of a single procedure stay", registry.FlawNoRevocation, 1, 20, available(simTrouble{split: 2 * time.Second})},
 		{"a member is given up although others reach it", registry.FlawNoWitness, 1, 20, available(simTrouble{oneWay: 500 * time.Millisecond})},
+		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simTrouble{})},
 		{"an ejected callee gets no more calls", registry.FlawNoReadmission, 1, 5, failing},
 		{"other members do not know that a callee is ejected", registry.FlawSecretEjection, 1, 5, failing},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if _, noticed := simFlaw(registry.FlawNone, c.first, min(c.seeds, 3), c.with); noticed != nil {
+			if _, noticed := simFlaw(t, registry.FlawNone, c.first, min(c.seeds, 3), c.with); noticed != nil {
 				t.Fatalf("without the flaw: %v", noticed)
 			}
-			seed, noticed := simFlaw(c.flaw, c.first, c.seeds, c.with)
+			seed, noticed := simFlaw(t, c.flaw, c.first, c.seeds, c.with)
 			if noticed == nil {
 				t.Fatalf("not noticed in %d seeds", c.seeds)
 			}
@@ -47,10 +48,10 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 }
 
 // simFlaw runs seeds with a flaw until one fails.
-func simFlaw(f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
+func simFlaw(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
 	for seed := first; seed < first+seeds; seed++ {
 		w := newSimWorld(seed, with, func(w *simWorld) { w.net.flaw = f })
-		if w.play(); w.net.failed != nil {
+		if w.play(t); w.net.failed != nil {
 			return seed, w.net.failed
 		}
 	}

@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -41,7 +39,7 @@ type simAct struct {
 // simSlots are the slots of the procedures of the simulation.
 var simSlots = func() (slots []registry.SlotID) {
 	for _, what := range simProcedures {
-		slots = append(slots, registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, what.uri)))
+		slots = append(slots, registry.SlotOf(simID(what.uri)))
 	}
 	return slots
 }()
@@ -138,9 +136,7 @@ func (w *simWorld) registered(c *simCallee, err error) {
 		w.stats.Refused++
 		w.judgeRefusal(c, err)
 		c.refused = err.(*registry.Error).URI != wamp.ErrUnavailable // it may have had a place that a majority did not get
-		if c.ended.IsZero() {
-			c.ended = s.now
-		}
+		c.end()
 		return
 	}
 	w.stats.Registrations++
@@ -150,22 +146,16 @@ func (w *simWorld) registered(c *simCallee, err error) {
 			c.stamp = e.Stamp
 		}
 	}
+	c.confirm()
 	s.note("registered %s session %d at %s stamp %d", c.uri, c.session, c.node.id, c.stamp)
 	if !c.ended.IsZero() {
 		return
 	}
 	w.everywhere(c, true, s.now.Sub(c.asked), "REGISTERED")
-	// Who granted it may be separate from whom the callee's replica reaches already.
-	owner := w.ownerOf(c)
+	w.judge.CheckSingle(&c.record)
 	var oldest *simCallee
 	for _, o := range w.of[c.uri] {
-		if o == c || !o.there() {
-			continue
-		}
-		apart := s.separate(o.node, c.node, c.asked, s.now) || owner != nil && s.separate(o.node, owner, c.asked, s.now)
-		if c.invoke == registry.Single && (!apart || s.quorum > 0 && !o.node.paused && w.leased(o.node) && w.leased(c.node)) {
-			s.fail("P3: %s is single, sessions %d at %s and %d at %s have it", c.uri, o.session, o.node.id, c.session, c.node.id)
-		} else if !apart && (oldest == nil || o.stamp < oldest.stamp) {
+		if o != c && o.there() && !w.apart(c, o) && (oldest == nil || o.stamp < oldest.stamp) {
 			oldest = o
 		}
 	}
@@ -180,9 +170,22 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	}
 }
 
+// apart reports whether a callee that has just been confirmed, or the owner that granted that, may not have known another.
+func (w *simWorld) apart(c, other *simCallee) bool {
+	s := w.net
+	owner := w.ownerOf(c)
+	return s.separate(other.node, c.node, c.asked, s.now) || owner != nil && s.separate(other.node, owner, c.asked, s.now)
+}
+
+// mayBothBeSingle is apart, unless the routers of both callees belong to a majority.
+func (w *simWorld) mayBothBeSingle(c, other *simCallee) bool {
+	inMajority := !other.node.paused && w.leased(other.node) && w.leased(c.node)
+	return w.apart(c, other) && !inMajority
+}
+
 // ownerOf gives the member that granted a registration that has just been confirmed.
 func (w *simWorld) ownerOf(c *simCallee) *simNode {
-	if m := c.node.m.Table.Slots[registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, c.uri))].Owner.Load(); m != nil {
+	if m := c.node.m.Table.Slots[registry.SlotOf(simID(c.uri))].Owner.Load(); m != nil {
 		return w.nodeOf(m.ID)
 	}
 	return nil
@@ -249,8 +252,9 @@ func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 			}
 			w.net.fail("P6: session %d of %s was revoked, no other one has precedence", c.session, c.uri)
 		}
-		c.ended = w.net.now
-		n.step(func(m *control.Machine) { m.Unregister(k, func() {}) })
+		if c.client.dealer.Revoke(simID(c.uri), "") {
+			c.end()
+		}
 	}
 }
 
@@ -260,68 +264,6 @@ func (w *simWorld) unregistered(c *simCallee) {
 		w.stats.Unregistered++
 		w.everywhere(c, false, w.net.now.Sub(c.ended), "UNREGISTERED")
 	}
-}
-
-// judgeDelivery checks P3 and P5 when a callee gets a call.
-func (w *simWorld) judgeDelivery(c *simCallee, call *simCall, d *cluster.Delivery) {
-	s := w.net
-	if call.delivered > 1+call.declined+call.lost {
-		s.fail("P5: a call of %s was delivered %d times, declined %d times, and lost %d times", c.uri, call.delivered, call.declined, call.lost)
-	}
-	if !call.canceled.IsZero() && s.now.Sub(call.canceled) > time.Second && s.linked(call.node, c.node, settling) {
-		s.fail("a call of %s was delivered %v after it was canceled", c.uri, s.now.Sub(call.canceled))
-	}
-	w.judgeEjected(c, call, d)
-	// The caller's replica chose, by a policy that the parts of a split cluster may disagree on.
-	if v := call.node.view(c.uri); v.Invoke != registry.First && v.Invoke != registry.Last || v.Invoke != c.invoke || len(d.Tried) > 0 || c.node.m.State != control.Ready {
-		return
-	}
-	if call.node != c.node && call.chosen != c.invoke {
-		return // it was on its way when the policy changed
-	}
-	for _, o := range w.of[c.uri] {
-		better := o.stamp < d.Stamp
-		if c.invoke == registry.Last {
-			better = o.stamp > d.Stamp
-		}
-		if o != c && better && o.there() && o.invoke == c.invoke && o.confirmed.Before(call.begun) && o.node.m.State == control.Ready && len(o.busy) == 0 &&
-			!o.ejectedBetween(call.begun, s.now) && (call.node == o.node || s.linked(call.node, o.node, settling)) && s.now.Sub(call.begun) < settling/2 {
-			if slices.ContainsFunc(call.node.view(c.uri).Entries, func(e registry.Entry) bool { return e.Invoke != c.invoke }) {
-				return
-			}
-			s.fail("P3: a call of %s at %s went to session %d at %s, and not to %d at %s", c.uri, call.node.id, c.session, c.node.id, o.session, o.node.id)
-		}
-	}
-}
-
-// judgeAnswer checks P5 when a call is answered.
-func (w *simWorld) judgeAnswer(c *simCall, a *cluster.Answer) {
-	s := w.net
-	took := s.now.Sub(c.begun)
-	switch {
-	case c.answered > 1:
-		s.fail("P5: a call of %s got %d answers, the last %q", c.uri, c.answered, a.Error)
-	case took > c.most() && c.pauses == c.node.pauses:
-		s.fail("P5: a call of %s at %s was answered after %v", c.uri, c.node.id, took)
-	case a.Error == wamp.ErrUnavailable && s.quorum == 0:
-		s.fail("P6: a call of %s was refused as in a minority", c.uri)
-	case a.Error == wamp.ErrNoSuchProcedure:
-		if c.uri == "sim.hold" {
-			if w.stats.Held++; took < simHold*98/100 {
-				s.fail("a call of %s was not held: %v", c.uri, took)
-			}
-		}
-		for _, o := range w.of[c.uri] {
-			if o.there() && o.confirmed.Before(c.begun) && (o.node == c.node || s.linked(o.node, c.node, settling)) {
-				s.fail("P3: a call of %s at %s finds no callee, session %d is registered at %s", c.uri, c.node.id, o.session, o.node.id)
-			}
-		}
-	}
-}
-
-// most is how long a call may take: it may wait for a callee, and anew when it was lost with one.
-func (c *simCall) most() time.Duration {
-	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second
 }
 
 // watchDeath checks P4: nobody has the callees of a member that has been dead for long.
@@ -408,28 +350,16 @@ func (w *simWorld) judgeLists() {
 	}
 }
 
-// judge checks at the end that everything asked was answered, and the rotations.
-func (w *simWorld) judge() {
+// judgeEnd checks at the end that each registration was answered, and the rotations.
+func (w *simWorld) judgeEnd() {
 	s := w.net
-	open := map[*simNode]bool{}
-	for _, c := range w.calls {
-		open[c.node] = open[c.node] || c.Open()
-		if c.Open() && !c.node.dead && (c.lost == 0 || s.now.Sub(c.begun) > c.most()) {
-			s.fail("P5: a call of %s begun at %v on %s has no answer; it was sent as %d", c.uri, c.begun.Format("05.000000"), c.node.id, c.number)
-		}
-	}
-	for _, n := range s.live() {
-		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
-			s.fail("%s has no calls and %d bytes of them", n.id, used)
-		}
-	}
 	for _, c := range w.callees {
 		if c.confirmed.IsZero() && c.ended.IsZero() && !c.node.dead {
 			s.fail("P5: the registration of session %d for %s at %s has no answer", c.session, c.uri, c.node.id)
 		}
 	}
 	for _, what := range simProcedures {
-		if what.invoke == registry.RoundRobin {
+		if what.invoke == registry.RoundRobin && what.declared.Selection == registry.ByPolicy {
 			w.judgeRotation(what.uri)
 		}
 	}

@@ -448,6 +448,7 @@ func (l *simLink) Send(f *wire.Frame) bool {
 			s.fail("frame: %v", err)
 			return
 		}
+		s.bubble.sync()
 		if s.arriving != nil {
 			s.arriving(l, &f)
 		}

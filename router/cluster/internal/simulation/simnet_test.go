@@ -25,6 +25,8 @@ type simNet struct {
 	seq    uint64
 	nodes  []*simNode
 	failed error
+	// bubble is nil unless the routers run dealers.
+	bubble *simBubble
 	// tracing keeps what happens in trace. It costs much more than what it describes, so a
 	// seed runs without, and again with it when it failed.
 	tracing bool
@@ -54,26 +56,29 @@ type simNet struct {
 	ownership int // slots that were taken by an owner
 }
 
+// simEpoch is when each simulation begins.
+var simEpoch = time.Unix(1_700_000_000, 0)
+
 // simWay is the way of packets from one member to another.
 type simWay struct{ from, to *simNode }
 
 func newSimNet(seed uint64) *simNet {
 	return &simNet{
-		random: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_700_000_000, 0), tickEvery: core.TickInterval,
+		random: rand.New(rand.NewPCG(seed, 0)), now: simEpoch, tickEvery: core.TickInterval,
 		logger: slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelError + 1})), cuts: map[simWay]int{}, together: map[simWay]int{}, parts: map[simWay][]simPart{},
 	}
 }
 
 func (s *simNet) fail(format string, args ...any) {
 	if s.failed == nil && (s.heeds == nil || s.heeds(fmt.Sprintf(format, args...))) {
-		s.failed = fmt.Errorf("after %v: %w", s.now.Sub(time.Unix(1_700_000_000, 0)), fmt.Errorf(format, args...))
+		s.failed = fmt.Errorf("after %v: %w", s.now.Sub(simEpoch), fmt.Errorf(format, args...))
 		s.note("FAILED: %v", s.failed)
 	}
 }
 
 func (s *simNet) note(format string, args ...any) {
 	if s.tracing {
-		s.trace = append(s.trace, s.now.Format("05.000000 ")+fmt.Sprintf(format, args...))
+		s.trace = append(s.trace, fmt.Sprintf("%.6f ", s.now.Sub(simEpoch).Seconds())+fmt.Sprintf(format, args...))
 	}
 }
 
@@ -96,10 +101,16 @@ func (s *simNet) run(until time.Time) {
 	end := until.UnixNano()
 	for s.failed == nil && len(s.queue) > 0 && s.queue[0].at < end {
 		e := s.queue.pop()
-		s.now = time.Unix(0, e.at)
+		if s.bubble == nil {
+			s.now = time.Unix(0, e.at)
+			e.do()
+			continue
+		}
+		s.now = time.Unix(0, max(e.at, s.now.UnixNano()+1)) // see simdealer_test.go
 		e.do()
+		s.bubble.afterEvent()
 	}
-	s.now = until
+	s.now = maxTime(s.now, until)
 }
 
 // simEvent is something that happens at a time; of those at the same time the one that was

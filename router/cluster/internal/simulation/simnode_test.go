@@ -57,7 +57,10 @@ type simNode struct {
 
 	// pending are the calls that callees here have not answered.
 	pending []simPending
-	revoked func(k registry.RecordKey)
+	// dealerPending yields those of its dealer, if it has one.
+	dealerPending func(func(cluster.Callee, cluster.Caller))
+	cluster       *cluster.Node
+	revoked       func(k registry.RecordKey)
 
 	// callbacks and revocations are the output of the current step.
 	callbacks   []func()
@@ -244,6 +247,9 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		for _, c := range slices.Clone(n.pending) {
 			f(c.callee, c.caller)
 		}
+		if n.dealerPending != nil {
+			n.dealerPending(f)
+		}
 	}})
 	n.m = n.core.Machine
 	n.calls = n.core.Calls
@@ -254,7 +260,8 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		}
 	})
 	n.m.MaxStepSize, n.m.MaxScan = 1+s.random.IntN(8), 20*s.random.IntN(2)
-	n.realm = cluster.Simulated(n.core).Realm("realm1")
+	n.cluster = cluster.Simulated(n.core)
+	n.realm = n.cluster.Realm("realm1")
 	s.nodes = append(s.nodes, n)
 	s.note("start %s", id)
 	if s.starting != nil {
@@ -366,7 +373,7 @@ func (n *simNode) encode(m control.Message) []byte {
 
 // view is the list of a procedure as this member has it.
 func (n *simNode) view(uri string) *registry.CalleeList {
-	if p, ok := n.m.Table.Procedures.Get(registry.RegistrationID("realm1", registry.Exact, uri)); ok {
+	if p, ok := n.m.Table.Procedures.Get(simID(uri)); ok {
 		return p.Callees()
 	}
 	return registry.NoCallees
@@ -374,4 +381,11 @@ func (n *simNode) view(uri string) *registry.CalleeList {
 
 func (n *simNode) has(uri string, session wamp.ID) bool {
 	return slices.ContainsFunc(n.view(uri).Entries, func(e registry.Entry) bool { return e.Session == session })
+}
+
+// settle forgets a call that was delivered here. It reports false if the call is not pending.
+func (n *simNode) settle(caller cluster.Caller) bool {
+	before := len(n.pending)
+	n.pending = slices.DeleteFunc(n.pending, func(p simPending) bool { return p.caller == caller })
+	return len(n.pending) < before
 }

@@ -1,11 +1,9 @@
 package simulation
 
 import (
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -22,10 +20,9 @@ type simEjection struct{ from, to time.Time }
 // withOutliers is a simOption.
 func withOutliers(w *simWorld) {
 	w.outliers = true
-	w.net.declare = maps.Clone(w.net.declare)
 	for _, what := range simProcedures {
 		if slices.Contains([]string{"sim.rotate.c", "sim.last", "sim.random", "sim.local"}, what.uri) {
-			key := registry.ProcedureKey{Realm: "realm1", URI: what.uri}
+			key := what.key()
 			d := w.net.declare[key]
 			d.Invoke, d.Outliers = what.invoke, &simOutliers
 			w.net.declare[key] = d
@@ -37,16 +34,6 @@ func withOutliers(w *simWorld) {
 func (c *simCallee) fails() bool {
 	age := c.w.net.now.Sub(c.asked)
 	return c.w.outliers && c.session%3 == 0 && age > 200*time.Millisecond && age < 1200*time.Millisecond && c.w.net.now.Before(c.w.end)
-}
-
-// record is what the dealer does at the end of a call.
-func (c *simCallee) record(period uint32, failed bool) {
-	if !failed {
-		c.health.Answered(period)
-		return
-	}
-	c.failures++
-	c.node.realm.CallFailed(&c.health, period, registry.RegistrationID("realm1", registry.Exact, c.uri), c.session)
 }
 
 // eject ejects a callee, and records that.
@@ -77,9 +64,9 @@ func (c *simCallee) ejectedBetween(from, to time.Time) bool {
 }
 
 // judgeEjected checks that an ejected callee gets no call that another one could have had.
-func (w *simWorld) judgeEjected(c *simCallee, call *simCall, d *cluster.Delivery) {
+func (w *simWorld) judgeEjected(c *simCallee, call *simCall) {
 	s := w.net
-	if len(c.ejections) == 0 || len(d.Tried) > 0 || call.displaced || call.lost > 0 {
+	if len(c.ejections) == 0 || call.tried {
 		return
 	}
 	last := c.ejections[len(c.ejections)-1]

@@ -2,10 +2,10 @@ package simulation
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -29,7 +29,7 @@ type simTurn struct {
 // sending notes on which link a turn goes out.
 func (w *simWorld) sending(l *simLink, f *wire.Frame) {
 	if f.Kind == wire.KindTurn {
-		w.via, w.carried = l, w.calls[binary.BigEndian.Uint64(f.Turn().Payload.Args)]
+		w.via, w.carried = l, w.calls[callNumber(f.Turn().Payload.Args)]
 	}
 }
 
@@ -44,7 +44,7 @@ func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 			if t := turns[i]; t.link == l && t.Turn == f.Turn().Turn {
 				t.arrived = w.net.now
 				t.gated = gated(l.to, f)
-				slot := &l.to.m.Table.Slots[registry.SlotOf(registry.RegistrationID("realm1", registry.Exact, what.uri))]
+				slot := &l.to.m.Table.Slots[registry.SlotOf(simID(what.uri))]
 				if o := slot.Owner.Load(); t.Epoch < slot.Promised.Load() && o != nil {
 					t.deposedBy = w.nodeOf(o.ID)
 				}
@@ -57,7 +57,16 @@ func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 // gated reports whether a turn would overtake calls that wait for its callee.
 func gated(n *simNode, f *wire.Frame) bool {
 	turn := f.Turn()
-	return n.calls.Overtakes(turn.Origin, turn.Procedure.ID, turn.Turn.Stamp, turn.Number)
+	if n.calls.Overtakes(turn.Origin, turn.Procedure.ID, turn.Turn.Stamp, turn.Number) {
+		return true
+	}
+	// A full connection also bars the calls of the callee's other procedures.
+	p, ok := n.m.Table.Procedures.Get(turn.Procedure.ID)
+	if !ok {
+		return false
+	}
+	e := p.Callees().FindLocal(turn.Turn.Stamp)
+	return e != nil && n.calls.Overtakes(turn.Origin, 0, uint64(e.Session), turn.Number)
 }
 
 // observe learns of a turn that was dealt or delivered.
@@ -278,8 +287,7 @@ func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 	switch {
 	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // it closed
 	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // and did not know it yet
-	case c.turned[t.call], t.gated, !t.call.canceled.IsZero():
-	case t.call.node.dead:
+	case c.turned[t.call], t.gated, t.call.record.CancelMode != "", t.call.record.Outcome == judge.TimedOut, t.call.client.record.Ended != 0:
 	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // it was lost with the link
 	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // nobody was left to take the link out of use
 	case t.link.over(t.dealt):

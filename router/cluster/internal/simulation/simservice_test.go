@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -85,23 +86,12 @@ func (w *simFailover) judgeServices() {
 		for _, procedure := range simServiceProcedures {
 			all = append(all, w.admitted(name+procedure)...)
 		}
-		all = slices.Compact(all)
-		if len(all) == 0 {
+		w.report(w.terms.Observe("the service "+name, all...))
+		if len(all) == 0 || !strings.HasPrefix(simLeased, name) {
 			continue
 		}
-		active, last := all[0], w.last[name]
-		switch {
-		case len(all) > 1:
-			w.net.fail("P8: the service %s is split: session %d in term %d, session %d in term %d",
-				name, active.service.session, active.term, all[1].service.session, all[1].term)
-		case active != last && active.term <= last.term:
-			w.net.fail("P8: session %d has term %d of the service %s after term %d", active.service.session, active.term, name, last.term)
-		}
-		w.last[name] = active
 		for _, c := range w.services {
-			if strings.HasPrefix(simLeased, name) && c != active.service && w.net.now.Before(c.leasedUntil) {
-				w.net.fail("P8: session %d is active while session %d has the lease", active.service.session, c.session)
-			}
+			w.report(judge.CheckLease(all[0].Callee, c, c.leasedUntil.Sub(w.net.now)))
 		}
 	}
 }
@@ -116,7 +106,7 @@ func (w *simFailover) judgeQuietServices(n *simNode) {
 		}
 		for _, procedure := range simServiceProcedures {
 			v, all := n.view(name+procedure), w.admitted(name+procedure)
-			if len(v.Entries) > 0 && holder == nil || v.SameSession(holder) != nil && (len(all) != 1 || all[0].service.session != holder.Session) {
+			if len(v.Entries) > 0 && holder == nil || v.SameSession(holder) != nil && (len(all) != 1 || all[0].Callee.session != holder.Session) {
 				w.net.fail("after quiet %s does not follow its service at %s", name+procedure, n.id)
 			}
 		}
@@ -126,7 +116,7 @@ func (w *simFailover) judgeQuietServices(n *simNode) {
 func TestSimulationNoticesFlawsOfServices(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
-	for failure, flaw := range map[string]registry.Flaw{"is split": registry.FlawSplitService, "has the lease": registry.FlawIgnoredLease} {
+	for failure, flaw := range map[string]registry.Flaw{"both get calls of the service": registry.FlawSplitService, "has the lease": registry.FlawIgnoredLease} {
 		t.Run(failure, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(50) {

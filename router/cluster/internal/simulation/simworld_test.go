@@ -1,24 +1,24 @@
 package simulation
 
 import (
-	"context"
-	"encoding/binary"
 	"fmt"
-	"slices"
+	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simWorld is the load on a simulated cluster, the faults (simfaults_test.go), and the judge of what
-// comes of it (simjudge_test.go).
+// simWorld is a simulated cluster with its load (simload_test.go), its faults (simfaults_test.go), and the checks of
+// lists (simjudge_test.go) and calls (simcalls_test.go).
 type simWorld struct {
 	net      *simNet
 	seed     uint64
@@ -36,9 +36,20 @@ type simWorld struct {
 	cuts     []*simCut
 	versions map[*simNode]*simSeen
 	acted    map[simAct]*simNode
-	clients  map[*simNode][]*simClient
 	outliers bool // see withOutliers
 	stats    simStats
+
+	judge    *judge.Judge
+	records  map[*simProcedure]*judge.Procedure
+	dealers  map[*simNode]*dealer.Dealer
+	sessions map[*simNode][]*simSession // those that are open
+	byCaller map[cluster.Caller]*simCall
+	// tight reports that routers have memory for only a few waiting calls.
+	tight bool
+	// backlog reports that simQueued is flooded once.
+	backlog bool
+	// fillOnceIn is after how many invocations, on average, the connection of a callee is full.
+	fillOnceIn int
 }
 
 // simStats counts what a world went through.
@@ -46,101 +57,10 @@ type simStats struct {
 	Seeds, Members, Calls, Turns, Registrations, Refused, Unregistered, Ownerships   int
 	Canceled, GivenUp, Interrupted, Declined, Limited, Minority, Revoked, Majorities int
 	Again, Held, Ordered, KeptBack, Ejected                                          int
+	Waited, Returned, Busy, Blocked, Pieces, Results, TimedOut, CallersLeft          int
 	Crashes, SilentCrashes, Restarts, Joins, Leaves, RollingRestarts                 int
 	Severed, Pauses, Slow, Toils, OneWay, Splits, Flaps, Skewed                      int
 	Virtual                                                                          time.Duration
-}
-
-// simCallee is a session with one registration.
-type simCallee struct {
-	w         *simWorld
-	node      *simNode
-	uri       string
-	invoke    registry.Policy
-	session   wamp.ID
-	stamp     uint64
-	asked     time.Time
-	confirmed time.Time // zero until REGISTERED
-	ended     time.Time // zero while it is there
-	refused   bool
-	busy      []time.Time
-	turned    map[*simCall]bool  // down, because it was busy
-	early     []cluster.Delivery // see Release
-	health    cluster.CalleeHealth
-	failures  int // calls that it failed
-	ejections []simEjection
-}
-
-func (c *simCallee) key() registry.RecordKey {
-	return registry.RecordKey{Realm: "realm1", URI: c.uri, Session: c.session}
-}
-
-// there says that the callee is registered and stays so.
-func (c *simCallee) there() bool { return !c.confirmed.IsZero() && c.ended.IsZero() }
-
-type simCall struct {
-	w         *simWorld
-	node      *simNode
-	uri       string
-	begun     time.Time
-	delivered int
-	answered  int
-	// number is what the cluster called it last; declined is how often a callee said that
-	// it is not available; canceled is when its caller gave it up.
-	number   uint64
-	declined int
-	canceled time.Time
-	pauses   int
-	payload  wamp.Payload
-	lost     int             // times that it was lost with its callee, or may have been, and sent again
-	chosen   registry.Policy // when it was last sent to another replica
-	// place is the one among the calls of its client; displaced: it was sent back, or held.
-	client    *simClient
-	place     int
-	displaced bool
-}
-
-func (c *simCall) Open() bool { return c.answered == 0 && c.canceled.IsZero() }
-
-func (c *simCall) Room() cluster.Waiter { return nil }
-
-func (c *simCall) Memory() *budget.Budget { return c.node.calls.Memory }
-
-func (c *simCall) Role() []byte { return nil }
-
-func (c *simCall) Refusal(string) *registry.Error { return nil }
-
-func (c *simCall) Sent(n uint64) {
-	c.number, c.chosen = n, c.node.view(c.uri).Invoke
-	c.w.net.note("%s sends call %d of %s as %d", c.node.id, binary.BigEndian.Uint64(c.payload.Args), c.uri, n)
-}
-
-// cancel gives the call up, with the callee to be interrupted.
-func (c *simCall) cancel() {
-	if c.Open() {
-		c.canceled = c.w.net.now
-		c.w.stats.GivenUp++
-		c.node.realm.Cancel(c.number, &cluster.Interruption{Caller: c, Reason: wamp.ErrCanceled})
-	}
-}
-
-// simProcedures are registered by callees with these policies; of sim.mixed they disagree.
-var simProcedures = []struct {
-	uri    string
-	invoke registry.Policy
-}{
-	{"sim.rotate.a", registry.RoundRobin}, {"sim.rotate.b", registry.RoundRobin}, {"sim.rotate.c", registry.RoundRobin},
-	{"sim.first", registry.First}, {"sim.last", registry.Last}, {"sim.random", registry.Random}, {"sim.single.a", registry.Single}, {"sim.single.b", registry.Single},
-	{"sim.mixed", registry.First}, {"sim.local", registry.RoundRobin}, {"sim.again", registry.RoundRobin}, {"sim.hold", registry.First},
-}
-
-// simHold is how long calls of sim.hold wait for a callee.
-const simHold = 2 * time.Second
-
-var simDeclared = map[registry.ProcedureKey]registry.Declaration{
-	{Realm: "realm1", URI: "sim.local"}: {Invoke: registry.RoundRobin, LocalRotation: true},
-	{Realm: "realm1", URI: "sim.again"}: {Invoke: registry.RoundRobin, Idempotent: true},
-	{Realm: "realm1", URI: "sim.hold"}:  {Invoke: registry.First, Hold: simHold},
 }
 
 // simOption changes a world before it plays.
@@ -150,6 +70,16 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 	w := &simWorld{
 		net: newSimNet(seed), seed: seed, of: map[string][]*simCallee{}, turns: map[string][]*simTurn{},
 		versions: map[*simNode]*simSeen{}, acted: map[simAct]*simNode{},
+		records: map[*simProcedure]*judge.Procedure{}, dealers: map[*simNode]*dealer.Dealer{},
+		sessions: map[*simNode][]*simSession{}, byCaller: map[cluster.Caller]*simCall{},
+		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
+	}
+	w.judge = w.newJudge()
+	for _, p := range simProcedures {
+		w.records[p] = &judge.Procedure{
+			URI: p.uri, Invoke: p.invoke.String(), Hold: p.declared.Hold, Idempotent: p.declared.Idempotent,
+			ByKey: p.declared.Selection == registry.ByKey, KeyWaits: p.declared.KeyWaits,
+		}
 	}
 	s := w.net
 	w.size = []int{3, 3, 5, 5, 9}[s.random.IntN(5)]
@@ -162,11 +92,11 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 		w.stats.Skewed++
 	}
 	s.tickEvery = s.between(core.TickInterval, 2*core.TickInterval)
-	s.declare = simDeclared
+	s.declare = simDeclarations()
 	s.sent, s.arriving = w.sending, w.arriving
 	s.starting = w.place
 	w.trouble = w.someTrouble()
-	if seed%5 == 1 || seed%5 == 2 { // TestSimulationSeedsThatFailed has none of these
+	if seed%5 == 1 || seed%5 == 2 {
 		withOutliers(w)
 	}
 	for _, o := range options {
@@ -188,24 +118,37 @@ func (w *simWorld) startAs(n *simNode) *simNode {
 	return w.adopt(w.net.start(n.replica))
 }
 
-// simMemory is how many bytes of calls a member keeps in some of the worlds: four.
-const simMemory = 4 * (calls.CopyOverhead + 32)
+// simMemory is how many bytes of calls a router keeps in a tight world. That is enough for about eight.
+const simMemory = 10 << 10
 
 func (w *simWorld) adopt(n *simNode) *simNode {
 	w.stats.Members++
-	n.calls.Memory = budget.New(int64(w.seed%2)*simMemory, nil)
+	limit := int64(0)
+	if w.tight {
+		limit = simMemory
+	}
+	n.calls.Memory = budget.New(limit, nil)
+	w.dealers[n] = dealer.New("realm1", &simRealm{Realm: n.realm, w: w, node: n}, nil, dealer.Limits{Calls: n.calls.Memory})
+	n.dealerPending = func(f func(cluster.Callee, cluster.Caller)) { w.pendingAt(n, f) }
 	n.calls.Observe = func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 		w.observe(n, p, t, passed, delivered)
 	}
 	n.calls.Displaced = w.displaced
-	n.calls.Returned = func(c cluster.Caller, _ waiting.Refusal) { w.displaced(c) }
+	n.calls.Returned = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 	return n
 }
 
 // play runs the world: a while of trouble, then quiet, then the verdict.
-func (w *simWorld) play() {
+func (w *simWorld) play(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now()}
+		w.playInBubble()
+	})
+}
+
+func (w *simWorld) playInBubble() {
 	s := w.net
 	s.note("size %d, quorum %d, trouble %+v", w.size, s.quorum, w.trouble)
 	for range w.size {
@@ -213,9 +156,7 @@ func (w *simWorld) play() {
 	}
 	s.run(s.now.Add(800 * time.Millisecond))
 	w.end = s.now.Add(7 * time.Second)
-	w.every(8*time.Millisecond, w.end, w.someCall)
-	w.every(40*time.Millisecond, w.end, w.someRegistration)
-	w.every(60*time.Millisecond, w.end, w.someEnd)
+	w.startLoad()
 	w.every(60*time.Millisecond, w.end.Add(healed), w.someDigest)
 	w.every(50*time.Millisecond, w.end.Add(healed), w.watch)
 	w.cause(w.trouble, w.end)
@@ -231,12 +172,13 @@ func (w *simWorld) play() {
 	}
 	w.judgeLists()
 	w.judgeEjections()
-	w.every(10*time.Millisecond, quiet.Add(500*time.Millisecond), w.someCall)
+	w.every(10*time.Millisecond, quiet.Add(500*time.Millisecond), func() { w.someCalls(simProcedures) })
 	s.tickEvery = 4 * core.TickInterval
 	s.run(quiet.Add(calls.RouteWait + 2*time.Second))
-	w.judge()
+	w.judgeCalls()
+	w.judgeEnd()
 	w.stats.Ownerships = s.ownership
-	w.stats.Virtual = s.now.Sub(time.Unix(1_700_000_000, 0))
+	w.stats.Virtual = w.elapsed()
 	w.stats.Seeds = 1
 }
 
@@ -282,186 +224,15 @@ func (w *simWorld) someDigest() {
 	}
 }
 
-func (w *simWorld) someRegistration() {
-	n := w.idle()
-	if n == nil {
-		return
-	}
-	what := simProcedures[w.net.random.IntN(len(simProcedures))]
-	w.session++
-	c := &simCallee{w: w, node: n, uri: what.uri, invoke: what.invoke, session: w.session, asked: w.net.now, turned: map[*simCall]bool{}}
-	if c.uri == "sim.mixed" && w.net.chance(2) {
-		c.invoke = registry.Last
-	}
-	w.callees = append(w.callees, c)
-	w.of[c.uri] = append(w.of[c.uri], c)
-	w.net.note("session %d at %s asks for %s as %v", c.session, n.id, c.uri, c.invoke)
-	n.step(func(m *control.Machine) {
-		requestPlace(m, c.key(), c.invoke, c, func(_ wamp.ID, err error) { w.registered(c, err) })
-	})
-}
+// elapsed returns the time as the judge counts it.
+func (w *simWorld) elapsed() time.Duration { return w.net.now.Sub(simEpoch) }
 
-// someEnd closes a session, or takes its registration back.
-func (w *simWorld) someEnd() {
-	var live []*simCallee
-	for _, c := range w.callees {
-		if !c.node.dead && !c.node.paused && !c.node.toils() && c.ended.IsZero() && (!c.confirmed.IsZero() || w.net.chance(4)) {
-			live = append(live, c)
+// calleeOf returns the registration of a procedure by a session, or nil.
+func (w *simWorld) calleeOf(uri string, session wamp.ID) *simCallee {
+	for _, c := range w.of[uri] {
+		if c.session == session {
+			return c
 		}
 	}
-	if len(live) == 0 {
-		return
-	}
-	c := live[w.net.random.IntN(len(live))]
-	c.ended = w.net.now
-	if c.confirmed.IsZero() || w.net.chance(2) {
-		w.net.note("close session %d of %s at %s", c.session, c.uri, c.node.id)
-		for more := true; more; {
-			c.node.step(func(m *control.Machine) { more = m.CloseSession(c.session) })
-		}
-		c.abandon()
-		return
-	}
-	w.net.note("unregister session %d of %s at %s", c.session, c.uri, c.node.id)
-	c.node.step(func(m *control.Machine) { m.Unregister(c.key(), func() { w.unregistered(c) }) })
-}
-
-// abandon answers the calls that a session had when it closed.
-func (c *simCallee) abandon() {
-	early := c.early
-	c.early = nil
-	for i := range early { // it never got these
-		if c.node.settle(early[i].Caller) {
-			c.node.realm.Return(&early[i])
-		}
-	}
-	for _, p := range slices.Clone(c.node.pending) {
-		if p.callee == c {
-			c.node.settle(p.caller)
-			p.caller.Answer(&cluster.Answer{Error: wamp.ErrCanceled, Lost: true})
-		}
-	}
-}
-
-// settle forgets a call that was delivered here; false when it is not there any more.
-func (n *simNode) settle(caller cluster.Caller) bool {
-	before := len(n.pending)
-	n.pending = slices.DeleteFunc(n.pending, func(p simPending) bool { return p.caller == caller })
-	return len(n.pending) < before
-}
-
-func (w *simWorld) someCall() {
-	n := w.pick()
-	if n == nil {
-		return
-	}
-	what := simProcedures[w.net.random.IntN(len(simProcedures))]
-	for range 1 + w.net.random.IntN(3) {
-		number := binary.BigEndian.AppendUint64(nil, uint64(len(w.calls)))
-		c := &simCall{w: w, node: n, uri: what.uri, begun: w.net.now, pauses: n.pauses, payload: wamp.Payload{Args: number}}
-		w.calls = append(w.calls, c)
-		w.stats.Calls++
-		w.client(n).call(c)
-		if w.net.chance(30) {
-			n.later(w.net.between(0, 15*time.Millisecond), c.cancel)
-		}
-	}
-}
-
-func (c *simCall) Answer(a *cluster.Answer) {
-	if !c.canceled.IsZero() {
-		return
-	}
-	if a.Lost && c.uri == "sim.again" && c.lost < 3 {
-		c.lost, c.displaced = c.lost+1, true
-		c.w.stats.Again++
-		again := &cluster.Call{URI: c.uri, Caller: c, Payload: c.payload, Lost: c.lost}
-		c.node.later(0, func() { c.node.realm.Retry(again) })
-		return
-	}
-	c.answered++
-	switch a.Error {
-	case wamp.ErrCanceled:
-		c.w.stats.Canceled++
-	case wamp.ErrUnavailable:
-		c.w.stats.Minority++
-	}
-	c.w.judgeAnswer(c, a)
-}
-
-func (c *simCallee) WaitRoom(context.Context) error { return nil }
-
-// Deliver answers the call after a while; calls are numbered, so that a second delivery shows.
-func (c *simCallee) Deliver(d *cluster.Delivery) error {
-	s := c.w.net
-	if !c.ended.IsZero() {
-		return cluster.ErrGone
-	}
-	if !d.Caller.Open() {
-		return nil
-	}
-	call := c.w.calls[binary.BigEndian.Uint64(d.Payload.Args)]
-	if full := s.chance(200); full || s.chance(200) {
-		c.busy = append(c.busy, s.now)
-		c.turned[call] = true
-		if full {
-			return cluster.ErrBusy
-		}
-		c.w.stats.Limited++
-		return cluster.ErrLimit
-	}
-	if d.Early {
-		c.keepBack(d)
-		return nil
-	}
-	c.get(d, call)
 	return nil
 }
-
-// get hands the call to the client.
-func (c *simCallee) get(d *cluster.Delivery, call *simCall) {
-	s := c.w.net
-	c.w.judgeOrder(c, call)
-	call.delivered++
-	s.note("%s delivers call %d of %s to session %d", c.node.id, binary.BigEndian.Uint64(d.Payload.Args), c.uri, c.session)
-	c.w.judgeDelivery(c, call, d)
-	caller, n, period, fails := d.Caller, c.node, c.health.Period(), c.fails()
-	n.pending = append(n.pending, simPending{c, caller})
-	var declined *cluster.Delivery
-	if s.chance(60) {
-		own := *d
-		own.Details, own.Payload, own.Tried = d.Details.Clone(), d.Payload.Clone(), slices.Clone(d.Tried)
-		declined = &own
-	}
-	n.later(s.between(0, 20*time.Millisecond), func() {
-		if !n.settle(caller) {
-			return
-		}
-		if declined != nil {
-			call.declined++
-			c.w.stats.Declined++
-			c.record(period, true)
-			n.realm.Reroute(declined)
-			return
-		}
-		c.record(period, fails)
-		caller.Answer(&cluster.Answer{})
-	})
-}
-
-func (c *simCallee) Continue(*cluster.Delivery) error { return nil }
-
-func (c *simCallee) Interrupt(i *cluster.Interruption) bool {
-	if at := slices.IndexFunc(c.early, func(d cluster.Delivery) bool { return cluster.SameCall(d.Caller, i.Caller) }); at >= 0 {
-		c.node.settle(c.early[at].Caller)
-		c.early = slices.Delete(c.early, at, at+1)
-		return true
-	}
-	held := slices.ContainsFunc(c.node.pending, func(p simPending) bool { return p.callee == c && cluster.SameCall(p.caller, i.Caller) })
-	if held {
-		c.w.stats.Interrupted++
-	}
-	return held
-}
-
-func (*simCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }

@@ -1,0 +1,337 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
+	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// Package judge has the rules for calls. This file has what the simulation knows about their exceptions, and the
+// checks that need a view into the routers. All are applied at the moment of the delivery or the answer.
+
+const (
+	// audited is how long a callee may keep an invocation whose cancellation was lost: two audits.
+	audited = 2 * time.Second
+	// inTransit bounds the time that a change or a call needs between routers without faults.
+	inTransit = 50 * time.Millisecond
+	// unfair is by how much a call may be newer than one that it overtakes in the wait for a callee.
+	unfair = 150 * time.Millisecond
+)
+
+func (w *simWorld) newJudge() *judge.Judge {
+	exceptions := judge.Exceptions{
+		Unreachable: func(c *judge.Call, r *judge.Registration, during judge.Span) bool {
+			callee := calleeOf(r)
+			from := callOf(c).node
+			return from != callee.node && !w.net.linked(from, callee.node, max(0, w.elapsed()-during.To)+settling)
+		},
+		Avoided: func(inv *judge.Invocation, r *judge.Registration) bool {
+			return w.avoided(invocationOf(inv), calleeOf(r))
+		},
+		CalleesChanged: func(p *judge.Procedure, during judge.Span) bool {
+			return w.calleesChanged(p.URI, simEpoch.Add(during.From))
+		},
+		Apart: func(a, b *judge.Registration) bool { return w.mayBothBeSingle(calleeOf(a), calleeOf(b)) },
+		Delayed: func(during judge.Span, _ ...*judge.Session) bool {
+			return !w.calmSince(simEpoch.Add(during.From - audited))
+		},
+		CallerLost:     func(c *judge.Call) bool { return c.Caller.Ended != 0 },
+		CallLost:       func(c *judge.Call) bool { return w.mayBeLost(callOf(c)) },
+		InvocationLost: func(inv *judge.Invocation) bool { return w.wasResent(callOf(inv.Call)) },
+		// The third callee that is lost soon after it got a call ends that call.
+		GivenUp: func(c *judge.Call) bool { return callOf(c).lost >= 2 || w.net.quorum > 0 },
+		Refused: func(c *judge.Call) bool {
+			// Without memory for a copy, the answer of a callee that declines is final.
+			return w.net.quorum > 0 || w.tight && (callOf(c).waitedInVain() || c.WasDeclined())
+		},
+		NoRoute: func(c *judge.Call) bool { return callOf(c).waitedInVain() && !w.calmSince(callOf(c).begun) },
+		Redirected: func(inv *judge.Invocation, later *judge.Call) bool {
+			return w.redirected(invocationOf(inv), callOf(later))
+		},
+		OrderGivenUp: func(inv *judge.Invocation) bool { return w.orderGivenUp(callOf(inv.Call)) },
+		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
+			return w.mayBePassed(invocationOf(inv), callOf(later))
+		},
+	}
+	return &judge.Judge{
+		Exceptions: exceptions, Slack: 150 * time.Millisecond, Drift: 0.02,
+		Report: func(v judge.Violation) { w.net.fail("%v", v) },
+	}
+}
+
+func callOf(c *judge.Call) *simCall { return c.Of.(*simCall) }
+
+func calleeOf(r *judge.Registration) *simCallee { return r.Of.(*simCallee) }
+
+func invocationOf(inv *judge.Invocation) *simInvocation { return inv.Of.(*simInvocation) }
+
+// calmSince reports whether all routers have run and had good links since a time, and had settled by then.
+func (w *simWorld) calmSince(t time.Time) bool {
+	s := w.net
+	since := t.Add(-settling)
+	for i, a := range s.nodes {
+		if a.dead {
+			if a.died.After(since.Add(-routedAround)) {
+				return false
+			}
+			continue
+		}
+		for _, b := range s.nodes[:i] {
+			if !b.dead && !s.linked(a, b, s.now.Sub(since)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// calleesChanged reports whether the callees that routers choose from may have changed since a time.
+func (w *simWorld) calleesChanged(uri string, since time.Time) bool {
+	from := since.Add(-inTransit)
+	return !w.calmSince(since) || slices.ContainsFunc(w.of[uri], func(c *simCallee) bool {
+		pending := c.confirmed.IsZero() && c.ended.IsZero()
+		leaves := c.node.m.State != control.Ready && c.ended.IsZero()
+		return pending || leaves || c.confirmed.After(from) || c.ended.After(from) || c.ejectedBetween(from, w.net.now)
+	})
+}
+
+// avoided reports whether a call may have passed over a callee that precedes its own.
+func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
+	c := inv.callee
+	call := inv.call
+	s := w.net
+	// The parts of a split cluster may disagree on the policy, and the call may have left before it changed.
+	view := call.node.view(c.uri)
+	disputed := slices.ContainsFunc(view.Entries, func(e registry.Entry) bool { return e.Invoke != c.invoke })
+	if disputed || other.invoke != c.invoke || view.Invoke != c.invoke || c.procedure.mixed && call.policy != c.invoke {
+		return true
+	}
+	if c.node.m.State != control.Ready || other.node.m.State != control.Ready || other.ejectedBetween(call.begun, s.now) {
+		return true
+	}
+	// The judge has asked about the last second. A call that was long on its way was routed before that.
+	age := s.now.Sub(call.begun)
+	return age >= settling/2 && call.node != other.node && !s.linked(call.node, other.node, age+settling)
+}
+
+// mayBeLost reports whether a router, a link, or a callee of the procedure was lost since a call began.
+func (w *simWorld) mayBeLost(call *simCall) bool {
+	if !w.calmSince(call.begun) {
+		return true
+	}
+	if slices.ContainsFunc(call.record.Invocations, func(inv *judge.Invocation) bool { return inv.Registration.Callee.Ended != 0 }) {
+		return true
+	}
+	// A progressive call ends with a callee that had accepted it, even before its INVOCATION.
+	return call.record.Pieces > 0 && w.calleesChanged(call.procedure.uri, call.begun)
+}
+
+// wasResent reports whether the dealer has sent a call again for each delivery that was not declined.
+func (w *simWorld) wasResent(call *simCall) bool {
+	deliveries := 0
+	for _, inv := range call.record.Invocations {
+		if inv.Answer != judge.Declined {
+			deliveries++
+		}
+	}
+	return deliveries <= 1+call.lost && w.mayBeLost(call)
+}
+
+// waitedInVain reports whether a call has been open for as long as one waits for a route or for memory.
+func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
+
+// redirected reports whether a call was first sent to another callee, which had just left or become busy.
+func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
+	call := inv.call
+	return slices.ContainsFunc(call.returns, func(back simReturn) bool {
+		if later.lost > 0 { // a call that was lost is sent before all that wait
+			return true
+		}
+		if back.Callee == inv.callee.stamp {
+			return false
+		}
+		switch back.Reason {
+		case 0, waiting.Gone, waiting.Limit: // 0 is a callee of its own router that has left
+			return !back.at.Before(later.begun)
+		case waiting.Busy: // the call waits for that callee while later ones go to others
+			gaveUp := w.net.now.Sub(call.begun) >= waiting.OrderWait*98/100
+			return gaveUp || call.procedure.concurrency > 0 || w.calleesChanged(call.procedure.uri, call.begun)
+		}
+		return false
+	})
+}
+
+// orderGivenUp reports whether routers no longer had to keep a call before later ones.
+func (w *simWorld) orderGivenUp(call *simCall) bool {
+	if call.givenUp() || w.linkedOnTheWay(call) || call.changedPath() {
+		return true
+	}
+	// A router on its way may have been silent.
+	slow := w.net.now.Sub(call.begun) > link.SilentAfter-link.HeartbeatInterval
+	return slow && !w.calmSince(call.begun)
+}
+
+// changedPath reports whether a call was returned while later calls of its procedure could take another path: it went to
+// an owner that was being replaced, or its procedure was getting its first callee.
+func (c *simCall) changedPath() bool {
+	return slices.ContainsFunc(c.returns, func(back simReturn) bool {
+		return c.unserved || back.Reason == waiting.NoCallee || back.Reason == waiting.NotOwner || back.Reason == waiting.Stale
+	})
+}
+
+// linkedOnTheWay reports whether the links on which an owner sent a call on came up after the call began. Nothing
+// waits for what comes from a router without links.
+func (w *simWorld) linkedOnTheWay(call *simCall) bool {
+	return slices.ContainsFunc(w.turns[call.procedure.uri], func(t *simTurn) bool {
+		return t.call == call && t.link != nil && t.link.pair.begun.After(call.begun)
+	})
+}
+
+// mayBePassed reports whether a later call of another procedure may overtake a call. It may not if the call has waited
+// only for the connection of its callee, and both calls could go to no other callee.
+func (w *simWorld) mayBePassed(inv *simInvocation, later *simCall) bool {
+	call := inv.call
+	if inv.callee.confirmed.After(call.begun) {
+		return true // it may have waited for REGISTERED
+	}
+	if !call.waited && len(call.returns) == 0 {
+		return false
+	}
+	hasChoice := func(c *simCall) bool {
+		p := c.procedure
+		return p.invoke == registry.RoundRobin || p.invoke == registry.Random || c.tried || c.lost > 0 || w.calleesChanged(p.uri, call.begun)
+	}
+	return call.procedure.concurrency > 0 || hasChoice(call) || hasChoice(later)
+}
+
+// judgeDelivery checks a call when a callee gets it.
+func (w *simWorld) judgeDelivery(inv *simInvocation) {
+	s := w.net
+	c := inv.callee
+	call := inv.call
+	call.record.Procedure.Invoke = c.invoke.String() // the callees of sim.mixed disagree
+	w.judge.CheckDelivery(inv.record)
+	if call.waited || len(call.returns) > 0 {
+		w.stats.Ordered++
+	}
+	if since := w.elapsed() - call.record.CanceledAt; call.record.CancelMode != "" && since > time.Second && s.linked(call.node, c.node, settling) {
+		s.fail("P5: a call was delivered %v after it was canceled: %v", since, call)
+	}
+	w.judgeOrderAtRouter(inv)
+	w.judgeFairness(inv)
+	w.judgeEjected(c, call)
+}
+
+// judgeOrderAtRouter checks more than P7 promises: calls that never waited keep their order among all callees of a
+// router. That is what marks do, and far more pairs of calls test it.
+func (w *simWorld) judgeOrderAtRouter(inv *simInvocation) {
+	call := inv.call
+	if call.waited || len(call.returns) > 0 || inv.callee.confirmed.After(call.begun) {
+		return
+	}
+	at := inv.callee.node
+	later := call.client.arrived[at]
+	if later == nil || later.record.Number < call.record.Number {
+		call.client.arrived[at] = call
+		return
+	}
+	if !w.orderGivenUp(call) {
+		w.net.fail("P7 (order at a router): %v; arrived behind %v", call, later)
+	}
+}
+
+// judgeFairness checks that the callers of no router starve: a callee with a backlog gets the oldest calls first.
+func (w *simWorld) judgeFairness(inv *simInvocation) {
+	c := inv.callee
+	call := inv.call
+	if c.procedure != simQueued || len(call.record.Invocations) > 1 {
+		return
+	}
+	if c.newest == nil || call.begun.After(c.newest.begun) {
+		c.newest = call
+		return
+	}
+	// A call that waits for memory is in no queue.
+	if c.newest.begun.Sub(call.begun) > unfair && !w.tight && !w.calleesChanged(c.uri, call.begun) {
+		w.net.fail("P5 (fairness): %v; was overtaken by %v", call, c.newest)
+	}
+}
+
+// judgeAnswer checks a call when it is answered.
+func (w *simWorld) judgeAnswer(c *simCall) {
+	r := &c.record
+	switch {
+	case r.Outcome == judge.Canceled && r.CancelMode == "":
+		w.stats.Canceled++
+	case r.Outcome == judge.Unavailable:
+		w.stats.Minority++
+	case r.Outcome == judge.TimedOut && r.Timeout > 0:
+		w.stats.TimedOut++
+	case r.Outcome == judge.NoSuchProcedure && r.Procedure.Hold > 0:
+		w.stats.Held++
+	}
+	w.judge.CheckOutcome(r)
+	w.judge.CheckPrompt(r, w.elapsed())
+	if took := w.net.now.Sub(c.begun); took > c.most() && c.pauses == c.node.pauses {
+		w.net.fail("P5: a call was answered after %v: %v", took, c)
+	}
+}
+
+// most is how long a call may take: it may wait for a callee, and anew when it was lost with one.
+func (c *simCall) most() time.Duration {
+	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second
+}
+
+// judgeCalls checks at the end that each call was answered, and that nothing of it is left.
+func (w *simWorld) judgeCalls() {
+	s := w.net
+	open := map[*simNode]bool{}
+	for _, c := range w.calls {
+		r := &c.record
+		resent := c.lost > 0 && s.now.Sub(c.begun) <= c.most()
+		if r.Ended() == judge.Forever {
+			open[c.node] = true
+		}
+		if r.Outcome == "" && !resent {
+			w.judge.CheckOutcome(r)
+		}
+		for _, inv := range r.Invocations {
+			if inv.Life.To == judge.Forever {
+				w.judge.CheckInterrupted(inv, w.elapsed())
+			}
+		}
+		w.judgeOwnChange(c)
+	}
+	for _, n := range s.live() {
+		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
+			s.fail("P5 (memory): %s has no calls and %d bytes of them", n.id, used)
+		}
+	}
+}
+
+// judgeOwnChange checks that a call finds the registration that its session asked for before it. A call waits for
+// that for a second.
+func (w *simWorld) judgeOwnChange(call *simCall) {
+	c := call.follows
+	if c == nil || c.confirmed.IsZero() || c.confirmed.Sub(c.asked) >= time.Second {
+		return
+	}
+	if call.record.Outcome == judge.NoSuchProcedure && c.record.Life.To > call.record.Life.To {
+		w.net.fail("P7 (own change): a call did not find the registration before it: %v", call)
+	}
+}
+
+// judgeMemory checks that a call that has just begun to wait did not exceed the memory of its router. Calls that come
+// back are kept in any case, and so are those that have a copy already.
+func (w *simWorld) judgeMemory(c *simCall, before int64) {
+	used := c.node.calls.Memory.Used()
+	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simMemory) {
+		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simMemory, c)
+	}
+}

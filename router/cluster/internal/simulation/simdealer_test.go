@@ -1,0 +1,246 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The routers of a simWorld run the real dealer and real sessions. These use the clock of package time and start
+// goroutines, so a world runs in a bubble of testing/synctest. Three rules keep it deterministic:
+//
+//   - The clock of the bubble advances only in simBubble.sync, while the simulation waits. So timers of the dealer
+//     fire only there, and one at a time, because no two events have the same time.
+//   - A goroutine that has to wait for the cluster or a connection waits in a simWaiter, which an event ends. The
+//     simulation waits until that goroutine has blocked again.
+//   - What several goroutines can do at once, or one in the order of a map, is posted. Posts are sorted, and carried
+//     out after the event.
+
+// simBubble connects the clock and the goroutines of a bubble with a simNet.
+type simBubble struct {
+	net *simNet
+	// ctx ends with the world.
+	ctx context.Context
+	// synced is the time of the net to which the clock of the bubble has advanced.
+	synced time.Time
+	// shown is what the clock of the bubble showed then.
+	shown time.Time
+
+	mu    sync.Mutex
+	posts []simPost
+	// resends come from timers without a delay, which can fire at any time. Only sync is sure to find them all.
+	resends []simPost
+}
+
+// simPost is something that a dealer has asked for. Posts with the same order keep theirs.
+type simPost struct {
+	order uint64
+	do    func()
+}
+
+// maxClockLag bounds how late a timer of the dealer fires.
+const maxClockLag = 4 * time.Millisecond
+
+func (b *simBubble) post(list *[]simPost, order uint64, do func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	*list = append(*list, simPost{order, do})
+}
+
+// sync advances the clock of the bubble to that of the net. It must precede each event that can set a timer of the
+// dealer. It does nothing in a net without dealers.
+func (b *simBubble) sync() {
+	if b == nil {
+		return
+	}
+	if !time.Now().Equal(b.shown) {
+		b.net.fail("the dealer has slept in the goroutine of the simulation")
+	}
+	time.Sleep(b.net.now.Sub(b.synced))
+	synctest.Wait()
+	b.synced = b.net.now
+	b.shown = time.Now()
+	b.flush()
+	b.carryOut(&b.resends)
+}
+
+// afterEvent carries out what the dealers have asked for.
+func (b *simBubble) afterEvent() {
+	if b.net.now.Sub(b.synced) > maxClockLag {
+		b.sync()
+	}
+	b.flush()
+}
+
+func (b *simBubble) flush() {
+	for b.carryOut(&b.posts) {
+	}
+}
+
+// carryOut empties a list of posts, and reports whether it had any.
+func (b *simBubble) carryOut(list *[]simPost) bool {
+	b.mu.Lock()
+	posts := *list
+	*list = nil
+	b.mu.Unlock()
+	slices.SortStableFunc(posts, func(x, y simPost) int { return cmp.Compare(x.order, y.order) })
+	for _, p := range posts {
+		p.do()
+	}
+	return len(posts) > 0
+}
+
+// simWaiter replaces a Waiter of the cluster or of a connection. It ends after a pause, and the dealer then tries again.
+type simWaiter struct {
+	node  *simNode
+	pause time.Duration
+}
+
+// WaitRoom implements cluster.Waiter.
+func (w simWaiter) WaitRoom(ctx context.Context) error {
+	bubble := w.node.net.bubble
+	over := make(chan struct{})
+	w.node.later(w.pause, func() {
+		bubble.sync()
+		close(over)
+		synctest.Wait()
+	})
+	select {
+	case <-over:
+	case <-bubble.ctx.Done():
+		return bubble.ctx.Err()
+	}
+	return ctx.Err()
+}
+
+// simRealm is the cluster.Realm of a dealer. It applies the rules above, and reports to the world.
+type simRealm struct {
+	*cluster.Realm
+	w    *simWorld
+	node *simNode
+}
+
+// post runs f after the event, or when the router wakes.
+func (r *simRealm) post(list *[]simPost, order uint64, f func()) {
+	r.w.net.bubble.post(list, order, func() {
+		if r.node.dead || r.node.paused {
+			r.node.input(f)
+		} else {
+			f()
+		}
+	})
+}
+
+// Register implements dealer.Realm.
+func (r *simRealm) Register(reg cluster.Registration, done func(wamp.ID, error)) {
+	c := r.w.calleeOf(reg.URI, reg.Session)
+	c.asked = r.w.net.now
+	reg.Callee = &simTarget{Client: reg.Callee.(*dealer.Client), callee: c}
+	r.Realm.Register(reg, func(id wamp.ID, err error) {
+		r.w.registered(c, err)
+		done(id, err)
+	})
+	for r.node.core.Admit() {
+	}
+}
+
+// Call implements dealer.Realm.
+func (r *simRealm) Call(c *cluster.Call) cluster.Waiter {
+	call := r.w.callOf(c.Payload)
+	r.w.byCaller[c.Caller] = call
+	before := r.node.calls.Memory.Used()
+	waiter := r.Realm.Call(c)
+	r.w.judgeMemory(call, before)
+	return r.waiter(call, waiter)
+}
+
+// Continue implements dealer.Realm.
+func (r *simRealm) Continue(number uint64, c *cluster.Call) cluster.Waiter {
+	return r.waiter(r.w.callOf(c.Payload), r.Realm.Continue(number, c))
+}
+
+// waiter replaces what a call has to wait for. The pauses of a call grow, since it can wait for seconds.
+func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter {
+	if replaced == nil {
+		return nil
+	}
+	r.w.stats.Blocked++
+	call.pause = min(max(2*call.pause, time.Millisecond), 64*time.Millisecond)
+	return simWaiter{r.node, call.pause}
+}
+
+// Cancel implements dealer.Realm.
+func (r *simRealm) Cancel(number uint64, i *cluster.Interruption) {
+	own := *i
+	r.post(&r.w.net.bubble.posts, number, func() { r.Realm.Cancel(number, &own) })
+}
+
+// Return implements dealer.Realm.
+func (r *simRealm) Return(d *cluster.Delivery) {
+	r.post(&r.w.net.bubble.posts, uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
+}
+
+// Retry implements dealer.Realm.
+func (r *simRealm) Retry(c *cluster.Call) {
+	r.post(&r.w.net.bubble.resends, uint64(callNumber(c.Payload.Args)), func() {
+		r.w.callOf(c.Payload).lost++
+		r.w.stats.Again++
+		r.Realm.Retry(c)
+	})
+}
+
+// Ended implements dealer.Realm.
+func (r *simRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
+	r.post(&r.w.net.bubble.posts, uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
+}
+
+// simTarget is the dealer's callee as the cluster gets it. It shows the world which calls the callee refuses.
+type simTarget struct {
+	*dealer.Client
+	callee *simCallee
+}
+
+// Deliver implements cluster.Callee.
+func (t *simTarget) Deliver(d *cluster.Delivery) error {
+	c := t.callee
+	w := c.w
+	call := w.callOf(d.Payload)
+	w.byCaller[d.Caller] = call
+	call.tried = len(d.Tried) > 0
+	err := t.Client.Deliver(d)
+	w.net.note("%s offers call %d to session %d: %v, early %v", c.node.id, call.record.Number, c.session, err, d.Early)
+	switch {
+	case err == nil && d.Early:
+		w.stats.KeptBack++
+	case errors.Is(err, cluster.ErrLimit):
+		w.stats.Limited++
+		c.turnDown(call)
+	case errors.Is(err, cluster.ErrBusy):
+		w.stats.Busy++
+		c.turnDown(call)
+	}
+	return err
+}
+
+// pendingAt implements cluster.Host.Pending. The calls of a session are sorted, since the dealer keeps some in maps.
+func (w *simWorld) pendingAt(n *simNode, f func(cluster.Callee, cluster.Caller)) {
+	for _, s := range slices.Clone(w.sessions[n]) {
+		var open []cluster.Caller
+		s.dealer.Pending(func(c cluster.Caller) { open = append(open, c) })
+		slices.SortStableFunc(open, func(a, b cluster.Caller) int {
+			return cmp.Compare(w.byCaller[a].record.Number, w.byCaller[b].record.Number)
+		})
+		for _, caller := range open {
+			f(s.dealer, caller)
+		}
+	}
+}

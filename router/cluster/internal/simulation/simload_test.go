@@ -1,0 +1,245 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// simProcedure is a procedure of the load.
+type simProcedure struct {
+	uri    string
+	match  registry.Match
+	invoke registry.Policy
+	// mixed reports that some callees ask for the policy last instead.
+	mixed bool
+	// concurrency is the largest that a callee asks for, or 0.
+	concurrency int
+	// declared is the zero value unless the procedure has a WampProcedure. Its Invoke is that of the procedure.
+	declared registry.Declaration
+}
+
+// simHold is how long calls wait for a callee if their procedure has a hold.
+const simHold = 2 * time.Second
+
+var (
+	// simPolicies have every policy, and callees without a concurrency.
+	simPolicies = []*simProcedure{
+		{uri: "sim.rotate.a", invoke: registry.RoundRobin},
+		{uri: "sim.rotate.b", invoke: registry.RoundRobin},
+		{uri: "sim.rotate.c", invoke: registry.RoundRobin},
+		{uri: "sim.first", invoke: registry.First},
+		{uri: "sim.last", invoke: registry.Last},
+		{uri: "sim.random", invoke: registry.Random},
+		{uri: "sim.single.a", invoke: registry.Single},
+		{uri: "sim.single.b", invoke: registry.Single},
+		{uri: "sim.mixed", invoke: registry.First, mixed: true},
+		{uri: "sim.local", invoke: registry.RoundRobin, declared: registry.Declaration{LocalRotation: true}},
+		{uri: "sim.again", invoke: registry.RoundRobin, declared: registry.Declaration{Idempotent: true}},
+		{uri: "sim.hold", invoke: registry.First, declared: registry.Declaration{Hold: simHold}},
+	}
+	// simQueued has a backlog in some worlds.
+	simQueued = &simProcedure{uri: "sim.queue", invoke: registry.First, concurrency: 1, declared: registry.Declaration{Hold: simHold}}
+	// simFeatures have concurrencies, selections and patterns.
+	simFeatures = []*simProcedure{
+		simQueued,
+		{uri: "sim.pool", invoke: registry.RoundRobin, concurrency: 2, declared: registry.Declaration{Idempotent: true}},
+		{uri: "sim.key", invoke: registry.RoundRobin, concurrency: 2, declared: registry.Declaration{Selection: registry.ByKey}},
+		{uri: "sim.keywaits", invoke: registry.Random, concurrency: 2, declared: registry.Declaration{Selection: registry.ByKey, KeyWaits: true}},
+		{uri: "sim.leastbusy", invoke: registry.RoundRobin, concurrency: 3, declared: registry.Declaration{Selection: registry.LeastBusy}},
+		{uri: "sim.near", invoke: registry.Random, concurrency: 2, declared: registry.Declaration{Selection: registry.LocalFirst}},
+		{uri: "sim.files.", match: registry.Prefix, invoke: registry.First, declared: registry.Declaration{Hold: simHold}},
+		{uri: "sim.users..get", match: registry.Wildcard, invoke: registry.RoundRobin},
+	}
+	simProcedures = slices.Concat(simPolicies, simFeatures)
+)
+
+func (p *simProcedure) key() registry.ProcedureKey {
+	return registry.ProcedureKey{Realm: "realm1", Match: p.match, URI: p.uri}
+}
+
+// someURI returns a URI that calls the procedure.
+func (p *simProcedure) someURI(s *simNet) string {
+	switch p.match {
+	case registry.Prefix:
+		return fmt.Sprint(p.uri, "n", s.random.IntN(3))
+	case registry.Wildcard:
+		return strings.Replace(p.uri, "..", fmt.Sprint(".n", s.random.IntN(3), "."), 1)
+	}
+	return p.uri
+}
+
+// simIDs has the local ids of the procedures of the load, by URI.
+var simIDs = func() map[string]wamp.ID {
+	ids := map[string]wamp.ID{}
+	for _, p := range simProcedures {
+		ids[p.uri] = registry.RegistrationID("realm1", p.match, p.uri)
+	}
+	return ids
+}()
+
+// simID returns the local id of a procedure of the load, or else of an exact URI.
+func simID(uri string) wamp.ID {
+	if id, ok := simIDs[uri]; ok {
+		return id
+	}
+	return registry.RegistrationID("realm1", registry.Exact, uri)
+}
+
+func simDeclarations() map[registry.ProcedureKey]registry.Declaration {
+	all := map[registry.ProcedureKey]registry.Declaration{}
+	for _, p := range simProcedures {
+		if p.declared != (registry.Declaration{}) {
+			d := p.declared
+			d.Invoke = p.invoke
+			all[p.key()] = d
+		}
+	}
+	return all
+}
+
+func oneOf[T any](s *simNet, from []T) T { return from[s.random.IntN(len(from))] }
+
+// startLoad makes clients register, call and leave until the end of the trouble.
+func (w *simWorld) startLoad() {
+	w.every(8*time.Millisecond, w.end, func() { w.someCalls(simPolicies) })
+	w.every(60*time.Millisecond, w.end, w.someBurst)
+	w.every(40*time.Millisecond, w.end, func() { w.someRegistration(simPolicies) })
+	w.every(80*time.Millisecond, w.end, func() { w.someRegistration(simFeatures) })
+	w.every(55*time.Millisecond, w.end, w.someEnd)
+	w.every(500*time.Millisecond, w.end, w.someCallerLeaves)
+	if w.backlog {
+		w.net.after(w.net.between(time.Second, 5*time.Second), w.flood)
+	}
+}
+
+// sessionsAt returns the sessions at a router that stay, and for which keep reports true.
+func (w *simWorld) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSession {
+	var found []*simSession
+	for _, s := range w.sessions[n] {
+		if !s.leaving && keep(s) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// someRegistration registers a procedure, with a new session or with one that has others.
+func (w *simWorld) someRegistration(procedures []*simProcedure) {
+	n := w.idle()
+	if n == nil {
+		return
+	}
+	p := oneOf(w.net, procedures)
+	others := w.sessionsAt(n, func(s *simSession) bool {
+		hasIt := slices.ContainsFunc(s.callees, func(c *simCallee) bool { return c.procedure == p })
+		return !s.caller && !hasIt && slices.ContainsFunc(s.callees, (*simCallee).there)
+	})
+	if len(others) > 0 && w.net.chance(2) {
+		oneOf(w.net, others).register(p)
+		return
+	}
+	s := w.openSession(n)
+	c := s.register(p)
+	// A reader that waits for memory in a simWaiter would hold up the answers of its callee.
+	if !w.tight && w.net.chance(8) {
+		call := s.newCall(p) // without waiting for REGISTERED
+		call.follows = c
+		call.send()
+	}
+}
+
+// someEnd closes the session of a callee, or takes its registration back.
+func (w *simWorld) someEnd() {
+	var live []*simCallee
+	for _, c := range w.callees {
+		runs := !c.node.dead && !c.node.paused && !c.node.toils()
+		if runs && c.ended.IsZero() && !c.leaving && !c.client.leaving && (c.given != 0 || w.net.chance(4)) {
+			live = append(live, c)
+		}
+	}
+	if len(live) == 0 {
+		return
+	}
+	c := oneOf(w.net, live)
+	// The reader would sleep at the end of a session with a call in its inbox, and at an UNREGISTER with open calls.
+	if c.client.caller && (c.client.inbox.Waiting() > 0 || len(c.client.conn.unread) > 0) {
+		return
+	}
+	if c.given == 0 || c.client.caller || w.net.chance(2) {
+		c.client.close()
+		return
+	}
+	c.unregister()
+}
+
+// someCaller returns one of three callers at a router whose connections are read, or nil.
+func (w *simWorld) someCaller(n *simNode) *simSession {
+	free := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 && !s.conn.reading })
+	if len(free) < 3 {
+		free = append(free, w.openSession(n))
+	}
+	return oneOf(w.net, free)
+}
+
+// someCalls calls a procedure up to three times.
+func (w *simWorld) someCalls(procedures []*simProcedure) {
+	n := w.pick()
+	if n == nil {
+		return
+	}
+	p := oneOf(w.net, procedures)
+	for range 1 + w.net.random.IntN(3) {
+		w.someCaller(n).call(p)
+	}
+}
+
+// someBurst makes one caller call quickly: one procedure, or all procedures of one callee.
+func (w *simWorld) someBurst() {
+	n := w.pick()
+	if n == nil {
+		return
+	}
+	targets := []*simProcedure{oneOf(w.net, simFeatures)}
+	if len(w.callees) > 0 && w.net.chance(2) {
+		targets = nil
+		for _, c := range oneOf(w.net, w.callees).client.callees {
+			targets = append(targets, c.procedure)
+		}
+	}
+	s := w.someCaller(n)
+	var at time.Duration
+	for range 3 + w.net.random.IntN(10) {
+		at += w.net.between(0, 2*time.Millisecond)
+		w.net.after(at, func() {
+			if !s.leaving && !n.dead {
+				s.call(oneOf(w.net, targets))
+			}
+		})
+	}
+}
+
+// flood calls a procedure from all routers faster than its callee answers.
+func (w *simWorld) flood() {
+	w.every(5*time.Millisecond, w.net.now.Add(600*time.Millisecond), func() {
+		if n := w.pick(); n != nil {
+			w.someCaller(n).newCall(simQueued).send()
+		}
+	})
+}
+
+func (w *simWorld) someCallerLeaves() {
+	n := w.idle()
+	if n == nil {
+		return
+	}
+	callers := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 })
+	if len(callers) > 0 {
+		w.stats.CallersLeft++
+		oneOf(w.net, callers).close()
+	}
+}

@@ -95,7 +95,7 @@ FIRST ?= 1
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfRenamedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)

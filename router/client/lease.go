@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -100,7 +101,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	if err := r.ensure(s.ctx, s); err != nil { // not with ctx: a canceled REGISTER would be undone
 		return err
 	}
-	first, err := r.requestLease(ctx, s, true)
+	first, err := r.requestLease(ctx, s)
 	if first.Held && !first.Release && time.Now().Before(first.until) {
 		r.runJob(ctx, s, first, job)
 	}
@@ -112,8 +113,8 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	return err
 }
 
-// runJob renews the lease until the job has returned. No request is open afterwards, because one that is
-// answered after the release would take the lease again.
+// runJob renews the lease until the job has returned. No request is sent afterwards, because one that follows the
+// release would take the lease again.
 func (r *Registration) runJob(ctx context.Context, s *session, first grant, job func(context.Context, *Lease)) {
 	valid, lose := context.WithCancel(context.WithoutCancel(ctx))
 	defer lose()
@@ -124,39 +125,30 @@ func (r *Registration) runJob(ctx context.Context, s *session, first grant, job 
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
 
-	running, returned := context.WithCancel(context.Background())
-	go func() {
-		defer returned()
-		job(wanted, &Lease{Term: first.Term, valid: valid})
-	}()
-	for valid.Err() == nil {
-		next, err := r.requestLease(valid, s, wanted.Err() == nil)
-		refusal, refused := errors.AsType[*Error](err)
-		switch {
-		case refused && refusal.URI == wamp.ErrUnavailable: // the old deadline stays
-		case err != nil || !next.Held || next.Term != first.Term:
-			lose()
-		default:
+	var renewals sync.WaitGroup
+	defer renewals.Wait()
+	renewals.Go(func() {
+		defer lose()
+		for {
+			next, err := r.requestLease(valid, s)
+			if err != nil || !next.Held || next.Term != first.Term {
+				return
+			}
 			expiry.Reset(time.Until(next.until))
 			if next.Release {
 				stop()
 			}
 		}
-		if err != nil || wanted.Err() != nil {
-			pause(running, leaseRetry)
-		}
-		if running.Err() != nil {
-			return
-		}
-	}
-	<-running.Done()
+	})
+	job(wanted, &Lease{Term: first.Term, valid: valid})
+	lose()
 }
 
-// requestLease takes or renews the lease. With wait, the router answers when something has changed, or after
+// requestLease takes or renews the lease. The router answers when something has changed, or after
 // a fifth of the lease's duration.
-func (r *Registration) requestLease(ctx context.Context, s *session, wait bool) (grant, error) {
+func (r *Registration) requestLease(ctx context.Context, s *session) (grant, error) {
 	arguments := r.leaseArguments()
-	arguments["wait"] = wait
+	arguments["wait"] = true
 	sent := time.Now()
 	result, err := s.callMeta(ctx, takeLease, r.uri, arguments)
 	if err != nil {

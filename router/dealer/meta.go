@@ -59,7 +59,11 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 		return false
 	}
 	if m.URI == handover.LeaseProcedure {
-		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, func(result wamp.Payload, err error) { c.finish(metaAnswer(result, err)) })
+		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, func(result wamp.Payload, err error) {
+			if cl.session.Open() { // Autobahn|Python takes a RESULT after GOODBYE for a protocol error
+				c.finish(metaAnswer(result, err))
+			}
+		})
 		return started
 	}
 	c.extras = &callExtras{}

@@ -43,6 +43,11 @@ type failoverState struct {
 	finishing map[wamp.ID]map[wamp.ID]struct{}
 	// candidacies has the services in whose lists a session here has a record.
 	candidacies map[wamp.ID][]registry.ProcedureKey
+	// joinedTerms has, by service, the largest term that one of its procedures had before it joined. The holder of the
+	// service needs a term that is at least as large.
+	joinedTerms map[registry.ProcedureKey]uint64
+	// moving has the procedures whose records disagree about their service, and those of a service with a tenure of their own.
+	moving map[*registry.Procedure]struct{}
 	// endings has the sessions here that are about to end.
 	endings map[wamp.ID]ending
 	// closing has the sessions here that have closed, and whose records are still being removed.
@@ -62,7 +67,9 @@ func newFailoverState() failoverState {
 		candidacies: map[wamp.ID][]registry.ProcedureKey{},
 		endings:     map[wamp.ID]ending{},
 		closing:     map[wamp.ID]struct{}{},
-		leases:      leaseTable{byElection: map[registry.ProcedureKey]*lease{}},
+		leases:      leaseTable{byElection: map[registry.ProcedureKey]*lease{}, displaced: map[registry.ProcedureKey]*lease{}},
+		joinedTerms: map[registry.ProcedureKey]uint64{},
+		moving:      map[*registry.Procedure]struct{}{},
 		probes:      newProbeState(),
 	}
 }
@@ -116,6 +123,7 @@ type seat struct {
 	predates bool
 	// announced is the last term whose event was published to the sessions here.
 	announced uint64
+	move
 	readiness
 	leaseSeat
 	ballot
@@ -137,7 +145,7 @@ type callee struct {
 func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
 	w := m.failover.watches[p.ID]
 	if w == nil {
-		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) {
+		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) && m.exclusiveLease(p.Key) == nil {
 			return nil
 		}
 		w = &watch{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
@@ -352,6 +360,7 @@ func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *ca
 	s := w.seats[e.Stamp]
 	if s == nil {
 		s = &seat{predates: !e.Standing().Declared}
+		s.unelected = s.predates
 		s.instance, s.authID, s.identity = m.Table.InstanceOf(e.Session)
 		s.principal = m.Table.PrincipalOf(e.Session)
 		if w.seats == nil {
@@ -375,7 +384,7 @@ func (m *Machine) reconcileCallee(c *callee, working workCache) {
 	switch {
 	case c.next != *c.entry.Standing(): // the tenure depends on the list with this change
 	case follows, m.yieldToService(c, working):
-	case c.list.Held && !m.failover.members.mixed:
+	case c.list.Held && !m.failover.members.mixed && !m.awaitsService(c):
 		m.deriveTenure(c, working)
 	default:
 		c.next.Tenure = standing.Tenure{}

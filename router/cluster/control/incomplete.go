@@ -18,6 +18,7 @@ const compareDelay = 100 * time.Millisecond
 // noteServiceRecord schedules a comparison if a record that changes is a candidacy or names a service.
 func (m *Machine) noteServiceRecord(p *registry.Procedure, e *registry.Entry) {
 	if s := e.Standing(); s.Service != "" {
+		m.noteJoinedTerm(p, serviceKey(p, s))
 		service, ok := m.Table.Find(serviceKey(p, s))
 		if !ok {
 			return

@@ -21,7 +21,8 @@ import (
 // votes for another one. It sends the leases that it knows ahead of each vote. Any two majorities have a member in
 // common, so a claim learns of every lease that was granted, and waits for its end.
 //
-// A lease is not part of the callee's record, since it must outlive the session and its replica.
+// A lease is not part of the callee's record, since it must outlive the session and its replica. It also outlives
+// the declaration; see leasescope.go.
 
 const (
 	// defaultLeaseDuration applies where the declaration has none.
@@ -55,7 +56,9 @@ type Leased struct {
 
 // lease is the latest lease of an election that this member knows.
 type lease struct {
-	session wamp.ID
+	election registry.ProcedureKey
+	scope    leaseScope
+	session  wamp.ID
 	// term and serial order the changes of a lease. Only the replica of the term's holder makes them.
 	term, serial uint64
 	// until is when the lease runs out. A lease that is released stays until then, so that old news cannot revive it.
@@ -63,13 +66,20 @@ type lease struct {
 	released bool
 	// exclusive reports that the lease keeps other callees from becoming active.
 	exclusive bool
+	// services are the declared services that overlap the scope. It is set only while the lease is displaced.
+	services []registry.ProcedureKey
+	// sentTo has the links on which this member has sent the lease as it is now.
+	sentTo []registry.Vote
 }
 
 func (l *lease) lasts(now time.Time) bool { return l != nil && !l.released && now.Before(l.until) }
 
 type leaseTable struct {
 	byElection map[registry.ProcedureKey]*lease
-	serial     uint64 // of the last change that was made here
+	// displaced has those of byElection whose scope differs from what this member elects in their election.
+	displaced map[registry.ProcedureKey]*lease
+	scopes    map[registry.ProcedureKey]leaseScope // of the declared services
+	serial    uint64                               // of the last change that was made here
 }
 
 // leaseSeat is the state of the lease of a callee here.
@@ -84,9 +94,6 @@ type leaseSeat struct {
 	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
 	endsAt time.Time
 	recall recall
-	// formerLease is the lease that formerService had when the callee left it, or nil. Renewals do not change it.
-	formerLease   *lease
-	formerService registry.ProcedureKey
 }
 
 // recall is a request to the holder to release its lease. The zero value means that there is none.
@@ -98,7 +105,7 @@ type recall struct {
 
 // leaseCall is a LeaseRequest without an answer.
 type leaseCall struct {
-	answerBy time.Time
+	askedAt, answerBy time.Time
 	// term, serial and grantedAt are those of the renewal that the request has caused; zero before that.
 	term, serial uint64
 	grantedAt    time.Time
@@ -114,6 +121,7 @@ type electionNews struct {
 	Session      wamp.ID
 	Term, Serial uint64
 	Remaining    time.Duration
+	Scope        leaseScope
 	Confirm      bool
 }
 
@@ -141,8 +149,16 @@ func (m *Machine) answerLease(done func(Leased), answer Leased) {
 func (m *Machine) leaseHolder(key registry.ProcedureKey, session wamp.ID) (*registry.Procedure, *registry.Entry) {
 	if p, ok := m.Table.Find(key); ok && !key.IsService() {
 		if e := entryOf(p, m.Self, session); e != nil {
+			if s := e.Standing(); s.Service != "" && !s.Phase.Holds() {
+				if service, candidate := m.candidacy(serviceKey(p, s), session); candidate != nil {
+					return service, candidate
+				}
+			}
 			election := m.electionOf(p)
-			return election, cmp.Or(entryOf(election, m.Self, session), e)
+			if candidate := entryOf(election, m.Self, session); candidate != nil {
+				return election, candidate
+			}
+			return p, e
 		}
 	}
 	if id := m.declaredService(key); id != "" {
@@ -151,7 +167,8 @@ func (m *Machine) leaseHolder(key registry.ProcedureKey, session wamp.ID) (*regi
 	return nil, nil
 }
 
-// Lease takes or renews a lease if the session is the active callee. done is called once.
+// Lease takes or renews a lease if the session is the active callee. done is called once. Two answers in a row that
+// both report the lease as held are about the same term, unless the callee has released the lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 	defer m.EndStep()
 	p, e := m.leaseHolder(r.Procedure, r.Session)
@@ -164,16 +181,12 @@ func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 			"%q has no lease: it needs a WampService, or a WampProcedure with failover, whose invoke is single, first or last", r.Procedure.URI))
 		return
 	}
-	if own := p.Callees().SameSession(e); own == nil { // its procedure is about to join the service
-		m.answerLease(done, leaseError(wamp.ErrUnavailable, "%q is moving into a service; try again", r.Procedure.URI))
-		return
-	}
-	c := m.wake(p, p.Callees().SameSession(e))
+	c := m.wake(p, e)
 	if len(c.calls) >= maxLeaseCalls {
 		m.answerLease(done, leaseError(wamp.ErrUnavailable, "%d lease requests of this session have no answer yet", len(c.calls)))
 		return
 	}
-	call := &leaseCall{answerBy: m.Now, duration: defaultLeaseDuration, done: done}
+	call := &leaseCall{askedAt: m.Now, answerBy: m.Now, duration: defaultLeaseDuration, done: done}
 	if c.declared != nil {
 		call.duration = cmp.Or(c.declared.LeaseDuration, defaultLeaseDuration)
 	}
@@ -184,20 +197,24 @@ func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 	c.calls = append(c.calls, call)
 }
 
-// ReleaseLease ends the lease that a session here has for a procedure or its service, if it has one.
+// ReleaseLease ends the lease that a session here has for a procedure or its service, if it has one. Requests for that
+// lease that are still open are answered, so that none of them takes it again.
 func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
 	defer m.EndStep()
-	elections := append([]registry.ProcedureKey{procedure}, m.failover.candidacies[session]...)
-	if d := m.Table.Declaration(procedure); d != nil {
-		elections = []registry.ProcedureKey{procedure, registry.ServiceKey(procedure.Realm, d.Service)}
+	if p, e := m.leaseHolder(procedure, session); e != nil {
+		if c := m.wake(p, e); len(c.calls) > 0 || c.told.Held {
+			m.dropLeaseCalls(c.seat)
+			c.told = Leased{}
+		}
 	}
-	for _, key := range elections {
-		l := m.failover.leases.byElection[key]
-		if !l.lasts(m.Now) || l.session != session {
-			continue
+	own := func(l *lease) bool { return l.session == session }
+	for {
+		l := m.findLeaseOfService(procedure, own)
+		if l == nil {
+			return
 		}
 		l.released = true
-		m.publishLease(key, l)
+		m.publishLease(l)
 	}
 }
 
@@ -221,30 +238,30 @@ func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	return lasts
 }
 
-// ownLease returns the lease of a callee here if it lasts, else nil.
+// ownLease returns the lease of a callee here if it lasts, else nil. It may have been granted in a former election.
 func (m *Machine) ownLease(c *callee) *lease {
-	l := m.failover.leases.byElection[c.p.Key]
-	if !l.lasts(m.Now) || l.session != c.entry.Session {
-		return nil
-	}
-	return l
+	return m.findLeaseOfService(c.p.Key, func(l *lease) bool { return l.session == c.entry.Session })
 }
 
-// leasedToOther reports whether the lease of another callee keeps a callee from becoming active.
+// excludes returns a function that reports whether a lease keeps a session from becoming active.
+func (m *Machine) excludes(session wamp.ID) func(*lease) bool {
+	return func(l *lease) bool {
+		return l.exclusive && l.session != session && !m.Table.Flaw.Is(registry.FlawIgnoredLease)
+	}
+}
+
+// leasedToOther reports whether the lease of another callee keeps a callee from becoming active. When services are
+// merged, each of their holders has a lease. One of them becomes active in the new service, and the procedures of the
+// others stay outside of it until their leases have ended.
 func (m *Machine) leasedToOther(c *callee) bool {
-	l := m.failover.leases.byElection[c.p.Key]
-	return l.lasts(m.Now) && l.exclusive && l.session != c.entry.Session && !m.Table.Flaw.Is(registry.FlawIgnoredLease)
+	l := m.findLease(c.p.Key, m.excludes(c.entry.Session))
+	return l != nil && (l.election == c.p.Key || !c.p.Key.IsService() || !c.raisesTerm && m.ownLease(c) == nil)
 }
 
-// awaitsFormerLease reports whether another callee still has the lease of the service that a callee has left. A lost
-// holder cannot carry its lease into the next election, for example when the service is renamed.
-func (m *Machine) awaitsFormerLease(c *callee) bool {
-	former := c.formerLease
-	if !former.lasts(m.Now) || !former.exclusive || former.session == c.entry.Session {
-		return false
-	}
-	latest := m.failover.leases.byElection[c.formerService]
-	return latest.lasts(m.Now) && latest.session == former.session
+// jobMayOverlap reports whether a lease for a callee would let its job begin beside that of another callee.
+func (m *Machine) jobMayOverlap(c *callee) bool {
+	l := m.findLeaseOfService(c.p.Key, m.excludes(c.entry.Session))
+	return l != nil && (l.election == c.p.Key || m.ownLease(c) == nil)
 }
 
 // recallLease asks a holder to release its lease for a change, and reports whether the change must wait for that. It
@@ -276,7 +293,10 @@ func (m *Machine) recalled(c *callee) bool {
 // mayLease reports whether a callee may take or renew a lease now.
 func (m *Machine) mayLease(c *callee) bool {
 	s := &c.next
-	if !s.Phase.Holds() || s.Term == 0 || c.list.Holder() != c.entry || m.leasedToOther(c) {
+	if !s.Phase.Holds() || s.Term == 0 || c.list.Holder() != c.entry || m.jobMayOverlap(c) {
+		return false
+	}
+	if c.told.Held && c.told.Term != s.Term { // the job of the former term has to stop first
 		return false
 	}
 	if m.needsMajority(c.list) && !m.Table.Backed(c.binding, m.Now) {
@@ -300,7 +320,6 @@ func (m *Machine) serveLease(c *callee) {
 		case !final:
 			m.again(c)
 			return false
-		case answer.Error != nil:
 		case !news && m.Now.Before(call.answerBy):
 			m.againAt(c, call.answerBy)
 			return false
@@ -329,8 +348,10 @@ func (m *Machine) leaseAnswer(c *callee, call *leaseCall) (answer Leased, final 
 		return answer, true
 	}
 	if !m.leaseConfirmed(c, call.serial) {
-		late := m.Now.Sub(call.grantedAt) >= min(voteWait, call.duration/4)
-		return leaseError(wamp.ErrUnavailable, "no majority of the routers has confirmed the lease; try again"), late
+		if m.Now.Sub(call.grantedAt) >= min(voteWait, call.duration/4) {
+			call.serial = 0 // the renewal is sent again, since a link may have lost it
+		}
+		return answer, m.Now.Sub(call.askedAt) >= call.duration
 	}
 	answer.Held = true
 	answer.Term = call.term
@@ -344,48 +365,51 @@ func (m *Machine) renewLease(c *callee, duration time.Duration) uint64 {
 	if p := m.failover.probes.pings[c.entry.Session]; p != nil && !p.ghost {
 		m.noteInput(c.entry.Session, p)
 	}
-	return m.extendLease(c, c.endsAt.Add(min(duration/10, maxLeaseMargin)))
-}
-
-func (m *Machine) extendLease(c *callee, until time.Time) uint64 {
-	if old := m.ownLease(c); old != nil && old.until.After(until) { // the duration was longer then
-		until = old.until
+	l := &lease{
+		election: c.p.Key, scope: m.scopeOf(c.p.Key), session: c.entry.Session, term: c.next.Term,
+		until: c.endsAt.Add(min(duration/10, maxLeaseMargin)), exclusive: c.list.Exclusive,
 	}
-	l := &lease{session: c.entry.Session, term: c.next.Term, until: until, exclusive: c.list.Exclusive}
-	m.publishLease(c.p.Key, l)
+	if old := m.ownLease(c); old != nil && old.until.After(l.until) { // the duration was longer then
+		l.until = old.until
+	}
+	m.publishLease(l)
 	return l.serial
 }
 
-// carryLease gives a holder the lease that its session has in another election, which its procedure is leaving.
+// carryLease moves the lease requests of a holder to the next election of its procedure, where they are renewed. The
+// last lease of the former election binds the next one until then.
 func (m *Machine) carryLease(from, to *callee) {
-	l := m.ownLease(from)
-	if l == nil {
+	if len(from.calls) == 0 && !from.told.Held {
 		return
 	}
-	m.extendLease(to, l.until)
+	for _, call := range from.calls {
+		call.serial = 0
+	}
+	to.calls = append(to.calls, from.calls...)
 	to.through = from.through
 	to.told = from.told
-	from.endsAt = time.Time{}
-	l.released = true
-	m.publishLease(from.p.Key, l)
+	to.endsAt = from.endsAt
+	to.due = true
+	from.leaseSeat = leaseSeat{}
 }
 
 // publishLease stores a change of a lease that was made here, and sends it to the other members.
-func (m *Machine) publishLease(key registry.ProcedureKey, l *lease) {
+func (m *Machine) publishLease(l *lease) {
 	table := &m.failover.leases
-	if old := table.byElection[key]; !old.lasts(m.Now) || l.released {
-		m.noteLeaseChange(key)
+	if old := table.byElection[l.election]; !old.lasts(m.Now) || l.released {
+		m.noteLeaseChange(l.election)
 	}
 	table.serial++
 	l.serial = table.serial
-	table.byElection[key] = l
+	l.sentTo = nil
+	m.storeLease(l)
 	if !l.exclusive {
 		return
 	}
 	m.FlushOwn()
 	for _, p := range m.Peers {
 		if p.supportsServices() {
-			news := m.newsOf(key)
+			news := m.newsOf(l.election)
 			news.Confirm = !l.released
 			m.sendAfterTransfer(p, news)
 		}
@@ -449,6 +473,7 @@ func (m *Machine) expireLeases() {
 			continue
 		}
 		delete(m.failover.leases.byElection, key)
+		delete(m.failover.leases.displaced, key)
 		if !l.released {
 			m.noteLeaseChange(key)
 		}
@@ -467,15 +492,9 @@ func (m *Machine) newsOf(key registry.ProcedureKey) *electionNews {
 	news.Serial = l.serial
 	if l.lasts(m.Now) {
 		news.Remaining = l.until.Sub(m.Now)
+		news.Scope = l.scope
 	}
 	return news
-}
-
-// sendLease sends the lease of an election, if there is one, to a member that asks for a vote.
-func (m *Machine) sendLease(to *Peer, key registry.ProcedureKey) {
-	if news := m.newsOf(key); news.Serial != 0 && to.supportsServices() {
-		m.sendAfterTransfer(to, news)
-	}
 }
 
 // sendElectionNews tells a member with new links what it may have missed.
@@ -493,16 +512,9 @@ func (m *Machine) sendElectionNews(to *Peer) {
 			all[w.key].LargestTerm = w.largestTerm
 		}
 	}
-	byName := func(a, b *electionNews) int {
-		return registry.CompareKeys(recordKeyOf(a.Election), recordKeyOf(b.Election))
+	for _, key := range slices.SortedFunc(maps.Keys(all), compareProcedures) {
+		m.Send(to, all[key])
 	}
-	for _, news := range slices.SortedFunc(maps.Values(all), byName) {
-		m.Send(to, news)
-	}
-}
-
-func recordKeyOf(key registry.ProcedureKey) registry.RecordKey {
-	return registry.RecordKey{Realm: key.Realm, URI: key.URI, Match: key.Match}
 }
 
 func (m *Machine) onElectionNews(from *Peer, news *electionNews) {
@@ -531,7 +543,10 @@ func (m *Machine) learnLease(news *electionNews) {
 	if news.Serial == 0 || old != nil && cmp.Or(cmp.Compare(news.Term, old.term), cmp.Compare(news.Serial, old.serial)) <= 0 {
 		return
 	}
-	l := &lease{session: news.Session, term: news.Term, serial: news.Serial, until: m.Now.Add(news.Remaining), exclusive: true}
+	l := &lease{
+		election: news.Election, scope: news.Scope, session: news.Session, term: news.Term, serial: news.Serial,
+		until: m.Now.Add(news.Remaining), exclusive: true,
+	}
 	if news.Remaining <= 0 {
 		l.released = true
 		l.until = m.Now.Add(OwnerTimeout) // older news may still be on its way from other members
@@ -539,7 +554,7 @@ func (m *Machine) learnLease(news *electionNews) {
 	if old.lasts(m.Now) != l.lasts(m.Now) {
 		m.noteLeaseChange(news.Election)
 	}
-	m.failover.leases.byElection[news.Election] = l
+	m.storeLease(l)
 }
 
 func (m *Machine) onLeaseAck(from *Peer, a *leaseAck) {

@@ -333,6 +333,8 @@ func (m *Machine) SetDeclared(declared map[registry.ProcedureKey]registry.Declar
 		next[k] = &d
 	}
 	previous := m.Table.SetDeclared(next)
+	m.declareScopes(next)
+	m.forgetJoinedTerms()
 	m.touchAll()
 	hasServices := false
 	for _, keys := range []map[registry.ProcedureKey]*registry.Declaration{previous, next} {

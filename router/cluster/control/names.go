@@ -112,6 +112,7 @@ func (g *grant) publicID() wamp.ID {
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
 	m.Table.UpdateCallees(p, add, drop)
+	m.noteMoving(p)
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return
 	}

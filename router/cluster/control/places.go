@@ -18,8 +18,11 @@ func (m *Machine) derivePlace(c *callee) {
 	m.deriveDrained(c)
 	if d == nil {
 		c.predates = true
+		c.unelected = !s.Phase.Holds()
+		leased := m.leaseOutlastsDeclaration(c)
 		*s = standing.Standing{
-			Declared: m.outlastsDeclaration(c), Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
+			Declared: leased || m.outlastsDeclaration(c), Exclusive: leased,
+			Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 		}
 		return
 	}
@@ -69,6 +72,17 @@ func (m *Machine) deriveDrained(c *callee) {
 	if s.Drained && !c.list.Held && c.list.Active() == c.entry {
 		s.Phase = standing.Active
 	}
+}
+
+// leaseOutlastsDeclaration reports whether a procedure that has no failover any more is in the scope of an exclusive
+// lease. It stays exclusive until that lease ends.
+func (m *Machine) leaseOutlastsDeclaration(c *callee) bool {
+	l := m.exclusiveLease(c.p.Key)
+	if l == nil || c.list.Open() || m.failover.members.mixed || c.p.Key.IsService() && !c.next.Declared {
+		return false
+	}
+	m.again(c)
+	return true
 }
 
 // outlastsDeclaration reports whether a callee stays the holder of a procedure that has no failover any more. It
@@ -302,11 +316,12 @@ func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 // describeOwn gives a new callee here its standing before calls can see it.
 func (m *Machine) describeOwn(w *watch, p *registry.Procedure, e registry.Entry, r *registry.Record) {
 	d := m.Table.Declaration(p.Key)
-	if d == nil || m.declaredFailover(p.Key) == nil && d.Traffic == nil {
+	if m.declaredFailover(p.Key) == nil && (d == nil || d.Traffic == nil) && m.exclusiveLease(p.Key) == nil {
 		return
 	}
 	c := m.callee(w, p, &e)
 	c.predates = false
+	c.unelected = false
 	c.due = true
 	if len(c.list.Entries) == 0 { // the policy of an empty list means nothing
 		c.list = &registry.CalleeList{Invoke: e.Invoke}

@@ -45,6 +45,9 @@ func (m *Machine) nextChange(c *callee) change {
 			return next
 		}
 		m.again(c)
+		if m.joinsService(c.p) && c.switchover == nil && !c.next.Drained { // see moves.go
+			return change{}
+		}
 		why := m.whyUnfit(c, next.to)
 		if why == "" {
 			return next

@@ -11,13 +11,7 @@ import (
 
 // A service has no election of its own kind. Its candidacies pass through the same tenure as the callees of a
 // procedure (see registry/service.go). This file keeps them in step with the registrations: a session has a
-// candidacy while one of its records names the service.
-//
-// A procedure that has callees moves into or out of a service without a change of its active callee. On the way in,
-// the procedure's holder names the service first, so it is the first candidate. It gives up its own tenure when the
-// service has a holder, and only then do the standbys join. On the way out, the holder of the service takes a tenure
-// in the procedure's own list, with the same term. While a member has a release without services, all procedures are
-// outside, and each has its own election.
+// candidacy while one of its records names the service. moves.go has how a procedure enters and leaves a service.
 
 // serviceKey returns the key of the service that a standing names.
 func serviceKey(p *registry.Procedure, s *standing.Standing) registry.ProcedureKey {
@@ -90,6 +84,7 @@ func (m *Machine) touchServices() {
 			w.allDue = true
 		}
 		m.Table.UpdateCallees(p, nil, nil)
+		m.noteMoving(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	})
 }
@@ -111,110 +106,6 @@ func (m *Machine) restsInService(key registry.ProcedureKey, v *registry.CalleeLi
 	}
 	service, follows := v.Follows()
 	return follows && v.Find(func(e *registry.Entry) bool { return e.Standing().Service != service.ServiceID() }) == nil
-}
-
-// deriveService derives which service a callee of a procedure names.
-func (m *Machine) deriveService(c *callee) {
-	s := &c.next
-	wanted := m.declaredService(c.p.Key)
-	if c.list.Open() {
-		wanted = ""
-	}
-	switch {
-	case s.Service == wanted:
-	case s.Service != "":
-		m.leaveService(c)
-	case s.Left:
-	case m.mayJoin(c, wanted):
-		s.Service = wanted
-		m.stand(c)
-	}
-}
-
-// mayJoin reports whether a callee may name a service now. If not, a later change of the list will allow it.
-func (m *Machine) mayJoin(c *callee, service string) bool {
-	other := c.list.Find(func(e *registry.Entry) bool { return e.Standing().Service != "" && e.Standing().Service != service })
-	_, follows := c.list.Follows()
-	if other == nil && (follows || len(c.list.Entries) == 0 || c.next.Phase == standing.Active) {
-		return true
-	}
-	m.again(c)
-	return false
-}
-
-// stand gives the session of a callee a candidacy in the service that the callee names, unless it has one.
-func (m *Machine) stand(c *callee) {
-	key := serviceKey(c.p, &c.next)
-	session := c.entry.Session
-	p, e := m.candidacy(key, session)
-	switch {
-	case e == nil:
-		invoke := c.entry.Invoke
-		if d := m.Table.Declaration(key); d != nil {
-			invoke = d.Invoke
-		}
-		m.InsertOwn(registry.Record{Key: candidacyKey(key, session), Stamp: c.entry.Stamp, Invoke: invoke}, c.entry.Handle)
-	case e.Left():
-		m.revive(p, e)
-	}
-}
-
-func candidacyKey(service registry.ProcedureKey, session wamp.ID) registry.RecordKey {
-	return registry.RecordKey{Realm: service.Realm, URI: service.URI, Session: session}
-}
-
-// leaveService takes a callee out of the service that it names. If it is active, it goes on in the same term.
-func (m *Machine) leaveService(c *callee) {
-	s := &c.next
-	key := serviceKey(c.p, s)
-	s.Service = ""
-	c.formerService = key
-	c.formerLease = m.failover.leases.byElection[key]
-	p, e := m.candidacy(key, c.entry.Session)
-	_, follows := c.list.Follows()
-	if !follows || e == nil || p.Callees().Holder() != e {
-		return
-	}
-	candidate := m.wake(p, e)
-	tenure := candidate.next.Tenure
-	s.Tenure = standing.Tenure{Phase: standing.Active, Term: tenure.Term, Cause: tenure.Cause, Horizon: c.watch.newest, Pinned: tenure.Pinned}
-	for i := range c.list.Entries {
-		s.Horizon = max(s.Horizon, c.list.Entries[i].Place())
-	}
-	c.ballot = ballot{granted: slices.Clone(candidate.granted), binding: candidate.binding, since: candidate.since}
-	c.announced = candidate.announced
-	c.predates = false
-	if candidate.through == c.p.Key {
-		m.carryLease(candidate, c)
-	}
-}
-
-// yieldToService ends the tenure that a callee has in the list of its procedure, once its service has a holder. It
-// reports false if the procedure's own election still decides.
-func (m *Machine) yieldToService(c *callee, working workCache) bool {
-	s := &c.next
-	if s.Service == "" || !s.Phase.Holds() {
-		return false
-	}
-	m.again(c)
-	p, own := m.candidacy(serviceKey(c.p, s), c.entry.Session)
-	if p == nil {
-		return false
-	}
-	holder := p.Callees().Holder()
-	switch {
-	case holder == nil:
-		return false
-	case holder == own:
-		m.carryLease(c, m.wake(p, own))
-		s.Tenure = standing.Tenure{}
-	case m.recallLease(c, standing.Registered):
-	case s.Phase == standing.Active:
-		s.Phase = standing.Finishing
-	case m.finished(c, standing.Registered, working):
-		s.Tenure = standing.Tenure{}
-	}
-	return true
 }
 
 // maintainCandidacy ends a candidacy whose session has no procedure of the service any more, and ejects it while one
@@ -248,6 +139,9 @@ func (m *Machine) maintainCandidacy(c *callee) bool {
 		return true
 	case c.next.Phase.Holds() && len(c.list.Entries) > 1 && (c.declared == nil || m.failover.members.older):
 		return true // the service is dissolved, and no standby whose replica learns that later may take it over
+	case c.declared == nil && len(c.list.Entries) == 1:
+		m.RemoveOwn(r.Key) // there is nothing to hand over, and the lease has moved with its procedure
+		return false
 	}
 	m.endOwn(r.Key, false)
 	return false

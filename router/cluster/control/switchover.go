@@ -180,7 +180,7 @@ func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer 
 func (m *Machine) addOtherElections(o *switchover, asked *registry.Procedure) {
 	for p, e := range m.ownCallees(o.from) {
 		v := p.Callees()
-		if _, follows := v.Follows(); follows || p == asked || v.Active() != e {
+		if _, follows := v.Follows(); follows || p == asked || m.joinsService(p) || v.Active() != e {
 			continue
 		}
 		to := v.Best(func(e *registry.Entry) bool { return e.Session == o.to })
@@ -218,7 +218,7 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, v.Invoke)
 	case m.failover.members.mixed:
 		outcome = failedSwitch(wamp.ErrUnavailable, "a router of the cluster is too old for switchovers; upgrade all routers")
-	case from == nil || from.Member != m.Self,
+	case from == nil || from.Member != m.Self, m.joinsService(p),
 		slices.ContainsFunc(m.failover.switchovers, func(o *switchover) bool { return o.from == from.Session }):
 		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
 	case to == nil && name != "" && v.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Drained }) != nil:

@@ -26,6 +26,9 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 			s.Tenure = standing.Tenure{}
 		}
 		m.again(c)
+	case m.claimsOutOfTurn(c):
+		s.Tenure = standing.Tenure{Cause: standing.Recovered, Horizon: max(c.watch.newest, c.entry.Place())}
+		m.claimTerm(c)
 	case c.list.Next() != c.entry:
 		s.Tenure = standing.Tenure{}
 	case s.Phase == standing.Standby:
@@ -40,6 +43,7 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 }
 
 func (m *Machine) beginTenure(c *callee) {
+	c.raisesTerm = false
 	t := standing.Tenure{Cause: c.watch.causeOf(c.list, c.entry), Horizon: max(c.watch.newest, c.entry.Place())}
 	if old := c.list.Predecessor(c.entry); old != nil {
 		t.Cause = old.Standing().Handover
@@ -76,11 +80,12 @@ func (m *Machine) deriveCutOff(c *callee) {
 // Calls wait during the last one only.
 func (m *Machine) hold(c *callee, working workCache) {
 	s := &c.next
+	c.unelected = false
 	change := m.nextChange(c)
 	s.Switching, s.Callbacks = c.switchover != nil, false
 	backed := m.renewVotes(c)
 	leaves := change.to != nil || s.Left || s.Drained && c.list.Best(anyCallee) == nil
-	if !leaves {
+	if !leaves && !m.belowJoinedTerm(c) {
 		c.recall = recall{}
 	}
 	switch {
@@ -110,10 +115,11 @@ func (m *Machine) stay(c *callee, backed bool) {
 		return
 	}
 	outdated := s.Term < c.watch.largestTerm && !m.contested(c.list, c.entry)
-	if backed && s.Term != 0 && !outdated {
+	if backed && s.Term != 0 && !outdated && (!m.belowJoinedTerm(c) || m.recallLease(c, standing.Recovered)) {
 		return
 	}
 	hasTerm := s.Term != 0
+	c.raisesTerm = backed && hasTerm && !outdated
 	s.Cause = standing.Recovered
 	m.claimTerm(c)
 	if hasTerm && !m.needsMajority(c.list) {

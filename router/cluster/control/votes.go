@@ -46,6 +46,8 @@ type ballot struct {
 	since   time.Time       // when the term was chosen
 	askAt   time.Time       // when to ask those again that refused
 	stale   bool            // a member has seen a later term end
+	// inherited reports that the callee has the term already, in a procedure that is joining the service.
+	inherited bool
 }
 
 func (p *Peer) vote() registry.Vote { return registry.Vote{Member: p.Member, Links: p.linkCount} }
@@ -58,6 +60,12 @@ func (m *Machine) needsMajority(v *registry.CalleeList) bool {
 // claimTerm starts a claim with a new term. Terms follow the clock, so that they still grow after the loss of
 // all members.
 func (m *Machine) claimTerm(c *callee) {
+	if term := m.inheritedTerm(c); term != 0 {
+		c.next.Phase = standing.Claiming
+		c.next.Term = term
+		c.ballot = ballot{since: m.Now, inherited: true}
+		return
+	}
 	m.failover.maxTerm = max(m.failover.maxTerm+1, uint64(m.Now.UnixMicro()))
 	c.next.Phase, c.next.Term, c.ballot = standing.Claiming, m.failover.maxTerm, ballot{since: m.Now}
 }
@@ -92,7 +100,8 @@ func (m *Machine) requestVotes(c *callee) (missing bool) {
 // countVotes activates a callee whose claim has the votes.
 func (m *Machine) countVotes(c *callee) {
 	m.again(c)
-	if m.leasedToOther(c) || m.awaitsFormerLease(c) {
+	if m.leasedToOther(c) {
+		m.giveWayToLease(c)
 		c.phaseSince = m.Now // the wait for votes begins when the lease has ended
 		return
 	}
@@ -100,7 +109,7 @@ func (m *Machine) countVotes(c *callee) {
 		m.claimTerm(c)
 		return
 	}
-	missing, contested := m.requestVotes(c), m.contested(c.list, c.entry)
+	missing, contested := m.requestVotes(c), m.contested(c.list, c.entry) || m.contestedByMove(c.p.Key, c.entry)
 	if (missing || contested || m.relinking(c.list)) && m.Now.Sub(c.phaseSince) < voteWait {
 		return
 	}
@@ -153,11 +162,12 @@ func (m *Machine) claimed(who *registry.Member, r *voteRequest) (*registry.Proce
 func (m *Machine) onVoteRequest(from *Peer, r *voteRequest) {
 	answer := &vote{Request: *r, Ended: m.failover.endedTerm}
 	if p, e := m.claimed(from.Member, r); e != nil {
-		answer.Granted, answer.Binding = !m.contested(p.Callees(), e), m.needsMajority(p.Callees()) && !m.mayHavePromised()
+		answer.Granted = !m.contested(p.Callees(), e) && !m.contestedByMove(p.Key, e)
+		answer.Binding = m.needsMajority(p.Callees()) && !m.mayHavePromised()
 		if old := p.Callees().LastReleased(); old != nil {
 			answer.Ended = max(answer.Ended, old.Standing().Term)
 		}
-		m.sendLease(from, p.Key)
+		m.forwardLeases(from, p.Key.Realm)
 	}
 	m.FlushOwn()
 	m.sendAfterTransfer(from, answer)
@@ -173,7 +183,7 @@ func (m *Machine) onVote(from *Peer, v *vote) {
 	c := m.wake(p, e)
 	c.asked = slices.DeleteFunc(c.asked, func(o registry.Vote) bool { return o.Member == from.Member })
 	strict := m.needsMajority(c.list)
-	c.stale = c.stale || strict && v.Ended >= c.next.Term
+	c.stale = c.stale || strict && !c.inherited && v.Ended >= c.next.Term
 	if v.Granted {
 		c.granted = withVote(c.granted, from)
 	}

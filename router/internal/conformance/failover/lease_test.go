@@ -16,23 +16,32 @@ type leaseHolder struct {
 	// first is when it first had the lease, and until is when the last renewal runs out by its own clock.
 	first, until time.Time
 	recalledAt   time.Time
+	// term is that of the lease while it is held. losses counts the leases that ended without a release.
+	term   int64
+	losses int
 }
 
 // keepLease renews a lease until the session ends. When it is recalled, it is released after finishing.
 func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
+	return keepLeaseOf(callee, "svc.a", finishing)
+}
+
+func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Duration) *leaseHolder {
 	h := &leaseHolder{}
 	go func() {
 		for {
 			sent := time.Now()
-			result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
-			if wamptest.URI(err) == wamp.ErrUnavailable {
+			result, err := callee.CallWith("wamp.service.lease", []any{procedure}, map[string]any{"wait": true})
+			if wamptest.URI(err) == wamp.ErrInvalidArgument { // nothing is declared
+				h.note(sent, nil, finishing)
+				time.Sleep(100 * time.Millisecond)
 				continue
 			}
 			if err != nil {
 				return
 			}
 			if h.note(sent, result.Args[0].(map[string]any), finishing) {
-				_, _ = callee.Call("wamp.service.release", "svc.a") // a failure ends the next renewal
+				_, _ = callee.Call("wamp.service.release", procedure) // a failure ends the next renewal
 			}
 		}
 	}()
@@ -42,6 +51,11 @@ func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
 func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.Duration) (release bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	term := wholeNumber(lease["term"])
+	if h.term != 0 && (term != h.term || time.Now().After(h.until)) {
+		h.losses++
+	}
+	h.term = term
 	if lease["held"] != true {
 		return false
 	}
@@ -55,6 +69,7 @@ func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.
 	release = lease["release"] == true && time.Since(h.recalledAt) >= finishing
 	if release {
 		h.until = time.Now()
+		h.term = 0
 	}
 	return release
 }
@@ -141,6 +156,62 @@ func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
 		old.precedes(t, next)
 		if _, err := admin.Call("wamp.service.lease", "svc.a"); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
 			t.Errorf("the lease of a session that is no callee: %v", err)
+		}
+	})
+}
+
+// The role of a callee allows nothing below wamp., since a lease concerns only the callee's own registrations.
+func TestLeaseNeedsNoPermission(t *testing.T) {
+	t.Parallel()
+	const realm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  anonymous: {role: callee}
+  roles:
+  - {name: callee, permissions: [{uri: svc., match: prefix, allow: [register]}]}
+`
+	routertest.Run(t, routertest.Config{Documents: realm + routertest.Service("svc", "")}, func(t *testing.T, c *routertest.Cluster) {
+		s := &standbyService{t: t, c: c, invoke: "first", uris: []string{"svc.a"}}
+		callee := s.start(0, "a")
+		result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(err)
+		if lease := result.Args[0].(map[string]any); lease["held"] != true {
+			t.Errorf("lease: %v", lease)
+		}
+		_, err = callee.Call("wamp.service.release", "svc.a")
+		s.must(err)
+		if _, err := callee.Call("wamp.registration.get_active", "svc.a"); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("another meta procedure: %v", err)
+		}
+	})
+}
+
+func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
+	withService(t, "first", "", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		time.Sleep(2 * time.Second)
+		wait := map[string]any{"wait": true}
+		for range 2 {
+			began := time.Now()
+			taken, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, wait)
+			s.must(err)
+			open := active.Start(&wamp.Message{
+				Type: wamp.Call, URI: "wamp.service.lease", Payload: wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, wait),
+			})
+			_, err = active.Call("wamp.service.release", "svc.a")
+			s.must(err)
+			renewed, err := active.Await(open)
+			s.must(err)
+			if taken.Args[0].(map[string]any)["held"] != true || renewed.Args[0].(map[string]any)["held"] != false {
+				t.Errorf("the answers before and after the release are %v and %v", taken.Args, renewed.Args)
+			}
+			if took := time.Since(began); took > 100*time.Millisecond {
+				t.Errorf("taking and releasing the lease took %v", took)
+			}
 		}
 	})
 }

@@ -174,3 +174,30 @@ func TestWhichPodsAreWritten(t *testing.T) {
 		w.Consistently(w.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Name)
 	}
 }
+
+// A WampService marks the pod that a token names only if that pod is in the service's own namespace.
+func TestServiceMarksNoPodOfAnotherNamespace(t *testing.T) {
+	t.Parallel()
+	other := newNamespace(t, nil)
+	w := newWorld(t, other)
+	w.startDemo()
+	billing := w.wampService("billing", "com.billing.")
+	w.create(billing)
+
+	own := w.calleePod("own", "node-1")
+	namesake := w.calleePod("foreign", "node-1")
+	foreign := w.calleePod("foreign", "node-1")
+	foreign.Namespace = other
+	w.runPod(own, "10.2.0.1")
+	w.runPod(namesake, "10.2.0.2")
+	w.runPod(foreign, "10.2.0.3")
+
+	state := instancesOf(billing, "foreign", "own")
+	state.Instances[0].PodNamespace = other
+	state.Instances[1].PodNamespace = w.namespace
+	w.reportService(state)
+	w.Eventually(w.marks(own)).Should(Equal(standbyMarks))
+	for _, pod := range []*corev1.Pod{namesake, foreign} {
+		w.Consistently(w.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Namespace)
+	}
+}

@@ -74,7 +74,7 @@ var (
 	publishDesc = desc("snapshot_publish_total",
 		"How often something else was written for the routers of a WampCluster to serve.")
 	leftOutDesc = desc("events_left_out_total",
-		"Events about WampRealms and WampProcedures of a WampCluster that were not written because there were too many at once.")
+		"Events about WampRealms, WampProcedures and WampServices of a WampCluster that were not written because there were too many at once.")
 )
 
 // Describe implements prometheus.Collector.

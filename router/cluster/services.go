@@ -160,6 +160,9 @@ func (n *Node) ElectsServices() bool {
 	return n.m.ElectsServices()
 }
 
+// ElectsServices is Node.ElectsServices.
+func (r *Realm) ElectsServices() bool { return r.node.ElectsServices() }
+
 // ListedProcedures returns the procedures that a service names by their exact URI.
 func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.ProcedureKey) {
 	for key, d := range n.table.Declarations() {

@@ -20,6 +20,7 @@ const onServiceActive = "wamp.service.on_active"
 type serviceRealm interface {
 	ServiceOf(match cluster.Match, uri string) string
 	Services() []string
+	ElectsServices() bool
 	Followers(service string) []cluster.ProcedureInfo
 	Lease(request control.LeaseRequest, done func(control.Leased))
 	ReleaseLease(procedure cluster.ProcedureKey, session wamp.ID)
@@ -50,13 +51,19 @@ func (m *Meta) withService(details map[string]any, match cluster.Match, uri stri
 // findService returns the id that this replica uses for the list of the service with a name or "namespace/name".
 func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
 	var found []string
-	if realm, ok := m.realm.(serviceRealm); ok {
+	realm, ok := m.realm.(serviceRealm)
+	if ok {
 		found = slices.DeleteFunc(realm.Services(), func(id string) bool { return id != name && !strings.HasSuffix(id, "/"+name) })
 	}
 	switch len(found) {
 	case 0:
 		return 0, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
 	case 1:
+		if !realm.ElectsServices() {
+			return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+				"a router of the cluster is older than 0.4.0, so each procedure of the service %s has its own active callee; "+
+					"name a procedure instead of the service, or upgrade all routers", found[0])}
+		}
 		return m.procedureID(a.caller.Realm, cluster.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
 	}
 	return 0, a.invalid("service", "is the name of services in several namespaces: use namespace/name")

@@ -23,6 +23,10 @@ func (x *Router) procedureName(r *routing) string {
 
 // failNoProcedure answers a call because there is no callee.
 func (x *Router) failNoProcedure(r *routing) {
+	if why := x.whyUnserved(r); why != "" {
+		r.fail(wamp.ErrNoSuchProcedure, why)
+		return
+	}
 	text := "no callee has registered " + quote(x.procedureName(r))
 	hold := x.holdTime(r)
 	switch {
@@ -32,6 +36,24 @@ func (x *Router) failNoProcedure(r *routing) {
 		text += fmt.Sprintf(" within %v, the hold that is declared for it", hold)
 	}
 	r.fail(wamp.ErrNoSuchProcedure, text)
+}
+
+// whyUnserved returns why a procedure that has callees gets no calls, or "" if it has none or is served.
+func (x *Router) whyUnserved(r *routing) string {
+	p, ok := x.table.Find(r.called())
+	if !ok {
+		return ""
+	}
+	v := p.Callees()
+	if len(v.Entries) == 0 || v.Served() {
+		return ""
+	}
+	if service, follows := v.Follows(); follows {
+		if election, ok := x.table.Find(service); ok && election.Callees().Served() {
+			return fmt.Sprintf("the active instance of the service %s has not registered %q, and standbys get no calls", service.ServiceID(), p.Key.URI)
+		}
+	}
+	return fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", p.Key.URI)
 }
 
 // failDrained answers a call because spec.traffic drains all instances.

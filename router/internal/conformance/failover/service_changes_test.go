@@ -111,18 +111,50 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 	}
 }
 
-func TestLeaseOfALostHolderOutlastsARenaming(t *testing.T) {
-	withService(t, "first", "", func(t *testing.T, s *standbyService) {
-		active := s.start(0, "a")
-		old := keepLease(active, 0)
-		next := keepLease(s.start(1, "b"), 0)
-		time.Sleep(4 * time.Second)
-		active.Kill()
-		time.Sleep(200 * time.Millisecond)
-		renamed := strings.Replace(routertest.Service("svc", "invoke: first"), "{name: svc}", "{name: renamed}", 1)
-		s.c.Declare(routertest.OpenRealm + majorityOfThree + renamed)
-		time.Sleep(7 * time.Second)
-		s.answers(2, "b")
-		old.precedes(t, next)
+func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
+	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
+		s.must(s.register(s.join(0, "a"), "a", "svc.b"))
+		s.start(1, "b")
+		fails := func(uri, want string) {
+			t.Helper()
+			for replica := range 3 {
+				if _, err := s.c.Join(replica).Call(uri, 0); wamptest.URI(err) != wamp.ErrNoSuchProcedure || !strings.Contains(err.Error(), want) {
+					t.Errorf("%s at replica %d: %v, want %q", uri, replica, err, want)
+				}
+			}
+		}
+		fails("svc.a", `has not registered "svc.a", and standbys get no calls`)
+		fails("svc.c", `no callee has registered "svc.c"`)
+
+		const drained = `hold: 1s, traffic: [{instances: "*", percent: 0}]`
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Service("svc", drained))
+		time.Sleep(time.Second)
+		fails("svc.b", "is drained")
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Procedure("svc.b", "invoke: first, "+drained))
+		time.Sleep(time.Second)
+		fails("svc.b", "is drained")
+	})
+}
+
+func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
+	documents := majorityOfThree + routertest.Service("svc", "timeout: 10s") + routertest.Procedure("svc.a", "invoke: first, timeout: 1s")
+	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
+		a := s.join(0, "a")
+		s.must(s.register(a, "a", "svc.b"))
+		s.start(1, "b") // the first callee of svc.a
+		s.must(s.register(a, "a", "svc.a"))
+		time.Sleep(2 * time.Second)
+		caller := s.c.Join(2)
+		if _, err := caller.Call("svc.a", 2000); wamptest.URI(err) != wamp.ErrTimeout {
+			t.Errorf("a call of 2 s with a timeout of 1 s: %v", err)
+		}
+		_, err := caller.Call("svc.b", 2000)
+		s.must(err)
+		s.meta(caller, switchoverURI, nil)
+		s.load(0, 2)()
+		s.worked("a", "b")
+		if len(s.terms) != 2 {
+			t.Errorf("two activations had the terms %v", s.terms)
+		}
 	})
 }

@@ -2,41 +2,29 @@
 'use strict';
 const { sleep, stopping, unlessLost } = require('./connection');
 
-// request takes or renews the lease. With wait, the router answers at a change or after a fifth of the duration.
-async function request(session, lost, procedure, wait) {
+// request takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration.
+async function request(session, lost, procedure) {
   const sent = performance.now();
   try {
-    const lease = await unlessLost(lost, session.call('wamp.service.lease', [procedure], { wait }));
-    return { ...lease, until: sent + 0.9 * lease.duration }; // a tenth is left for the job to stop
+    const lease = await unlessLost(lost, session.call('wamp.service.lease', [procedure], { wait: true }));
+    lease.until = sent + 0.9 * lease.duration; // a tenth is left for the job to stop
+    return lease.held && performance.now() < lease.until ? lease : null;
   } catch (error) {
-    if (!session.isOpen || lost.aborted) return { held: false };
-    const unavailable = error.error === 'wamp.error.unavailable';
-    if (!unavailable) console.log('no lease:', error.error, ...error.args);
-    await sleep(unavailable ? 200 : 2000);
-    return { held: false, undecided: true };
+    if (!session.isOpen || lost.aborted) return null;
+    console.log('no lease:', error.error, ...error.args);
+    return sleep(2000, null);
   }
 }
 
-async function hold(session, lost, procedure, lease, job) {
-  const finish = new AbortController();
-  const expired = new AbortController();
-  expired.signal.onabort = () => finish.abort();
-  let expiry = setTimeout(() => expired.abort(), lease.until - performance.now());
-  let ended = false;
-  const running = job({ term: lease.term, finish: finish.signal, expired: expired.signal }).finally(() => (ended = true));
-  while (!ended && !expired.signal.aborted) {
-    const next = await request(session, lost, procedure, !finish.signal.aborted);
-    if (next.held && next.term === lease.term) {
-      clearTimeout(expiry);
-      expiry = setTimeout(() => expired.abort(), next.until - performance.now());
-    } else if (!next.undecided) {
-      expired.abort();
-    }
-    if (next.release || stopping.aborted) finish.abort();
-    if (finish.signal.aborted) await Promise.race([running, sleep(200)]);
+// renew aborts expired when the lease is lost, and stops when expired is aborted.
+async function renew(session, lost, procedure, lease, finish, expired) {
+  while (lease && !expired.signal.aborted) {
+    if (lease.release || stopping.aborted) finish.abort();
+    const expiry = setTimeout(() => expired.abort(), lease.until - performance.now());
+    lease = await request(session, lost, procedure);
+    clearTimeout(expiry);
   }
-  await running;
-  clearTimeout(expiry);
+  expired.abort();
 }
 
 /**
@@ -48,11 +36,15 @@ async function hold(session, lost, procedure, lease, job) {
  * @param {(lease: {term: number, finish: AbortSignal, expired: AbortSignal}) => Promise<void>} job
  */
 async function whileActive(session, lost, procedure, job) {
-  const open = () => session.isOpen && !lost.aborted;
-  while (open() && !stopping.aborted) {
-    const lease = await request(session, lost, procedure, true);
-    if (lease.held && !lease.release && performance.now() < lease.until) await hold(session, lost, procedure, lease, job);
-    if (lease.held && open()) await unlessLost(lost, session.call('wamp.service.release', [procedure]));
+  while (session.isOpen && !lost.aborted && !stopping.aborted) {
+    const lease = await request(session, lost, procedure);
+    if (!lease) continue;
+    const finish = new AbortController();
+    const expired = new AbortController();
+    expired.signal.onabort = () => finish.abort();
+    renew(session, lost, procedure, lease, finish, expired);
+    await job({ term: lease.term, finish: finish.signal, expired: expired.signal }).finally(() => expired.abort());
+    if (session.isOpen && !lost.aborted) await unlessLost(lost, session.call('wamp.service.release', [procedure]));
   }
 }
 

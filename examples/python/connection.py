@@ -33,6 +33,19 @@ def log(*words: object) -> None:
     print(" ".join(map(str, words)), flush=True)
 
 
+async def first_of(*awaitables: Awaitable) -> None:
+    """Runs all until one of them ends, cancels the others, and raises the exception of that one if it has failed."""
+    tasks = [asyncio.ensure_future(awaitable) for awaitable in awaitables]
+    try:
+        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+    for task in done:
+        task.result()
+
+
 class Session(ApplicationSession):
     def __init__(self) -> None:
         super().__init__(ComponentConfig(REALM))
@@ -104,15 +117,11 @@ async def run_session(main: Main, address: str, connect_timeout: float) -> None:
         session.leave()
         await asyncio.wait([protocol.is_closed], timeout=2)
 
-    tasks = [asyncio.create_task(watch()), asyncio.create_task(work())]
-    done, _ = await asyncio.wait([*tasks, protocol.is_closed], return_when=asyncio.FIRST_COMPLETED)
-    for task in tasks:
-        task.cancel()
-    await asyncio.gather(*tasks, return_exceptions=True)
-    if protocol.transport:
-        protocol.transport.abort()
-    for task in done:
-        task.result()
+    try:
+        await first_of(watch(), work(), asyncio.shield(protocol.is_closed))
+    finally:
+        if protocol.transport:
+            protocol.transport.abort()
 
 
 async def run(main: Main) -> None:

@@ -111,7 +111,7 @@ func All() []Figure {
 		{"service", time.Hour, serviceFaults},
 		{"lease", 4 * time.Minute, leaseHolderCut},
 		{"minority", 4 * time.Minute, minorityInstances},
-		{"procedures", 8 * time.Minute, largeService},
+		{"procedures", 12 * time.Minute, largeService},
 		{"overhead", 15 * time.Minute, overhead},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sort"
 	"strings"
 	"sync"
 	"syscall"
@@ -19,22 +20,40 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
-// ledger is a WampService with default settings whose instances write to a fenced database (chaos/ledger).
-// Each instance has a host of its own. They connect through HAProxy on a further host. Each router has a caller.
+// ledger is a WampService with default settings whose instances write to a fenced database (chaos/ledger). Each
+// instance has a host of its own, and the callers share one. All of them connect through HAProxy on a further host.
 type ledger struct {
 	*cluster
-	bench      *Bench
-	dir        string
-	procedures int
-	instances  map[string]*exec.Cmd
-	proxy      *exec.Cmd
-	processes  []*exec.Cmd
-	admin      *client.Client
-	stop       context.CancelFunc
+	ledgerLoad
+	bench     *Bench
+	dir       string
+	renamings int
+	instances map[string]*exec.Cmd
+	proxy     *exec.Cmd
+	processes []*exec.Cmd
+	admin     *client.Client
+	stop      context.CancelFunc
 
 	historyMu sync.Mutex
 	writes    []ledgerWrite
 	paused    map[string]pauseSpan // the latest pause of each instance
+}
+
+// ledgerLoad is what the instances of a ledger do.
+type ledgerLoad struct {
+	procedures int
+	// noJob makes them take no lease. At SIGTERM they close their session without unregistering.
+	noJob bool
+}
+
+// firstProcedure is the one that the callers of the examples call.
+const firstProcedure = "com.example.greet"
+
+func ledgerProcedure(number int) string {
+	if number == 0 {
+		return firstProcedure
+	}
+	return fmt.Sprint("com.example.book", number)
 }
 
 // languages are the names of the instances. The index is the number of the host.
@@ -52,12 +71,13 @@ type ledgerWrite struct {
 }
 
 const (
-	proxyHost = 3
+	proxyHost, callersHost = 3, 4
 	// The proxy's port 8080 leads to any ready router, and firstRouterPort to router 0 for as long as that is ready.
 	anyRouterPort, firstRouterPort = 8080, 8081
 )
 
-func (b *Bench) ledger(ctx context.Context, procedures int) (*ledger, error) {
+// ledgerDocuments returns the resources of a ledger whose WampService has the given name.
+func ledgerDocuments(service string) []any {
 	allowed := openRealm()
 	role := &allowed.Spec.Roles[0]
 	role.Permissions = append(role.Permissions,
@@ -67,18 +87,22 @@ func (b *Bench) ledger(ctx context.Context, procedures int) (*ledger, error) {
 	document := func(kind, name string, spec fields) fields {
 		return fields{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "metadata": fields{"name": name}, "spec": spec}
 	}
-	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Hosts: proxyHost + 1, Documents: []any{
+	return []any{
 		allowed,
 		document("WampCluster", "figures", fields{"replicas": 3, "partitionPolicy": "Majority"}),
-		document("WampService", "ledger", fields{
-			"clusterRef": fields{"name": "figures"}, "realm": realm, "procedures": []fields{{"uri": "com.ledger.", "match": "prefix"}},
+		document("WampService", service, fields{
+			"clusterRef": fields{"name": "figures"}, "realm": realm, "procedures": []fields{{"uri": "com.example.", "match": "prefix"}},
 		}),
-	}}))
+	}
+}
+
+func (b *Bench) ledger(ctx context.Context, load ledgerLoad) (*ledger, error) {
+	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Hosts: callersHost + 1, Documents: ledgerDocuments("ledger")}))
 	if err != nil {
 		return nil, err
 	}
 	l := &ledger{
-		cluster: c, bench: b, dir: filepath.Join(b.Dir, fmt.Sprintf("cluster%d", b.labs)), procedures: procedures,
+		cluster: c, bench: b, dir: filepath.Join(b.Dir, fmt.Sprintf("cluster%d", b.labs)), ledgerLoad: load,
 		instances: map[string]*exec.Cmd{}, paused: map[string]pauseSpan{},
 	}
 	if err := l.begin(); err != nil {
@@ -88,7 +112,7 @@ func (b *Bench) ledger(ctx context.Context, procedures int) (*ledger, error) {
 	return l, nil
 }
 
-// begin starts the database, the proxy, and a caller at each router.
+// begin starts the database, the proxy, and three callers that take turns at all procedures.
 func (l *ledger) begin() error {
 	var ctx context.Context
 	ctx, l.stop = context.WithCancel(l.ctx)
@@ -104,22 +128,39 @@ func (l *ledger) begin() error {
 	if err := l.startProxy(); err != nil {
 		return err
 	}
-	var addresses []string
-	for i := range l.Replicas {
-		addresses = append(addresses, "tcp://"+l.Replicas[i].Address)
-		caller, err := l.join(i, nil)
+	for i := range 3 {
+		caller, err := l.dialProxy(ctx)
 		if err != nil {
 			return err
 		}
+		context.AfterFunc(ctx, caller.Close)
 		go func() {
 			for n := i; ctx.Err() == nil; n += 7 {
-				caller.Go(ctx, func(*client.Result, error) {}, fmt.Sprint("com.ledger.p", n%l.procedures))
+				caller.Go(ctx, func(*client.Result, error) {}, ledgerProcedure(n%l.procedures), "world")
 				time.Sleep(100 * time.Millisecond)
 			}
 		}()
 	}
-	l.admin, err = client.Dial(ctx, client.Config{Addresses: addresses, Realm: realm, NetDial: l.Dial, MaxBackoff: time.Second})
+	l.admin, err = l.dialProxy(ctx)
 	return err
+}
+
+func (l *ledger) proxyURL(port int) string {
+	return fmt.Sprintf("ws://%s:%d/ws", l.Hosts[proxyHost].IP(), port)
+}
+
+// dialProxy connects a client on the host of the callers. It waits until the proxy has a ready router.
+func (l *ledger) dialProxy(ctx context.Context) (*client.Client, error) {
+	cfg := client.Config{Addresses: []string{l.proxyURL(anyRouterPort)}, Realm: realm, NetDial: l.Hosts[callersHost].Dial, MaxBackoff: time.Second}
+	for began := time.Now(); ; {
+		c, err := client.Dial(ctx, cfg)
+		if err == nil || time.Since(began) > settling {
+			return c, err
+		}
+		if err := l.pause(100 * time.Millisecond); err != nil {
+			return nil, err
+		}
+	}
 }
 
 func pythonProgram() string { return cmp.Or(os.Getenv("PYTHON"), "/usr/bin/python3") }
@@ -167,20 +208,67 @@ func (l *ledger) startProxy() error {
 	return l.spawn("haproxy", next, host.Run)
 }
 
+// program returns the command for a program in one of the languages, with the settings of the examples. Scripts are
+// in a folder of the repository, and binaries beside the router.
+func (l *ledger) program(language, folder, script, binary string, port int) *exec.Cmd {
+	cmd := map[string]*exec.Cmd{
+		"python":     exec.Command(pythonProgram(), "-B", l.source(filepath.Join(folder, script+".py"))),
+		"javascript": exec.Command("node", l.source(filepath.Join(folder, script+".js"))),
+		"go":         exec.Command(filepath.Join(filepath.Dir(l.bench.Router), binary)),
+	}[language]
+	cmd.Env = append(os.Environ(), "WAMP_REALM="+realm, "WAMP_ADDRESS="+l.proxyURL(port),
+		"PYTHONPATH="+l.source("examples/python"), "NODE_PATH="+l.source("test/interop/autobahn/node_modules"))
+	return cmd
+}
+
 // startInstance starts the instance in one of the languages, which connects to a port of the proxy.
 func (l *ledger) startInstance(number, port int) error {
 	name := languages[number]
-	cmd := map[string]*exec.Cmd{
-		"python":     exec.Command(pythonProgram(), "-B", l.source("test/chaos/ledger/service.py")),
-		"javascript": exec.Command("node", l.source("test/chaos/ledger/service.js")),
-		"go":         exec.Command(filepath.Join(filepath.Dir(l.bench.Router), "ledger")),
-	}[name]
-	cmd.Env = append(os.Environ(),
-		"INSTANCE="+name, "WAMP_REALM="+realm, fmt.Sprintf("WAMP_ADDRESS=ws://%s:%d/ws", l.Hosts[proxyHost].IP(), port),
-		"LEDGER="+filepath.Join(l.dir, "ledger.sock"), fmt.Sprint("PROCEDURES=", l.procedures),
-		"PYTHONPATH="+l.source("examples/python"), "NODE_PATH="+l.source("test/interop/autobahn/node_modules"))
+	cmd := l.program(name, "test/chaos/ledger", "service", "ledger", port)
+	cmd.Env = append(cmd.Env, "INSTANCE="+name, "LEDGER="+filepath.Join(l.dir, "ledger.sock"), fmt.Sprint("PROCEDURES=", l.procedures))
+	if l.noJob {
+		cmd.Env = append(cmd.Env, "NO_JOB=1")
+	}
 	l.instances[name] = cmd
 	return l.spawn(name, cmd, l.Hosts[number].Run)
+}
+
+// endInstance sends a signal to an instance, and waits until it has ended.
+func (l *ledger) endInstance(name string, signal syscall.Signal) error {
+	cmd := l.instances[name]
+	if err := cmd.Process.Signal(signal); err != nil {
+		return err
+	}
+	limit := time.AfterFunc(settling, func() { _ = cmd.Process.Kill() })
+	defer limit.Stop()
+	if err := cmd.Wait(); err != nil && signal != syscall.SIGKILL {
+		return fmt.Errorf("stopping the instance %s: %w", name, err)
+	}
+	return nil
+}
+
+// startExampleCallers starts the callers of the examples, as they are shipped.
+func (l *ledger) startExampleCallers() error {
+	for _, language := range languages {
+		cmd := l.program(language, filepath.Join("examples", language), "caller", "caller", anyRouterPort)
+		if err := l.spawn(language+"-caller", cmd, l.Hosts[callersHost].Run); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exampleCalls counts the calls that the callers of the examples have printed.
+func (l *ledger) exampleCalls() (answered, failed int, err error) {
+	for _, language := range languages {
+		printed, err := os.ReadFile(filepath.Join(l.dir, language+"-caller.log"))
+		if err != nil {
+			return 0, 0, err
+		}
+		answered += strings.Count(string(printed), "booked by ")
+		failed += strings.Count(string(printed), "call failed:")
+	}
+	return answered, failed, nil
 }
 
 // startInstances starts all three, waits until they have registered, and returns the active one.
@@ -197,7 +285,7 @@ func (l *ledger) startInstances(port int) (ledgerWrite, error) {
 func (l *ledger) awaitInstances() (ledgerWrite, error) {
 	for registered := 0; registered != len(languages); {
 		var id uint64
-		result, err := l.admin.Call(l.ctx, "wamp.registration.lookup", fmt.Sprint("com.ledger.p", l.procedures-1))
+		result, err := l.admin.Call(l.ctx, "wamp.registration.lookup", ledgerProcedure(l.procedures-1))
 		if err == nil && result.Decode(&id) == nil {
 			if result, err = l.admin.Call(l.ctx, "wamp.registration.count_callees", id); err == nil {
 				_ = result.Decode(&registered)
@@ -206,6 +294,9 @@ func (l *ledger) awaitInstances() (ledgerWrite, error) {
 		if err := l.pause(time.Second); err != nil { // also for the other procedures
 			return ledgerWrite{}, fmt.Errorf("%d instances have registered: %w", registered, err)
 		}
+	}
+	if l.noJob {
+		return l.await("call", time.Now(), 0)
 	}
 	return l.await("job", time.Now(), 0)
 }
@@ -229,12 +320,14 @@ func (l *ledger) record(attempts io.Reader) {
 // await returns the first accepted write of a kind after since, in a term above the given one.
 func (l *ledger) await(kind string, since time.Time, above uint64) (ledgerWrite, error) {
 	for time.Since(since) < time.Minute {
-		for _, w := range l.history() {
-			if w.accepted && w.kind == kind && w.term > above && w.at.After(since) {
+		writes := l.history()
+		first := sort.Search(len(writes), func(i int) bool { return writes[i].at.After(since) })
+		for _, w := range writes[first:] {
+			if w.accepted && w.kind == kind && w.term > above {
 				return w, nil
 			}
 		}
-		if err := l.pause(100 * time.Millisecond); err != nil {
+		if err := l.pause(20 * time.Millisecond); err != nil {
 			return ledgerWrite{}, err
 		}
 	}

@@ -40,6 +40,19 @@ func (l *ledger) restart(r *lab.Replica, end func() error) error {
 	return l.agree()
 }
 
+func (l *ledger) restartInstance(name string, signal syscall.Signal) error {
+	if err := l.endInstance(name, signal); err != nil {
+		return err
+	}
+	return l.startInstance(slices.Index(languages, name), anyRouterPort)
+}
+
+// renameService replaces the WampService with one of another name over the same procedures.
+func (l *ledger) renameService() error {
+	l.renamings++
+	return l.Declare(ledgerDocuments(fmt.Sprint("ledger", l.renamings))...)
+}
+
 // faults returns the faults that can hit an instance or a router for some time, by name.
 func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[string]func() error {
 	process := l.instances[name].Process
@@ -52,23 +65,23 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 		}
 	}
 	return map[string]func() error{
-		"kill an instance": func() error {
-			return errors.Join(process.Kill(), l.startInstance(slices.Index(languages, name), anyRouterPort))
-		},
+		"kill an instance":    func() error { return l.restartInstance(name, syscall.SIGKILL) },
+		"replace an instance": func() error { return l.restartInstance(name, syscall.SIGTERM) },
 		"pause an instance": func() error {
 			l.historyMu.Lock()
 			l.paused[name] = pauseSpan{time.Now(), time.Now().Add(lasts)}
 			l.historyMu.Unlock()
 			return errors.Join(process.Signal(syscall.SIGSTOP), l.pause(lasts), process.Signal(syscall.SIGCONT))
 		},
-		"cut an instance":  during(func() { l.cutInstance(name) }),
-		"kill a router":    func() error { return l.restart(r, r.Kill) },
-		"pause a router":   func() error { return errors.Join(r.Pause(), l.pause(lasts), r.Resume()) },
-		"cut a router":     during(func() { l.cut(r.Number(), append(others, len(l.Replicas)+proxyHost)...) }),
-		"split":            during(func() { l.cut(r.Number(), others...) }),
-		"reload the proxy": func() error { return errors.Join(l.startProxy(), l.pause(1500*time.Millisecond)) },
+		"cut an instance":    during(func() { l.cutInstance(name) }),
+		"kill a router":      func() error { return l.restart(r, r.Kill) },
+		"pause a router":     func() error { return errors.Join(r.Pause(), l.pause(lasts), r.Resume()) },
+		"cut a router":       during(func() { l.cut(r.Number(), append(others, len(l.Replicas)+proxyHost)...) }),
+		"split":              during(func() { l.cut(r.Number(), others...) }),
+		"reload the proxy":   func() error { return errors.Join(l.startProxy(), l.pause(1500*time.Millisecond)) },
+		"rename the service": func() error { return errors.Join(l.renameService(), l.pause(1500*time.Millisecond)) },
 		"switch over": func() error {
-			if _, err := l.admin.Call(l.ctx, switchoverURI, "com.ledger.p0", client.Options{"timeout": 30 * time.Second}); err != nil {
+			if _, err := l.admin.Call(l.ctx, switchoverURI, firstProcedure, client.Options{"timeout": 30 * time.Second}); err != nil {
 				l.bench.say("the switchover was refused: %v", err)
 			}
 			return nil
@@ -115,13 +128,16 @@ func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) 
 
 // serviceFaults hits a service of 50 procedures with random faults, mostly at its active instance.
 func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
-	l, err := b.ledger(ctx, 50)
+	l, err := b.ledger(ctx, ledgerLoad{procedures: 50})
 	if err != nil {
 		return nil, err
 	}
 	defer l.close()
 	active, err := l.startInstances(anyRouterPort)
 	if err != nil {
+		return nil, err
+	}
+	if err := l.startExampleCallers(); err != nil {
 		return nil, err
 	}
 	count := b.rounds(200)
@@ -133,17 +149,19 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		router := l.Replicas[rand.N(len(l.Replicas))]
 		lasts := 500*time.Millisecond + rand.N(7*time.Second)
-		faults := l.faults(name, router, lasts)
 		if len(order) == 0 {
-			for kind := range faults {
+			for kind := range l.faults(name, router, lasts) {
 				order = append(order, kind)
 			}
 			rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 		}
 		kind := order[0]
 		order = order[1:]
+		if kind == "pause an instance" && rand.N(3) > 0 { // beyond its lease, so that the fence has to stop its next write
+			lasts = defaultLease + time.Second + rand.N(time.Second)
+		}
 		b.say("%s fault %d: %s (%s, %s, %s); %s is active", time.Now().Format(time.StampMilli), i+1, kind, name, router.Name, short(lasts), active.instance)
-		if err := errors.Join(faults[kind](), l.agree()); err != nil {
+		if err := errors.Join(l.faults(name, router, lasts)[kind](), l.agree()); err != nil {
 			return nil, fmt.Errorf("%s: %w", kind, err)
 		}
 		if active, err = l.await("job", time.Now(), 0); err != nil {
@@ -157,100 +175,18 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 	v := judgeLedger(writes, func(what string, w ledgerWrite) {
 		b.say("%s %s: %s of %s, term %d", w.at.Format(time.StampMilli), what, w.kind, w.instance, w.term)
 	})
+	answered, failed, err := l.exampleCalls()
+	if err != nil {
+		return nil, err
+	}
 	return []Row{{
 		fmt.Sprintf("%d random faults of a service with 50 procedures behind HAProxy: writes in a shared term, of a second job, refused though rightful", count),
 		"0, 0, 0",
-		fmt.Sprintf("%d, %d, %d of %s; %d of paused processes were refused", v.split, v.twoJobs, v.rightfulRefused, grouped(int64(len(writes))), v.fenced),
+		fmt.Sprintf("%d, %d, %d of %s", v.split, v.twoJobs, v.rightfulRefused, grouped(int64(len(writes)))),
 		v.split+v.twoJobs+v.rightfulRefused == 0,
+	}, {
+		"writes of paused processes that the fence refused meanwhile", "at least 1 in 200 faults", fmt.Sprint(v.fenced), v.fenced >= count/200,
+	}, {
+		"calls of the examples' callers that failed meanwhile", "", fmt.Sprintf("%d of %s", failed, grouped(int64(answered+failed))), true,
 	}}, nil
-}
-
-// takeOvers measures from a fault of the active instance until a call is served in a later term.
-func (b *Bench) takeOvers(ctx context.Context, procedures, port, rounds int, fault func(l *ledger, active string) error) (samples, error) {
-	l, err := b.ledger(ctx, procedures)
-	if err != nil {
-		return nil, err
-	}
-	defer l.close()
-	active, err := l.startInstances(port)
-	if err != nil {
-		return nil, err
-	}
-	var all samples
-	for range rounds {
-		began := time.Now()
-		if err := fault(l, active.instance); err != nil {
-			return nil, err
-		}
-		served, err := l.await("call", began, active.term)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, served.at.Sub(began))
-		l.Heal()
-		if err := l.agree(); err != nil {
-			return nil, err
-		}
-		if active, err = l.awaitInstances(); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-func cutHolder(l *ledger, active string) error {
-	l.cutInstance(active)
-	return nil
-}
-
-func leaseHolderCut(ctx context.Context, b *Bench) ([]Row, error) {
-	all, err := b.takeOvers(ctx, 50, anyRouterPort, b.rounds(10), cutHolder)
-	if err != nil {
-		return nil, err
-	}
-	limit := defaultLease + 1500*time.Millisecond
-	return []Row{{"the holder of a lease of 5 s is cut off behind HAProxy: until the standby serves", "≤ 6.5 s", all.String(), all.at(1) <= limit}}, nil
-}
-
-// minorityInstances starts a new cluster for each round, so that all instances are at the router that is split off.
-func minorityInstances(ctx context.Context, b *Bench) ([]Row, error) {
-	var all samples
-	for range b.rounds(5) {
-		one, err := b.takeOvers(ctx, 50, firstRouterPort, 1, func(l *ledger, _ string) error {
-			l.cut(0, 1, 2)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one...)
-	}
-	return []Row{{"all instances are at the router of the minority: until the majority serves", "≤ 10 s", all.String(), all.at(1) <= 10*time.Second}}, nil
-}
-
-// largeService compares take-overs after a cut, which wait for the lease, and switchovers, which do not.
-func largeService(ctx context.Context, b *Bench) ([]Row, error) {
-	switchOver := func(l *ledger, _ string) error {
-		_, err := l.admin.Call(ctx, switchoverURI, "com.ledger.p0")
-		return err
-	}
-	var rows []Row
-	for _, change := range []struct {
-		name  string
-		fault func(*ledger, string) error
-	}{{"take-over after a cut", cutHolder}, {"switchover", switchOver}} {
-		one, err := b.takeOvers(ctx, 1, anyRouterPort, b.rounds(6), change.fault)
-		if err != nil {
-			return rows, err
-		}
-		many, err := b.takeOvers(ctx, 1000, anyRouterPort, b.rounds(6), change.fault)
-		if err != nil {
-			return rows, err
-		}
-		rows = append(rows, Row{
-			change.name + " with 1,000 procedures, and with one: medians", "≤ 2 times",
-			short(many.at(.5)) + ", " + short(one.at(.5)), many.at(.5) <= 2*one.at(.5),
-		})
-	}
-	return rows, nil
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -24,7 +26,17 @@ func (l *Lab) writeDocuments() error {
 		all.Write(content)
 		all.WriteByte('\n')
 	}
-	return l.write(documentsFile, all.Bytes())
+	next := documentsFile + ".next" // a router must never read half of the file
+	if err := l.write(next, all.Bytes()); err != nil {
+		return err
+	}
+	return os.Rename(filepath.Join(l.cfg.Dir, next), filepath.Join(l.cfg.Dir, documentsFile))
+}
+
+// Declare replaces the documents. Each router notices that by itself, a moment later.
+func (l *Lab) Declare(documents ...any) error {
+	l.cfg.Documents = documents
+	return l.writeDocuments()
 }
 
 func (l *Lab) writeConfiguration(r *Replica) error {

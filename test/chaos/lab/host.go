@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -31,6 +32,16 @@ func (l *Lab) addHost() (Port, error) {
 
 // Run starts a program on the host.
 func (h *Host) Run(cmd *exec.Cmd) error { return h.space.do(cmd.Start) }
+
+// Dial connects from the host.
+func (h *Host) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	err = h.space.do(func() (err error) {
+		var d net.Dialer
+		conn, err = d.DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
+}
 
 // AddressOf returns where programs on the host connect to a replica.
 func (h *Host) AddressOf(replica int) string {

@@ -10,11 +10,33 @@ import (
 // Buffers for received messages grow with the data that has arrived. A buffer that is larger than
 // usual messages need is taken from the router's memory, Config.Memory. While that is used up the
 // connection is not read, which is back-pressure to its sender. Small messages have a reserve.
+//
+// These buffers together may take half of that memory. Handling a large message takes several times its size for a
+// moment, for conversions and copies that are not counted, and the container must have room for that.
 
 const (
 	freeEarly = 4 << 10  // size up to which a buffer is not counted before the session is open
 	freeUsual = readBusy // and after that
 )
+
+// setMemory gives the watcher the router's memory, which may be nil.
+func (w *watcher) setMemory(memory *budget.Budget) {
+	w.memory = memory
+	if memory != nil {
+		w.inputs = budget.NewWithReserve(0, memory)
+		w.resizeInputs()
+	}
+}
+
+// resizeInputs follows the limit of the router's memory, which can change.
+func (w *watcher) resizeInputs() {
+	if w.inputs != nil {
+		w.inputs.SetLimit(w.memory.Limit() / 2)
+	}
+}
+
+// memoryAwaited reports whether a connection, or another part of the router, waits for memory.
+func (w *watcher) memoryAwaited() bool { return w.inputs.Waiting() || w.memory.Waiting() }
 
 // cost returns how many bytes a buffer of this size counts.
 func (in *inbound) cost(size int) int {
@@ -33,7 +55,7 @@ func (p *conn) chargeBuffer(old, size int) error {
 	n := p.in.cost(size) - p.in.cost(old)
 	switch {
 	case n < 0:
-		p.cfg.Memory.Give(-n)
+		p.watcher.inputs.Give(-n)
 	case n > 0:
 		if err := p.takeMemory(n); err != nil {
 			return err
@@ -45,7 +67,7 @@ func (p *conn) chargeBuffer(old, size int) error {
 
 // takeMemory takes n bytes. While there is no memory the connection is not read.
 func (p *conn) takeMemory(n int) error {
-	memory, waited := p.cfg.Memory, false
+	memory, waited := p.watcher.inputs, false
 	for {
 		room := memory.Take(n)
 		if room == nil {
@@ -100,7 +122,7 @@ func (p *conn) progress(n int) {
 func (p *conn) releaseMessage() {
 	in := &p.in
 	p.watcher.unfavor(p)
-	if in.want > readBusy && p.cfg.Memory.Waiting() {
+	if in.want > readBusy && p.watcher.memoryAwaited() {
 		in.want = readBusy
 	}
 	if cap(in.parts) > readBusy {
@@ -132,7 +154,7 @@ func (p *conn) dropInput() {
 // may call it at the end.
 func (p *conn) giveInput() {
 	p.progressAt.Store(0)
-	p.cfg.Memory.Give(int(p.inputMemory.Swap(0)))
+	p.watcher.inputs.Give(int(p.inputMemory.Swap(0)))
 	p.watcher.unfavor(p)
 }
 
@@ -157,9 +179,9 @@ func (p *conn) bound(most *sizeLimit, free int) {
 		held += in.cost(cap(p.packing.deflate.inflated))
 	}
 	if more := held - int(p.inputMemory.Swap(int64(held))); more > 0 {
-		p.cfg.Memory.Force(more)
+		p.watcher.inputs.Force(more)
 	} else {
-		p.cfg.Memory.Give(-more)
+		p.watcher.inputs.Give(-more)
 	}
 }
 
@@ -169,7 +191,7 @@ func (p *conn) bound(most *sizeLimit, free int) {
 
 // unfavor ends the turn of a connection, if it is favored.
 func (w *watcher) unfavor(p *conn) {
-	if w.favored.Load() == p && w.favored.CompareAndSwap(p, nil) && w.memory.Waiting() {
+	if w.favored.Load() == p && w.favored.CompareAndSwap(p, nil) && w.memoryAwaited() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.favor()
@@ -197,7 +219,7 @@ func (w *watcher) favor() {
 // dropStalled drops connections whose large message has stalled for as long as a handshake may
 // take, when others wait for memory. Called with mu held.
 func (w *watcher) dropStalled(now int64) {
-	if !w.memory.Waiting() {
+	if !w.memoryAwaited() {
 		return
 	}
 	for p := range w.conns {
@@ -222,7 +244,7 @@ func (p *conn) dropForMemory() {
 // idle reports whether a peer that has been silent for this long no longer needs its buffer: after
 // some seconds, or earlier when the buffer is counted.
 func (p *conn) idle(since int64) bool {
-	return since >= int64(quiet) || p.inputMemory.Load() > 0 && (since >= int64(quiet/5) || p.cfg.Memory.Waiting())
+	return since >= int64(quiet) || p.inputMemory.Load() > 0 && (since >= int64(quiet/5) || p.watcher.memoryAwaited())
 }
 
 // reclaim wakes the reading goroutine, so that it releases a buffer that a quiet connection does

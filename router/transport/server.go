@@ -61,7 +61,7 @@ func (s *Server) init() {
 	s.start.Do(func() {
 		s.cfg = s.Config.withDefaults()
 		s.watcher = newWatcher(s.cfg.sweepInterval())
-		s.watcher.memory = s.cfg.Memory
+		s.watcher.setMemory(s.cfg.Memory)
 		s.listeners, s.handshaking = map[net.Listener]struct{}{}, map[net.Conn]*pendingConn{}
 		s.addresses, s.polls = map[netip.Prefix]int{}, map[string]*poll{}
 		if s.Log == nil {

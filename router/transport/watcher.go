@@ -18,6 +18,7 @@ type watcher struct {
 	interval time.Duration
 	clock    atomic.Int64 // coarse monotonic nanoseconds
 	memory   *budget.Budget
+	inputs   *budget.Budget       // the part of memory for received messages, see memory.go
 	backlogs atomic.Int64         // bytes taken for messages that wait to be written, see backlogs.go
 	shedding chan struct{}        // with room for one: the backlogs are too large
 	favored  atomic.Pointer[conn] // gets memory even when there is none left, see memory.go
@@ -73,6 +74,7 @@ func (w *watcher) run(stop chan struct{}) {
 		}
 		now := monotonic()
 		w.clock.Store(now)
+		w.resizeInputs()
 		var silent, behind []*conn
 		w.mu.Lock()
 		for p := range w.conns {

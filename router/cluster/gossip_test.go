@@ -19,8 +19,8 @@ func TestProbeFindsLostChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
-		a, _ := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 3})
-		b, _ := startSpeaking(t, net, 2, member.Versions{Least: 3, Most: 3})
+		a, _ := startSpeaking(t, net, 1, member.Versions{})
+		b, _ := startSpeaking(t, net, 2, member.Versions{})
 		time.Sleep(founding.JoinWait)
 		for range 20 {
 			a.step(func(m *control.Machine) {

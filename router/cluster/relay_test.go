@@ -288,7 +288,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				net := memnet.New(4)
 				var nodes []*Node
 				for i := range 3 {
-					n, _ := startSpeaking(t, net, i+1, member.Versions{Least: 3, Most: 3})
+					n, _ := startSpeaking(t, net, i+1, member.Versions{})
 					nodes = append(nodes, n)
 				}
 				time.Sleep(founding.JoinWait)

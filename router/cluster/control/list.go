@@ -168,16 +168,13 @@ func (m *Machine) FlushOwn() {
 	l.Flushed, l.add, l.remove = l.Version, nil, nil
 	d.encode() // once for all receivers
 	withoutIDs := sync.OnceValue(d.withoutPublicIDs)
-	withoutEjections := sync.OnceValue(func() *RecordsChange { return withoutIDs().forPreviousRelease() })
 	for _, p := range m.Peers {
 		switch {
 		case !p.greeted:
 		case p.supportsNames():
 			m.sendAfterTransfer(p, d)
-		case p.supportsEjections():
-			m.sendAfterTransfer(p, withoutIDs())
 		default:
-			m.sendAfterTransfer(p, withoutEjections())
+			m.sendAfterTransfer(p, withoutIDs())
 		}
 	}
 }

@@ -40,9 +40,6 @@ func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member
 	if !f.to.supportsNames() {
 		clearPublicIDs(l.Records)
 	}
-	if !f.to.supportsEjections() {
-		clearEjections(l.Records)
-	}
 	slices.SortFunc(l.Records, func(a, b registry.Record) int { return registry.CompareKeys(b.Key, a.Key) })
 	l.encoded = l.append(nil)
 	l.Records = nil

@@ -23,10 +23,13 @@ type Member struct {
 	Dropped atomic.Bool
 	// Connected reports that links to the member stand, even if nothing arrives on them.
 	Connected atomic.Bool
-	// SupportsTickets reports that calls wait for the member's callees at their callers' replicas.
+	// SupportsTickets is true once the member was linked.
+	//
+	// Deprecated: Every supported protocol version has tickets.
 	SupportsTickets atomic.Bool
-	// SupportsMarks reports that the member's protocol version has the marks that keep calls in
-	// order.
+	// SupportsMarks is true once the member was linked.
+	//
+	// Deprecated: Every supported protocol version has marks.
 	SupportsMarks atomic.Bool
 	// Protocol is the version of the link protocol on the current or last links.
 	Protocol atomic.Uint32
@@ -48,7 +51,7 @@ func NewMember(id member.ID, replica string) *Member {
 	return &Member{ID: id, Hash: HashOf(id), Replica: replica}
 }
 
-// Link sends frames to another member. Package cluster adds the frames.
+// Link sends frames to another member. Package peer adds the frames.
 type Link interface {
 	// Full reports whether too many bytes are waiting to be sent.
 	Full() bool

@@ -33,9 +33,9 @@ func (c *Core) LinkUp(id member.ID, replica string, l Link) (to *registry.Member
 		to = m.AddPeer(id, replica).Member
 		var current registry.Link = l
 		to.Link.Store(&current)
-		to.SupportsTickets.Store(true)
 		to.LastConfirmed.Store(0)
-		to.SupportsMarks.Store(true)
+		to.SupportsTickets.Store(true) //nolint:staticcheck // the field is released
+		to.SupportsMarks.Store(true)   //nolint:staticcheck // the field is released
 		to.Protocol.Store(uint32(l.Version()))
 		c.Calls.LinkUp(to)
 		m.LinkUp(id, replica)

@@ -34,10 +34,10 @@ type delivery struct {
 	role     string
 	decision access.Decision
 
-	delivered uint64
-	work      int // deliveries to the topics so far, see manySubscribers
-	pace      pace
-	own       *cluster.Event // a copy, for subscriptions without SUBSCRIBED
+	delivered    uint64
+	work         int // deliveries to the topics so far, see manySubscribers
+	backpressure backpressure
+	own          *cluster.Event // a copy, for subscriptions without SUBSCRIBED
 }
 
 // encodedEvent is an event in one serialization.
@@ -65,11 +65,11 @@ var largeDeliveries turns.Turns
 // deliver sends an event to every subscriber on this replica that may receive it, and returns how
 // they keep up. A subscriber does not get an event that its serialization cannot
 // encode or that exceeds its maximum message size.
-func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) pace {
+func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpressure {
 	var buf [8]*topic
 	topics := b.find(e.Topic, buf[:0])
 	if len(topics) == 0 {
-		return pace{}
+		return backpressure{}
 	}
 	defer largeDeliveries.Take(e.Payload.Size())()
 	d := deliveries.Get().(*delivery)
@@ -82,7 +82,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) pace {
 	if d.delivered > 0 {
 		b.counts.delivered.Add(d.delivered)
 	}
-	readers := d.pace
+	readers := d.backpressure
 	d.release()
 	return readers
 }
@@ -92,7 +92,7 @@ func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
 	d.m, d.rules, d.delivered, d.own = wamp.Message{}, nil, 0, nil
 	d.work = 0
-	d.pace = pace{}
+	d.backpressure = backpressure{}
 	for f := range d.encoded {
 		if s := &d.encoded[f]; s.tried {
 			*s = encodedEvent{frame: reuse(s.frame), buffer: reuse(s.buffer)}
@@ -176,9 +176,9 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 // checkRoom records whether the publisher has to wait for a subscriber.
 func (d *delivery) checkRoom(s *subscription) {
 	if s.client.session.Full() {
-		d.pace.slow = s
+		d.backpressure.slow = s
 	} else {
-		d.pace.keptUp = true
+		d.backpressure.keptUp = true
 		s.throttle.Reset()
 	}
 }

@@ -135,8 +135,8 @@ func (b *Broker) reportLoss(cause string) {
 		return
 	}
 	b.log.Warn("events of the history may be missing, followers get a gap notice", "realm", b.name, "cause", cause)
-	mark := position.Position{}.With(lossOrigin, b.clock.after(b.admitted().Of(lossOrigin))).Exact()
-	e := summaryEvent(map[string]any{"admitted": mark, "lost": mark})
+	notified := position.Position{}.With(lossOrigin, b.clock.after(b.admitted().Of(lossOrigin))).Exact()
+	e := summaryEvent(map[string]any{"admitted": notified, "lost": notified})
 	b.applySummary(e.Options)
 	b.realm.Publish(e)
 }

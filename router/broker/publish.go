@@ -158,7 +158,7 @@ func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscrip
 // storeAndDeliver stores an event that is retained or part of a history, and then delivers it on
 // this replica. So a subscriber that has received an event finds it in the history. An event from
 // this replica has no Stamp yet.
-func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) pace {
+func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) backpressure {
 	if w := b.watched.Load(); w != nil && w.topics[e.Topic] {
 		e.Everywhere = true
 		w.call()

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Registration is a request for a place in the callee list of a procedure.
+// Registration is a request to join the callee list of a procedure.
 type Registration struct {
 	URI     string
 	Match   registry.Match

@@ -61,7 +61,7 @@ func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 
 // admit passes the requests of sessions to the machine, as many as it can handle.
 func (n *Node) admit() {
-	var pace pace
+	var delay backoff
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -69,7 +69,7 @@ func (n *Node) admit() {
 		case <-n.core.Submitted():
 		}
 		for n.core.Admit() {
-			pace.pause(n.ctx)
+			delay.pause(n.ctx)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SetUnreachable marks the registrations of a session whose host is silent, or removes the mark. Calls go to
+// SetUnreachable records that the host of a session is silent, or that it is not any more. Calls go to
 // other callees while there are any.
 func (n *Node) SetUnreachable(session wamp.ID, unreachable bool) {
 	n.step(func(m *control.Machine) { m.SetUnreachable(session, unreachable) })

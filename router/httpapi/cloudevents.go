@@ -146,7 +146,7 @@ func (q *request) publishBatch(in *input) {
 // awaitRate waits until the sender may send another message. It reports false when the request ends first.
 func (q *request) awaitRate() bool {
 	for q.ctx.Err() == nil {
-		wait := q.server.pace.take(q.session, q.exchange.info.Peer)
+		wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer)
 		if wait == 0 {
 			return true
 		}

@@ -177,7 +177,7 @@ func (q *request) admit(c *Credentials) bool {
 		q.refuseClient(refusal)
 		return false
 	}
-	if wait := q.server.pace.take(q.session, q.exchange.info.Peer); wait > 0 {
+	if wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer); wait > 0 {
 		q.retryAfter(wait)
 		q.refuse(http.StatusTooManyRequests, wamp.ErrUnavailable, "too many requests (limits.messagesPerSecond): send the next one later")
 		return false

@@ -62,11 +62,11 @@ type Config struct {
 
 // Server serves the HTTP requests of all realms.
 type Server struct {
-	cfg     Config
-	pace    *pace
-	uploads uploads
-	unread  unread
-	open    atomic.Int64
+	cfg       Config
+	rateLimit *rateLimit
+	uploads   uploads
+	unread    unread
+	open      atomic.Int64
 	// leave is closed when streams end, since their clients connect again, and stop when all open
 	// requests must end.
 	leave, stop chan struct{}
@@ -78,7 +78,7 @@ type Server struct {
 // New returns a Server.
 func New(cfg Config) *Server {
 	return &Server{
-		cfg: cfg, pace: newPace(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{}),
+		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{}),
 		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
 	}
 }

@@ -47,10 +47,10 @@ func (s *Session) release(r *request) {
 // reports whether it did. Other requests need not be refused, since their waits are bounded.
 func (s *Session) breakDeadlock() bool {
 	in, patience := s.inbox, stuckAfter
-	if in.gated {
+	if in.notReady {
 		patience = inboxPoll
 	}
-	if s.gate == nil || time.Since(in.moved) < patience || !s.gate.Awaited() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
+	if s.admitter == nil || time.Since(in.moved) < patience || !s.admitter.Awaited() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
 		return false
 	}
 	for e := in.requests.Back(); e != nil; e = e.Prev() {
@@ -96,8 +96,8 @@ func (s *Session) finishWaiting() {
 		}
 		late = true
 		s.dropWaiting(func(r *request) bool { return r.Type != wamp.Publish })
-		if s.gate != nil {
-			s.gate.EndCalls()
+		if s.admitter != nil {
+			s.admitter.EndCalls()
 		}
 		return true
 	})

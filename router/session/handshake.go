@@ -31,7 +31,7 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	if s.handler, refusal = s.join(router, hello); refusal != nil {
 		return refusal
 	}
-	s.gate, _ = s.handler.(callGate)
+	s.admitter, _ = s.handler.(callAdmitter)
 	s.rules = s.Access.Load()
 	s.role = s.rules.Role(s.Identity.Role.Name)
 	if refusal := s.sendWelcome(); refusal != nil {

@@ -24,8 +24,8 @@ type SubscribePreparer interface {
 	PrepareSubscribe(m *wamp.Message)
 }
 
-// callGate is an optional interface of a Handler, for the calls in the inbox.
-type callGate interface {
+// callAdmitter is an optional interface of a Handler, for the calls in the inbox.
+type callAdmitter interface {
 	// CallReady reports whether Handle can take a new CALL without waiting. After false,
 	// Session.Wake must follow when that may have changed.
 	CallReady(m *wamp.Message) bool
@@ -46,7 +46,7 @@ type inbox struct {
 	calls    map[wamp.ID]*request
 	bytes    int
 	moved    time.Time   // when a request was last handled, or the first one arrived
-	gated    bool        // the oldest request waits for callGate.CallReady
+	notReady bool        // the oldest request waits for callAdmitter.CallReady
 	expired  atomic.Bool // the timeout of a call is over
 	lookahead
 }
@@ -116,7 +116,7 @@ func (s *Session) handle(continues bool) {
 }
 
 func (s *Session) admits(m *wamp.Message) bool {
-	return m.Type != wamp.Call || s.gate == nil || s.gate.CallReady(m)
+	return m.Type != wamp.Call || s.admitter == nil || s.admitter.CallReady(m)
 }
 
 func (s *Session) waitingCall(id wamp.ID) *request {
@@ -163,8 +163,8 @@ func (s *Session) addRequest() *request {
 	if in.calls[r.Request] == nil { // the dealer refuses a second call with that id
 		in.calls[r.Request] = r
 	}
-	if s.gate != nil {
-		r.timeout = s.gate.CallTimeout(&r.Message)
+	if s.admitter != nil {
+		r.timeout = s.admitter.CallTimeout(&r.Message)
 	}
 	if r.timeout > 0 {
 		r.timer = time.AfterFunc(r.timeout, func() {
@@ -184,7 +184,7 @@ func (s *Session) advance() {
 		in := s.inbox
 		r := in.requests.Front().Value.(*request)
 		ready := s.decidable(r) && s.inEffect(&r.Message)
-		if in.gated = ready && !s.admits(&r.Message); !ready || in.gated {
+		if in.notReady = ready && !s.admits(&r.Message); !ready || in.notReady {
 			return
 		}
 		in.moved = time.Now()
@@ -232,8 +232,8 @@ func (in *inbox) all(yield func(*request) bool) {
 }
 
 func (s *Session) refuseWaiting(call *request, uri, text string) {
-	if s.gate != nil {
-		s.gate.RefuseCall(&call.Message, uri, text)
+	if s.admitter != nil {
+		s.admitter.RefuseCall(&call.Message, uri, text)
 	} else {
 		s.Refuse(wamp.Call, call.Request, uri, text)
 	}

@@ -165,7 +165,7 @@ type Session struct {
 	frame     []byte // the message that in aliases
 	inbox     *inbox
 	waited    time.Duration // see Waited
-	gate      callGate      // the handler, or nil
+	admitter  callAdmitter  // the handler, or nil
 	requests  uint32        // see Requests
 	left      bool          // handler.Leave was called
 	reused    bool          // the connection had a session before

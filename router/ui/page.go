@@ -11,8 +11,8 @@ import (
 // recentEvents is how many events a page gets when it is opened, and at most in one message.
 const recentEvents = 200
 
-// figuresPace is the shortest time between two messages with figures: a screen has many.
-const figuresPace = time.Second
+// figuresInterval is the shortest time between two messages with figures: a screen has many.
+const figuresInterval = time.Second
 
 // page is an open page in a browser, with what has changed since its last message. The mutex of the hub guards it.
 type page struct {
@@ -23,7 +23,7 @@ type page struct {
 	everything, cluster, activity bool
 	procedures                    map[Key]struct{}
 	events                        []*Event
-	// figures reports that there are new figures. They are sent at most once in figuresPace.
+	// figures reports that there are new figures. They are sent at most once in figuresInterval.
 	figures     bool
 	figuresSent time.Time
 	screen
@@ -143,7 +143,7 @@ func (h *hub) take(p *page) *message {
 	if p.activity {
 		m.Activity = h.activity(&p.screen)
 	}
-	if now := time.Now(); p.figures && now.Sub(p.figuresSent) >= figuresPace {
+	if now := time.Now(); p.figures && now.Sub(p.figuresSent) >= figuresInterval {
 		m.Figures = h.figures(p.Procedures, p.Callees)
 		p.figures, p.figuresSent = false, now
 	}

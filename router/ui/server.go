@@ -25,9 +25,9 @@ const (
 	// writeTimeout is how long a page may read nothing before its stream is closed.
 	writeTimeout = 10 * time.Second
 	heartbeat    = 15 * time.Second
-	// pace is the shortest time between two messages to a page, and activityEvery that of counters and turns.
-	pace          = 40 * time.Millisecond
-	activityEvery = 500 * time.Millisecond
+	// messageInterval is the shortest time between two messages to a page, and activityEvery that of counters and turns.
+	messageInterval = 40 * time.Millisecond
+	activityEvery   = 500 * time.Millisecond
 )
 
 // Server serves the page. It is an http.Handler; all its paths are relative to where it is.
@@ -137,7 +137,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		select { // several changes in a short time make one message
 		case <-r.Context().Done():
 			return
-		case <-time.After(pace):
+		case <-time.After(messageInterval):
 		}
 	}
 }

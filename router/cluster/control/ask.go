@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pendingAsk is a REGISTER of a session here that waits for its place.
+// pendingAsk is a REGISTER of a session here that waits for its grant.
 type pendingAsk struct {
 	number    uint64
 	key       registry.RecordKey
@@ -29,7 +29,7 @@ type pendingAsk struct {
 	refusal   *registry.Error  // why it has failed, for its followers
 }
 
-// Register asks the owner of the procedure's slot for a place in the callee list. done is called
+// Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := m.Table.IDOf(k.Procedure())
@@ -62,7 +62,7 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 }
 
 // registeredAlready answers a REGISTER of a session that is already on the list. The session keeps
-// its one place, and the rules are those for a further session. It returns nil if the request is
+// its one entry, and the rules are those for a further session. It returns nil if the request is
 // granted.
 func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) *registry.Error {
 	if d := m.Table.Declaration(e.Key.Procedure()); d != nil && d.Override {
@@ -270,14 +270,14 @@ func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 	}
 }
 
-// onGrant takes the granted place if this member's promise is still to the owner that granted it. A
-// later owner has read this member's list without the registration, and may have granted the place
+// onGrant takes the granted stamp if this member's promise is still to the owner that granted it. A
+// later owner has read this member's list without the registration, and may have granted the stamp
 // to another callee.
 func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	a := m.asks[g.Ask]
 	if a == nil || a.sentTo != from {
 		if g.Stamp != 0 {
-			m.declinePlace(from, g.Key) // given up, or already answered
+			m.declineGrant(from, g.Key) // given up, or already answered
 		}
 		return
 	}
@@ -295,7 +295,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	}
 	m.endAsk(a)
 	if a.closed {
-		m.declinePlace(from, a.key)
+		m.declineGrant(from, a.key)
 		return
 	}
 	m.InsertOwn(registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()}, a.callee)
@@ -308,8 +308,8 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	m.startFollowers(a)
 }
 
-// declinePlace informs an owner that a granted place will not be used.
-func (m *Machine) declinePlace(to *registry.Member, k registry.RecordKey) {
+// declineGrant informs an owner that a granted stamp will not be used.
+func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	if to == m.Self {
 		m.settleGrant(m.Self.ID, k)
 	} else if p := m.ownerPeer(to); p != nil {

@@ -7,7 +7,7 @@
 //
 //   - Only a replica itself changes the list of its own sessions and their registrations. The others
 //     have versioned copies. A change never applies across a gap (list.go).
-//   - The place of a callee is its stamp. The owner of the procedure's slot grants it, and it is
+//   - A callee is ordered by its stamp. The owner of the procedure's slot grants it, and it is
 //     larger than every stamp in the list of that procedure (ask.go, grant.go).
 //   - A slot has at most one owner in each epoch. The owner acts only after every live member has
 //     promised to refuse lower epochs (claim.go).

@@ -71,7 +71,7 @@ func (m *Machine) othersReachMore() bool {
 }
 
 // Merging reports whether this member is just meeting others after a split, and does not have all
-// links or lists yet. It must not grant places then, since it does not know what the others have
+// links or lists yet. It must not grant stamps then, since it does not know what the others have
 // registered. The wait is short and limited.
 func (m *Machine) Merging() bool {
 	return m.missesMembers() && m.Now.Sub(m.unreachedSince) < MergeWait || slices.ContainsFunc(m.Peers, func(p *Peer) bool {

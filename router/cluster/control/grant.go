@@ -16,7 +16,7 @@ type queuedAsk struct {
 	ask  *ask
 }
 
-// pendingGrant is a granted place whose record has not arrived yet.
+// pendingGrant is a granted stamp whose record has not arrived yet.
 type pendingGrant struct {
 	to        member.ID
 	linkCount uint64 // Peer.linkCount when the grant was sent
@@ -132,12 +132,12 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 		return &grant{Error: refused.URI, Text: refused.Message}
 	}
 	m.maxStamp = stamp
-	place := pendingGrant{to: to.ID, key: a.Key, stamp: stamp, invoke: invoke, publicID: m.choosePublicID(v, given)}
+	pending := pendingGrant{to: to.ID, key: a.Key, stamp: stamp, invoke: invoke, publicID: m.choosePublicID(v, given)}
 	if from != nil {
-		place.linkCount = from.linkCount
+		pending.linkCount = from.linkCount
 	}
-	m.pendingGrants[key] = append(given, place)
-	return granted(stamp, invoke, place.publicID)
+	m.pendingGrants[key] = append(given, pending)
+	return granted(stamp, invoke, pending.publicID)
 }
 
 // settleGrant removes a pending grant whose record is in the list or will never arrive.

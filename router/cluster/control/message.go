@@ -158,7 +158,7 @@ type Owned struct {
 	Slots []ownership
 }
 
-// ask asks the owner of a slot for a place in the callee list of a procedure.
+// ask asks the owner of a slot for a stamp in the callee list of a procedure.
 type ask struct {
 	_      struct{} `cbor:",toarray"`
 	Ask    uint64
@@ -180,7 +180,7 @@ type grant struct {
 	Text     string // of an error; see granted
 }
 
-// decline informs the owner that a granted place will not be used.
+// decline informs the owner that a granted stamp will not be used.
 type decline struct {
 	_   struct{} `cbor:",toarray"`
 	Key registry.RecordKey

@@ -23,7 +23,7 @@ var Observe func(work *atomic.Uint64) (ended func())
 type runner struct {
 	*Loop
 	flushing []backlog.Flusher
-	paced    backlog.Moment
+	checked  backlog.Moment
 	work     *atomic.Uint64 // see Observe; nil outside of tests
 }
 
@@ -33,7 +33,7 @@ func (r *runner) run() {
 		defer Observe(r.work)()
 	}
 	now := backlog.Now()
-	r.paced = now
+	r.checked = now
 	r.mu.Lock()
 	for {
 		r.progress++
@@ -71,21 +71,21 @@ func (r *runner) finished() bool {
 // step runs one step, and reports whether the goroutine still runs the loop. Called with mu held.
 // It returns with mu held when it reports true.
 func (r *runner) step(c *Conn, now backlog.Moment) bool {
-	yield := time.Duration(now-r.paced) > yieldEvery && r.pace(now)
+	yield := time.Duration(now-r.checked) > yieldEvery && r.checkTurn(now)
 	r.mu.Unlock()
 	if yield {
 		runtime.Gosched()
 	}
 	via := c.reader.Via()
 	via.EnterLoop(r)
-	r.mark()
+	r.countWork()
 	next := c.reader.Step()
 	if !via.InLoop() {
 		via.Flush()
 		c.park(next)
 		return false
 	}
-	r.mark()
+	r.countWork()
 	r.flushing = via.LeaveLoop(r.flushing)
 	c.park(next)
 	r.mu.Lock()
@@ -96,10 +96,10 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 	return true
 }
 
-// pace adds a runner to a long turn. It reports whether the runners occupy all processors. Called
+// checkTurn adds a runner to a long turn. It reports whether the runners occupy all processors. Called
 // with mu held.
-func (r *runner) pace(now backlog.Moment) bool {
-	r.paced = now
+func (r *runner) checkTurn(now backlog.Moment) bool {
+	r.checked = now
 	if r.runners >= runtime.GOMAXPROCS(0) {
 		return true
 	}
@@ -111,7 +111,7 @@ func (r *runner) pace(now backlog.Moment) bool {
 
 // HandOver implements backlog.Loop.
 func (r *runner) HandOver() {
-	r.mark()
+	r.countWork()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.runners--
@@ -122,11 +122,11 @@ func (r *runner) HandOver() {
 func (r *runner) flush() {
 	r.flushing, r.flushes = r.flushes, r.flushing
 	r.mu.Unlock()
-	r.mark()
+	r.countWork()
 	for _, f := range r.flushing {
 		f.Flush(true)
 	}
-	r.mark()
+	r.countWork()
 	clear(r.flushing)
 	r.flushing = r.flushing[:0]
 	r.mu.Lock()
@@ -156,7 +156,7 @@ func (r *runner) poll() {
 	r.watch()
 }
 
-func (r *runner) mark() {
+func (r *runner) countWork() {
 	if r.work != nil {
 		r.work.Add(1)
 	}

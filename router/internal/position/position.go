@@ -38,13 +38,14 @@ type Position struct {
 	Issuer uint32
 	// Time stands for origin 0: events without an origin are placed by their arrival.
 	Time uint64
-	// Floor is the stamp for origins without a mark.
+	// Floor is the stamp for origins without a cursor.
 	Floor uint64
 
-	marks []mark // latest first, all above Floor
+	cursors []cursor // latest first, all above Floor
 }
 
-type mark struct {
+// cursor is the stamp of the last event of one origin.
+type cursor struct {
 	origin uint32
 	stamp  uint64
 }
@@ -54,7 +55,7 @@ func (p Position) Of(origin uint32) uint64 {
 	if origin == 0 {
 		return p.Time
 	}
-	for _, m := range p.marks {
+	for _, m := range p.cursors {
 		if m.origin == origin {
 			return m.stamp
 		}
@@ -71,19 +72,19 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 		p.Time = stamp
 		return p
 	}
-	p.marks = slices.DeleteFunc(slices.Clone(p.marks), func(m mark) bool { return m.origin == origin })
-	at, _ := slices.BinarySearchFunc(p.marks, stamp, func(m mark, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
-	p.marks = slices.Insert(p.marks, at, mark{origin, stamp})
-	if len(p.marks) > maxOrigins {
-		return p.withFloor(p.marks[maxOrigins].stamp)
+	p.cursors = slices.DeleteFunc(slices.Clone(p.cursors), func(m cursor) bool { return m.origin == origin })
+	at, _ := slices.BinarySearchFunc(p.cursors, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
+	p.cursors = slices.Insert(p.cursors, at, cursor{origin, stamp})
+	if len(p.cursors) > maxOrigins {
+		return p.withFloor(p.cursors[maxOrigins].stamp)
 	}
 	return p
 }
 
 func (p Position) withFloor(floor uint64) Position {
 	p.Floor = max(p.Floor, floor)
-	for len(p.marks) > 0 && p.marks[len(p.marks)-1].stamp <= p.Floor {
-		p.marks = p.marks[:len(p.marks)-1]
+	for len(p.cursors) > 0 && p.cursors[len(p.cursors)-1].stamp <= p.Floor {
+		p.cursors = p.cursors[:len(p.cursors)-1]
 	}
 	return p
 }
@@ -91,25 +92,25 @@ func (p Position) withFloor(floor uint64) Position {
 // Union returns p with the events of q.
 func (p Position) Union(q Position) Position {
 	p = p.withFloor(q.Floor).With(0, q.Time)
-	for _, m := range q.marks {
+	for _, m := range q.cursors {
 		p = p.With(m.origin, m.stamp)
 	}
 	return p
 }
 
-// Beyond returns the marks of p that q does not include.
+// Beyond returns the cursors of p that q does not include.
 func (p Position) Beyond(q Position) Position {
-	return Position{marks: slices.DeleteFunc(slices.Clone(p.marks), func(m mark) bool { return m.stamp <= q.Of(m.origin) })}
+	return Position{cursors: slices.DeleteFunc(slices.Clone(p.cursors), func(m cursor) bool { return m.stamp <= q.Of(m.origin) })}
 }
 
 // Includes reports whether p has all events of q.
 func (p Position) Includes(q Position) bool {
-	return q.Time <= p.Time && q.Floor <= p.Floor && !slices.ContainsFunc(q.marks, func(m mark) bool { return m.stamp > p.Of(m.origin) })
+	return q.Time <= p.Time && q.Floor <= p.Floor && !slices.ContainsFunc(q.cursors, func(m cursor) bool { return m.stamp > p.Of(m.origin) })
 }
 
 // String returns the text for a client. It leaves out origins that have long been quiet.
 func (p Position) String() string {
-	for _, m := range p.marks[min(keptOrigins, len(p.marks)):] {
+	for _, m := range p.cursors[min(keptOrigins, len(p.cursors)):] {
 		if m.stamp+uint64(quietFor.Microseconds()) < p.Time {
 			return p.withFloor(m.stamp).Exact()
 		}
@@ -117,9 +118,9 @@ func (p Position) String() string {
 	return p.Exact()
 }
 
-// HasQuiet reports whether p has a mark so old that String may have replaced it with the floor.
+// HasQuiet reports whether p has a cursor so old that String may have replaced it with the floor.
 func (p Position) HasQuiet(now time.Time) bool {
-	return len(p.marks) > 0 && int64(p.marks[len(p.marks)-1].stamp) < now.Add(-quietFor).UnixMicro()
+	return len(p.cursors) > 0 && int64(p.cursors[len(p.cursors)-1].stamp) < now.Add(-quietFor).UnixMicro()
 }
 
 const version = 1
@@ -128,7 +129,7 @@ const version = 1
 func (p Position) Exact() string {
 	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 128), version), p.Issuer)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Time), p.Floor)
-	for _, m := range p.marks {
+	for _, m := range p.cursors {
 		b = binary.AppendVarint(binary.BigEndian.AppendUint32(b, m.origin), int64(p.Time-m.stamp))
 	}
 	return base64.RawURLEncoding.EncodeToString(b)

@@ -25,39 +25,39 @@ const (
 	spareCalls = 8
 )
 
-// Ticket describes the calls that a replica has for a callee. One without calls withdraws the
+// Ticket describes the calls that a router has for a callee. One without calls withdraws the
 // previous one.
 type Ticket struct {
 	Calls, Bytes int
 	// Waited is how long the first call has waited. It is no time of day, since clocks may differ.
 	Waited time.Duration
-	// Reason is why they wait, as far as the replica knows.
+	// Reason is why they wait, as far as the router knows.
 	Reason Reason
 	// Settles returns what is left of the last credit.
 	Settles bool
 }
 
-// Credit allows a replica to send calls. It is answered with a Ticket that settles it. A credit
+// Credit allows a router to send calls. It is answered with a Ticket that settles it. A credit
 // without calls only corrects the reason.
 type Credit struct {
 	Calls  int
 	Reason Reason
 }
 
-// Grant is a credit for a replica.
+// Grant is a credit for a router.
 type Grant[R comparable] struct {
 	To R
 	Credit
 }
 
-// Arbiter shares the room of one callee among the replicas R whose calls wait for it. It is at the
-// callee's replica. The zero value has no tickets. It is not safe for concurrent use.
+// Arbiter shares the room of one callee among the routers R whose calls wait for it. It is at the
+// callee's router. The zero value has no tickets. It is not safe for concurrent use.
 type Arbiter[R comparable] struct {
-	// claims has at most one claim of each replica, sorted by since.
+	// claims has at most one claim of each router, sorted by since.
 	claims []*claim[R]
 }
 
-// claim is the latest ticket of a replica.
+// claim is the latest ticket of a router.
 type claim[R comparable] struct {
 	Ticket
 	from    R
@@ -69,10 +69,10 @@ type claim[R comparable] struct {
 	reserved int
 }
 
-// Empty reports whether no replica waits.
+// Empty reports whether no router waits.
 func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
 
-// Ask stores the ticket of a replica in place of its previous one.
+// Ask stores the ticket of a router in place of its previous one.
 func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
 	if at >= 0 {
@@ -153,7 +153,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	return Busy
 }
 
-// Expire removes the tickets and credits that are too old, and those of replicas that are lost. It
+// Expire removes the tickets and credits that are too old, and those of routers that are lost. It
 // reports whether there were any.
 func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
 	before := len(a.claims)

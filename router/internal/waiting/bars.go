@@ -15,14 +15,14 @@ const BarLife = 2 * time.Second
 
 // Way identifies calls that must not overtake each other. Fields that do not matter are 0.
 type Way struct {
-	// Origin is the replica of the callers.
+	// Origin is the router of the callers.
 	Origin    uint64
 	Procedure uint64
 	// Callee is a stamp, or without a Procedure a session.
 	Callee uint64
 }
 
-// Bars keep calls in order. A replica that has returned a call also returns those that were sent
+// Bars keep calls in order. A router that has returned a call also returns those that were sent
 // behind it, even if there is room by then. The origin's recall names the last of them. The zero value
 // has no bars. It is safe for concurrent use.
 type Bars struct {

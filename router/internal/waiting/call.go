@@ -36,7 +36,7 @@ type Call struct {
 	Request Request
 	// Caller is nil if the order of the call does not matter.
 	Caller *Caller
-	// Number is unique at this replica, and larger for later calls of a caller. It never changes.
+	// Number is unique at this router, and larger for later calls of a caller. It never changes.
 	Number uint64
 	// Redelivery reports that a callee had the call before it first waited. It never changes.
 	Redelivery bool
@@ -59,7 +59,7 @@ type Call struct {
 	boundTo uint64
 	// stalledIn is the last Queue.pass in which it found no callee.
 	stalledIn uint64
-	// returns is how often it was refused by a replica.
+	// returns is how often it was refused by a router.
 	returns int
 	// needsCredit reports that it has waited for room, or was held with many others. Such a call is sent
 	// only for a credit. Otherwise a whole backlog would travel to each new callee and back.
@@ -72,8 +72,8 @@ type Call struct {
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
 //     them. That is WAMP's guarantee of order.
-//   - An Arbiter serves the replica whose first call has waited longest (Ticket.Waited). It knows no other
-//     order between the calls of different replicas.
+//   - An Arbiter serves the router whose first call has waited longest (Ticket.Waited). It knows no other
+//     order between the calls of different routers.
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery == b.Redelivery:

@@ -1,7 +1,7 @@
 // Package waiting decides when a call that could not be delivered is sent, and in which order.
 //
-// A call waits at its caller's replica, in the [Queue] of its procedure, so it survives the loss of any
-// other replica. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
+// A call waits at its caller's router, in the [Queue] of its procedure, so it survives the loss of any
+// other router. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
 // lock and starts no goroutine. Its driver, calls/waitingroom.go, passes inputs to it, calls
 // [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
 // They are calls and not a list, because the result of one delivery decides the next one.
@@ -12,15 +12,15 @@
 // # Room: tickets and credits
 //
 // A queue whose call finds a callee full takes a ticket for that callee, and sends it to the [Arbiter] at
-// the callee's replica. When the callee has room, the arbiter reserves it for the replica with the oldest
+// the callee's router. When the callee has room, the arbiter reserves it for the router with the oldest
 // call and sends a [Credit]. The queue sends calls for the credit, and then a ticket that settles it. So
-// payloads do not travel back and forth, and no replica starves. Tickets and credits can be lost with a
+// payloads do not travel back and forth, and no router starves. Tickets and credits can be lost with a
 // link. Therefore tickets are repeated, and the arbiter forgets those that are not.
 //
 // # Order: bars and recalls
 //
-// Calls are sent without asking for room first, which saves a round trip. When a replica returns one,
-// later calls may be in flight behind it. The replica raises a bar ([Bars]) and returns those too. The
+// Calls are sent without asking for room first, which saves a round trip. When a router returns one,
+// later calls may be in flight behind it. The router raises a bar ([Bars]) and returns those too. The
 // queue sends a recall behind them on every path, and sends no call until all recalls are answered. Links
 // keep their order, so by then every call is either delivered or back in the queue, which sorts them.
 //
@@ -39,6 +39,6 @@
 // those that it wins are routed again (keys.go). A new pattern finds its queues in an index (patterns.go).
 // Package growth tests these bounds.
 //
-// The invariants stand at the fields that they bind. [Machine.Check] verifies them, and the simulation of
-// package cluster calls it after each step.
+// The invariants stand at the fields that they bind. [Machine.Check] verifies them, and the simulation
+// calls it after each step.
 package waiting

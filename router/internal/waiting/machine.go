@@ -22,7 +22,7 @@ const (
 	OrderWait = time.Second
 )
 
-// Machine has the waiting calls of one realm at one replica. An input only changes the state and marks
+// Machine has the waiting calls of one realm at one router. An input only changes the state and marks
 // queues as dirty. Step does the work that follows. It is not safe for concurrent use.
 type Machine struct {
 	// MaxStep is how many calls a step routes or sends at most.

@@ -6,10 +6,10 @@ import "errors"
 // another one. The zero value means that nothing was refused.
 type Reason uint8
 
-// The reasons that replicas send to each other. Their values are part of the protocol; 9 is no longer used.
+// The reasons that routers send to each other. Their values are part of the protocol; 9 is no longer used.
 const (
 	Gone        Reason = 1  // the callee has left
-	Busy        Reason = 2  // its connection, or the link to its replica, is full
+	Busy        Reason = 2  // its connection, or the link to its router, is full
 	Stale       Reason = 3  // the owner that dealt the turn was replaced
 	NotOwner    Reason = 4  // the receiver is not the owner
 	NoCallee    Reason = 5  // the procedure has no callee
@@ -20,7 +20,7 @@ const (
 	Unreachable Reason = 11 // no callee can be reached
 )
 
-// The reasons that stay within a replica.
+// The reasons that stay within a router.
 const (
 	NoMemory Reason = 254 // there is no memory for a copy of the call
 	Changed  Reason = 255 // the callee list has changed during the attempt

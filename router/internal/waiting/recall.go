@@ -17,7 +17,7 @@ const (
 // Path is a way that calls take. Through is the owner that forwards them, or the same as To.
 type Path struct{ Through, To *registry.Member }
 
-// Refusal describes why a replica has returned a call.
+// Refusal describes why a router has returned a call.
 type Refusal struct {
 	From *registry.Member
 	// Callee is the stamp of the callee that did not take the call. It is 0 if an owner found none.
@@ -47,7 +47,7 @@ type recall struct {
 	until   time.Time
 }
 
-// Return is Add for a call that a replica has refused. That replica has raised a bar, so the calls in
+// Return is Add for a call that a router has refused. That router has raised a bar, so the calls in
 // flight behind it are recalled.
 func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal) {
 	m.Add(c, called)
@@ -61,7 +61,7 @@ func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal)
 	}
 }
 
-// Barred reports that a replica has refused a call that has ended meanwhile. Its bar needs a recall too.
+// Barred reports that a router has refused a call that has ended meanwhile. Its bar needs a recall too.
 func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
 	m.queue(key).recallFrom(from)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Router is the replica around a Machine. Its methods do not block and pass no input to the machine.
+// Router is the router around a Machine. Its methods do not block and pass no input to the machine.
 type Router interface {
 	// Opened reports a new queue, and returns the id of its procedure. New calls of that procedure must
 	// be added to the machine until Closed, or they would overtake those that wait.
@@ -22,7 +22,7 @@ type Router interface {
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
 	// Calling reports whether a callee is connected here and has open calls of its own.
 	Calling(callee *registry.Entry) bool
-	// Ask sends a ticket to the arbiter of a callee. An arbiter at this replica may answer at once.
+	// Ask sends a ticket to the arbiter of a callee. An arbiter at this router may answer at once.
 	// Otherwise the result is empty, and the answer is an input: Machine.Credit.
 	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t Ticket) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
@@ -31,7 +31,7 @@ type Router interface {
 	// Recall sends a recall for the calls up to a number. It reports false if there is no link. The answer
 	// is an input: Machine.Recalled.
 	Recall(procedure wamp.ID, path Path, last uint64) bool
-	// LiftBars ends the bars at this replica for its calls after a number.
+	// LiftBars ends the bars at this router for its calls after a number.
 	LiftBars(procedure wamp.ID, last uint64)
 }
 

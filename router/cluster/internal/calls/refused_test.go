@@ -120,7 +120,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 }
 
 // While a split heals, an owner forwards every attempt of a call to a router that is not known here yet.
-func TestAttemptsBeyondTheLinksArePaced(t *testing.T) {
+func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
 		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lost: int32(losses)}, at: r.member})

@@ -14,7 +14,7 @@ import (
 // One frame of many megabytes would keep the calls of all realms waiting while it crosses the link. So the payload
 // of a large event goes ahead as wire.Fragment, and the event follows without it. Fragments take room in the window of
 // their realm, so other frames wait behind a few of them at most. A realm sends one such event at a time on a link,
-// and the receiver therefore needs one buffer for each realm. The event has its place in the order of the realm's
+// and the receiver therefore needs one buffer for each realm. The event enters the order of the realm's
 // events when its own frame is sent.
 
 const (

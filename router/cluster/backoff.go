@@ -15,14 +15,14 @@ const (
 	busyDelay = time.Millisecond
 )
 
-// pace distributes bulk work over time while the processors are overloaded. Calls wait for a
+// backoff distributes bulk work over time while the processors are overloaded. Calls wait for a
 // processor as long as the goroutine of the bulk work does. So the delay of its pauses is measured.
-type pace struct {
+type backoff struct {
 	next time.Duration
 }
 
 // pause blocks between two batches.
-func (p *pace) pause(ctx context.Context) {
+func (p *backoff) pause(ctx context.Context) {
 	planned, begun := max(p.next, minPause), time.Now()
 	timer := time.NewTimer(planned)
 	defer timer.Stop()
@@ -34,7 +34,7 @@ func (p *pace) pause(ctx context.Context) {
 }
 
 // adapt computes the next pause from the delay of the last one.
-func (p *pace) adapt(late time.Duration) {
+func (p *backoff) adapt(late time.Duration) {
 	if late > busyDelay {
 		p.next = min(max(2*p.next, late), maxPause)
 	} else {

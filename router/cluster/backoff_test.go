@@ -8,9 +8,9 @@ import (
 )
 
 // Pauses grow while the goroutine wakes up late, stay bounded, and shrink to the shortest when it does not.
-func TestPaceFollowsTheProcessors(t *testing.T) {
+func TestBackoffFollowsTheProcessors(t *testing.T) {
 	t.Parallel()
-	var p pace
+	var p backoff
 	for range 4 {
 		p.adapt(3 * time.Millisecond)
 	}
@@ -32,10 +32,10 @@ func TestPaceFollowsTheProcessors(t *testing.T) {
 }
 
 // Without other work a pause is the shortest, and it ends with the node.
-func TestPaceOfAnIdleReplica(t *testing.T) {
+func TestBackoffOfAnIdleReplica(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var p pace
+		var p backoff
 		began := time.Now()
 		for range 10 {
 			p.pause(t.Context())

@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// pace limits the requests of each principal. Requests have no connection of their own whose reading could
+// rateLimit limits the requests of each principal. Requests have no connection of their own whose reading could
 // be slowed down, so those beyond the limit are refused.
-type pace struct {
+type rateLimit struct {
 	rate, burst int
 
 	mu      sync.Mutex
@@ -32,13 +32,13 @@ type sender struct {
 // sweepEvery is how often senders are forgotten that have used nothing of their limit.
 const sweepEvery = 10 * time.Second
 
-func newPace(perSecond, burst int) *pace {
-	return &pace{rate: perSecond, burst: max(burst, perSecond), senders: map[sender]*rate.Limiter{}}
+func newRateLimit(perSecond, burst int) *rateLimit {
+	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), senders: map[sender]*rate.Limiter{}}
 }
 
 // take counts a request. It returns how long the client should wait when there were too many.
-func (p *pace) take(s *session.Session, peer net.Addr) time.Duration {
-	if p.rate <= 0 {
+func (r *rateLimit) take(s *session.Session, peer net.Addr) time.Duration {
+	if r.rate <= 0 {
 		return 0
 	}
 	who := sender{realm: s.Realm, authID: s.Identity.AuthID}
@@ -46,23 +46,23 @@ func (p *pace) take(s *session.Session, peer net.Addr) time.Duration {
 		who.authID, who.address = "", transport.NetworkOf(peer)
 	}
 	now := time.Now()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if now.Sub(p.swept) > sweepEvery {
-		p.swept = now
-		for who, l := range p.senders {
-			if l.TokensAt(now) >= float64(p.burst) {
-				delete(p.senders, who)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now.Sub(r.swept) > sweepEvery {
+		r.swept = now
+		for who, l := range r.senders {
+			if l.TokensAt(now) >= float64(r.burst) {
+				delete(r.senders, who)
 			}
 		}
 	}
-	l := p.senders[who]
+	l := r.senders[who]
 	if l == nil {
-		l = rate.NewLimiter(rate.Limit(p.rate), p.burst)
-		p.senders[who] = l
+		l = rate.NewLimiter(rate.Limit(r.rate), r.burst)
+		r.senders[who] = l
 	}
 	if l.AllowN(now, 1) {
 		return 0
 	}
-	return time.Second / time.Duration(p.rate)
+	return time.Second / time.Duration(r.rate)
 }

@@ -12,15 +12,18 @@ import (
 // declared.
 func (r *Realm) MaxAttempts(uri string) (most int) {
 	table := r.node.table
-	if d := table.Declaration(registry.ProcedureKey{Realm: r.name, Match: registry.Exact, URI: uri}); d != nil {
-		return maxAttempts(d)
+	exact := table.Declaration(r.key(registry.Exact, uri))
+	if exact != nil {
+		return maxAttempts(exact)
 	}
-	if p := r.serving(uri); p != nil {
+	p := r.serving(uri)
+	if p != nil {
 		return maxAttempts(table.Declaration(p.Key))
 	}
 	// The last callee of a pattern was lost, and any that matches may get the call next.
 	for key, d := range table.Declarations() {
-		if n := maxAttempts(d); n > 0 && (most == 0 || n < most) && key.Realm == r.name && pattern.Matches(key.Match, key.URI, uri) {
+		n := maxAttempts(d)
+		if n > 0 && (most == 0 || n < most) && key.Realm == r.name && pattern.Matches(key.Match, key.URI, uri) {
 			most = n
 		}
 	}

@@ -23,7 +23,8 @@ type backoff struct {
 
 // pause blocks between two batches.
 func (p *backoff) pause(ctx context.Context) {
-	planned, begun := max(p.next, minPause), time.Now()
+	planned := max(p.next, minPause)
+	begun := time.Now()
 	timer := time.NewTimer(planned)
 	defer timer.Stop()
 	select {

@@ -64,14 +64,17 @@ func (r *Realm) AfterMetaEvents(topic string, done func()) {
 // subscribers of a topic. With calls, that includes calls on their way through another replica.
 func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	n := r.node
-	to, flags := n.table.Topics.Receivers(r.name, topic), uint64(subscribedFlag)
+	to := n.table.Topics.Receivers(r.name, topic)
+	flags := uint64(subscribedFlag)
 	if calls {
-		to, flags = n.table.AllMembers(), subscribedFlag|relayFlag
+		to = n.table.AllMembers()
+		flags = subscribedFlag | relayFlag
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, barrierWait)
 	defer cancel()
 	events.AwaitQueued(ctx, r.name, to)
-	there, here := make(chan struct{}), make(chan struct{})
+	there := make(chan struct{})
+	here := make(chan struct{})
 	n.barrier(to, flags, func() { close(there) })
 	n.afterSubscribed(func() { close(here) })
 	for _, done := range []chan struct{}{there, here} {
@@ -97,7 +100,8 @@ func (n *Node) barrier(to []*registry.Member, flags uint64, done func()) {
 	b := &n.barriers
 	b.mu.Lock()
 	if b.pending == nil {
-		b.pending, b.done = peer.Fences{}, map[uint64]func(){}
+		b.pending = peer.Fences{}
+		b.done = map[uint64]func(){}
 	}
 	b.last++
 	number := b.last | barrierFlag | flags

@@ -59,8 +59,11 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 		if service, follows := p.Callees().Follows(); follows {
 			key = service
 		}
-	} else if d := n.table.Declaration(key); d != nil && d.Service != "" {
-		key = registry.ServiceKey(key.Realm, d.Service)
+	} else {
+		d := n.table.Declaration(key)
+		if d != nil && d.Service != "" {
+			key = registry.ServiceKey(key.Realm, d.Service)
+		}
 	}
 	n.core.Lock()
 	defer n.core.Unlock()
@@ -69,7 +72,8 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 
 // describe returns a procedure for reports. Only one with standbys needs the lock.
 func (n *Node) describe(p *registry.Procedure) registry.ProcedureInfo {
-	if v := p.Callees(); v.Open() || len(v.Entries) < 2 {
+	v := p.Callees()
+	if v.Open() || len(v.Entries) < 2 {
 		return p.Info()
 	}
 	n.core.Lock()
@@ -96,8 +100,11 @@ func (n *Node) CalleeName(c *registry.CalleeInfo) registry.CalleeName {
 func (r *Realm) Activation(registration wamp.ID) (info registry.ProcedureInfo, active control.Activation, found bool) {
 	r.node.step(func(m *control.Machine) {
 		m.EndStep() // the term may have ended while the process was paused
-		if p, ok := m.Table.Procedures.Get(registration); ok && p.Key.Realm == r.name {
-			info, active, found = p.Info(), m.Activation(p), true
+		p, ok := m.Table.Procedures.Get(registration)
+		if ok && p.Key.Realm == r.name {
+			info = p.Info()
+			active = m.Activation(p)
+			found = true
 		}
 	})
 	return info, active, found
@@ -156,7 +163,8 @@ func (n *Node) ExclusiveCallees() map[wamp.ID]bool {
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 		v := p.Callees()
 		for i := 0; v.Exclusive && i < len(v.Entries); i++ {
-			if e := &v.Entries[i]; e.Handle != nil {
+			e := &v.Entries[i]
+			if e.Handle != nil {
 				sessions[e.Session] = true
 			}
 		}

@@ -58,7 +58,8 @@ func (n *Node) ListChanges() int64 { return n.table.ListChanges.Load() }
 func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	more := true
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-		if info := n.describe(p); more && len(info.Callees) > 0 && !p.Key.IsService() {
+		info := n.describe(p)
+		if more && len(info.Callees) > 0 && !p.Key.IsService() {
 			more = yield(info)
 		}
 	})
@@ -88,7 +89,8 @@ func (n *Node) Links() []LinkInfo {
 		}
 		info := LinkInfo{Replica: p.Replica, Member: p.ID, Since: p.DownSince}
 		if l, ok := n.core.LinkTo(p.ID).(*nodeLink); ok {
-			info.Up, info.Since = p.Up.Load(), l.UpSince
+			info.Up = p.Up.Load()
+			info.Since = l.UpSince
 			if !l.Direct() {
 				info.Via = l.RelayedBy
 			}
@@ -154,7 +156,8 @@ func (r *Realm) Declared(match registry.Match, uri string) (registry.Policy, boo
 
 // Registration describes the procedure with this registration id.
 func (r *Realm) Registration(id wamp.ID) (registry.ProcedureInfo, bool) {
-	if p, ok := r.node.table.Procedures.Get(id); ok && p.Key.Realm == r.name {
+	p, ok := r.node.table.Procedures.Get(id)
+	if ok && p.Key.Realm == r.name {
 		return registered(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
@@ -165,7 +168,8 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 	if info, ok := r.Procedure(registry.Exact, uri); ok {
 		return info, true
 	}
-	if p := r.node.table.MatchPattern(r.name, uri); p != nil {
+	p := r.node.table.MatchPattern(r.name, uri)
+	if p != nil {
 		return registered(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
@@ -174,7 +178,8 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 // Procedures yields all procedures of the realm that have callees, in no order.
 func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 	for info := range r.node.Procedures {
-		if info, ok := registered(info); ok && info.Realm == r.name && !yield(info) {
+		info, ok := registered(info)
+		if ok && info.Realm == r.name && !yield(info) {
 			return
 		}
 	}
@@ -191,7 +196,8 @@ func (r *Realm) SubscriptionOf(match registry.Match, topic string) (registry.Sub
 
 // Subscription describes the topic or pattern with this subscription id.
 func (r *Realm) Subscription(id wamp.ID) (registry.SubscriptionInfo, bool) {
-	if t, ok := r.node.table.Topics.ByID.Get(id); ok && t.Realm == r.name {
+	t, ok := r.node.table.Topics.ByID.Get(id)
+	if ok && t.Realm == r.name {
 		info := t.Info()
 		return info, len(info.Sessions) > 0
 	}
@@ -217,7 +223,8 @@ func (r *Realm) Subscriptions(yield func(registry.SubscriptionInfo) bool) {
 		if !more || t.Realm != r.name {
 			return
 		}
-		if info := t.Info(); len(info.Sessions) > 0 {
+		info := t.Info()
+		if len(info.Sessions) > 0 {
 			more = yield(info)
 		}
 	})

@@ -42,12 +42,14 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		if q.Procedure() == nil && key.Match == registry.Exact {
 			key = n.declarationFor(Called{key.Realm, key.URI}, declared, patterns)
 		}
-		if load := all[key]; load != nil {
+		load := all[key]
+		if load != nil {
 			load.Waiting += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
 		}
 	})
 	for called, count := range blocked {
-		if load := all[n.declarationFor(called, declared, patterns)]; load != nil {
+		load := all[n.declarationFor(called, declared, patterns)]
+		if load != nil {
 			load.Waiting += count
 		}
 	}
@@ -74,7 +76,8 @@ func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]
 	if _, ok := n.table.Find(exact); ok {
 		return exact
 	}
-	if p := n.table.MatchPattern(called.Realm, called.URI); p != nil {
+	p := n.table.MatchPattern(called.Realm, called.URI)
+	if p != nil {
 		return p.Key
 	}
 	if declared[exact] != nil {

@@ -198,7 +198,8 @@ func (n *Node) startNetwork(c *Config) error {
 	if err != nil {
 		return err
 	}
-	if n.keys, err = link.NewKeyring(c.Network.Keys, c.Cluster); err != nil {
+	n.keys, err = link.NewKeyring(c.Network.Keys, c.Cluster)
+	if err != nil {
 		_ = ln.Close()
 		return err
 	}
@@ -295,13 +296,15 @@ func (n *Node) Joined() bool {
 // is empty.
 func (n *Node) Waiting() string {
 	if n.gossip != nil {
-		if why := n.gossip.Search.Waiting(); why != "" {
+		why := n.gossip.Search.Waiting()
+		if why != "" {
 			return why
 		}
 	}
 	n.core.Lock()
 	defer n.core.Unlock()
-	if why := n.m.WaitingFor(); why != "" || !n.table.InMinority.Load() {
+	why := n.m.WaitingFor()
+	if why != "" || !n.table.InMinority.Load() {
 		return why
 	}
 	return "a majority of the routers is not reachable"

@@ -93,7 +93,8 @@ func (n *Node) useLink(l *nodeLink) *registry.Member {
 
 // unlink removes a broken link, once.
 func (n *Node) unlink(l *nodeLink) {
-	if lost := n.core.LinkDown(l.To, l); lost != nil {
+	lost := n.core.LinkDown(l.To, l)
+	if lost != nil {
 		n.events.LinkDown(lost)
 	}
 }

@@ -52,8 +52,10 @@ func (q *queue[T]) serve(ctx context.Context, f func(*T)) {
 		case <-q.wake:
 		}
 		q.mu.Lock()
-		values, then := q.waiting, q.then
-		q.waiting, q.then = nil, nil
+		values := q.waiting
+		then := q.then
+		q.waiting = nil
+		q.then = nil
 		q.mu.Unlock()
 		for i := range values {
 			f(&values[i])

@@ -36,7 +36,8 @@ func (r *Realm) Register(reg Registration, done func(registration wamp.ID, err e
 func (r *Realm) Unregister(session, registration wamp.ID, done func(error)) {
 	found := false
 	r.node.stepInOrder(session, func(m *control.Machine) {
-		if p, ok := m.Table.Procedures.Get(registration); ok && p.Key.Realm == r.name {
+		p, ok := m.Table.Procedures.Get(registration)
+		if ok && p.Key.Realm == r.name {
 			k := registry.RecordKey{Realm: r.name, URI: p.Key.URI, Match: p.Key.Match, Session: session}
 			found = m.Unregister(k, func() { done(nil) })
 		}

@@ -57,7 +57,8 @@ func (r *Realm) SendToSession(session wamp.ID, message []byte) bool {
 		return true
 	}
 	r.node.step(func(m *control.Machine) {
-		if p := m.Peer(info.Member.ID); p != nil {
+		p := m.Peer(info.Member.ID)
+		if p != nil {
 			m.Send(p, &control.SessionMessage{Realm: r.name, Session: session, Content: message})
 		}
 	})
@@ -66,7 +67,8 @@ func (r *Realm) SendToSession(session wamp.ID, message []byte) bool {
 
 // Session describes a session of the realm on any replica.
 func (r *Realm) Session(id wamp.ID) (registry.SessionInfo, bool) {
-	if info, ok := r.node.table.Sessions.Get(id); ok && info.Realm == r.name {
+	info, ok := r.node.table.Sessions.Get(id)
+	if ok && info.Realm == r.name {
 		return info.SessionInfo, true
 	}
 	return registry.SessionInfo{}, false

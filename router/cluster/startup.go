@@ -31,7 +31,8 @@ func (n *Node) Lookup() membership.Lookup {
 // behind the membership events, so that it considers all members found so far.
 func (n *Node) waitToServe() {
 	start := time.Now()
-	said, saidAt := "", start
+	said := ""
+	saidAt := start
 	for !n.gossip.Search.Serving() {
 		state := n.gossip.Search.Findings()
 		look := membership.Event{Findings: &state, Done: make(chan struct{})}
@@ -41,8 +42,10 @@ func (n *Node) waitToServe() {
 			return
 		case <-look.Done:
 		}
-		if why := n.gossip.Search.Waiting(); why != "" && why != said && time.Since(saidAt) >= waitingLogInterval {
-			said, saidAt = why, time.Now()
+		why := n.gossip.Search.Waiting()
+		if why != "" && why != said && time.Since(saidAt) >= waitingLogInterval {
+			said = why
+			saidAt = time.Now()
 			n.logger.Info("this router does not serve yet", "waiting", why)
 		}
 		pause := tickInterval

@@ -8,7 +8,8 @@ import (
 )
 
 func (r *Realm) timeouts() *registry.RealmTimeouts {
-	if all := r.node.table.CallLimits.Load(); all != nil {
+	all := r.node.table.CallLimits.Load()
+	if all != nil {
 		return all.Timeouts[r.name]
 	}
 	return nil
@@ -30,7 +31,8 @@ func (r *Realm) Timeout(uri string) time.Duration {
 	if !isExact && !isPattern {
 		return 0
 	}
-	if p := r.serving(uri); p != nil {
+	p := r.serving(uri)
+	if p != nil {
 		return t.Declared[r.node.table.DeclaredAs(p.Key)]
 	}
 	if isExact {
@@ -42,7 +44,8 @@ func (r *Realm) Timeout(uri string) time.Duration {
 // DeclaredTimeout returns the declared timeout of a registered procedure. 0 means none.
 func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	if p, ok := r.node.table.Procedures.Get(registration); ok {
-		if d := r.node.table.Declaration(p.Key); d != nil {
+		d := r.node.table.Declaration(p.Key)
+		if d != nil {
 			return d.Timeout
 		}
 	}
@@ -51,7 +54,8 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.
 func (r *Realm) Serving(uri string) wamp.ID {
-	if p := r.serving(uri); p != nil {
+	p := r.serving(uri)
+	if p != nil {
 		return p.ID
 	}
 	return 0

@@ -68,11 +68,13 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 		return cluster.ErrGone
 	}
 	if reg.paused {
-		if c, ok := d.Caller.(*call); !ok || c.client != cl {
+		c, ok := d.Caller.(*call)
+		if !ok || c.client != cl {
 			return waiting.ErrPaused
 		}
 	}
-	reg.reports, reg.watched = d.Reports, d.Watched
+	reg.reports = d.Reports
+	reg.watched = d.Watched
 	if d.Flags&cluster.Progress != 0 || hasEntries(d.Details) {
 		if err := cl.supports(d); err != nil {
 			return err
@@ -94,7 +96,8 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	inv := invocation{caller: d.Caller, registration: reg, period: reg.health.Period(), size: sizeClass(payload.Size())}
 	term, ok := d.Admitted()
 	if !ok {
-		if term, ok = cl.admitFinishing(d, &inv); !ok {
+		term, ok = cl.admitFinishing(d, &inv)
+		if !ok {
 			return waiting.ErrPaused
 		}
 	}
@@ -103,7 +106,8 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	}
 	if d.Flags&cluster.Progress != 0 || cl.session.Has(session.CalleeReroute) {
 		var err error
-		if inv.copy, err = cl.copyDelivery(reg, d, payload); err != nil {
+		inv.copy, err = cl.copyDelivery(reg, d, payload)
+		if err != nil {
 			return err
 		}
 	}
@@ -255,7 +259,8 @@ func (cl *Client) Yield(m *wamp.Message) {
 
 // yieldOptions reads YIELD.Options into cl.answer. It returns false when the session was aborted.
 func (cl *Client) yieldOptions(options wamp.Dict) bool {
-	passthru, transparent := false, false
+	passthru := false
+	transparent := false
 	for key, value := range options.All() {
 		switch key {
 		case "progress":
@@ -324,7 +329,9 @@ func (cl *Client) Leave() {
 	for id := range cl.registrations {
 		cl.dealer.realm.ReleaseProcedureID(id)
 	}
-	cl.gone, cl.registrations, cl.byGivenID = true, nil, nil
+	cl.gone = true
+	cl.registrations = nil
+	cl.byGivenID = nil
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)

@@ -55,10 +55,12 @@ func (c *callState) leftCallee(cl *Client) {
 // interrupt cancels the call at its callee, on any replica. With mode Kill it returns false when no
 // callee has the call.
 func (c *callState) interrupt(realm Realm, i *cluster.Interruption) bool {
-	if cl := c.callee.Load(); cl != nil && cl.Interrupt(i) {
+	cl := c.callee.Load()
+	if cl != nil && cl.Interrupt(i) {
 		return true
 	}
-	if number := c.sentNumber.Load(); number != 0 {
+	number := c.sentNumber.Load()
+	if number != 0 {
 		realm.Cancel(number, i)
 		return true
 	}
@@ -117,7 +119,8 @@ func (i *invocation) dropCopy() {
 
 // noteInvocation stores the id of an invocation with its caller, for findInvocation. Called with mu held.
 func noteInvocation(caller cluster.Caller, id wamp.ID) {
-	if c := localState(caller); c != nil {
+	c := localState(caller)
+	if c != nil {
 		c.invocation.Store(uint64(id))
 	} else if c, ok := caller.(contract.RemoteCaller); ok {
 		*c.Invocation() = id
@@ -127,7 +130,8 @@ func noteInvocation(caller cluster.Caller, id wamp.ID) {
 // findInvocation returns the invocation of a call, or nil. Called with mu held.
 func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
 	var id wamp.ID
-	if c := localState(caller); c != nil {
+	c := localState(caller)
+	if c != nil {
 		id = wamp.ID(c.invocation.Load())
 	} else if c, ok := caller.(contract.RemoteCaller); ok {
 		id = *c.Invocation()

@@ -54,7 +54,8 @@ func cancelMode(options wamp.Dict) (cluster.CancelMode, error) {
 	if !ok || value.IsNull() {
 		return cluster.KillNoWait, nil
 	}
-	switch mode, _ := value.Str(); mode {
+	mode, _ := value.Str()
+	switch mode {
 	case "killnowait":
 		return cluster.KillNoWait, nil
 	case "kill":
@@ -69,7 +70,8 @@ func cancelMode(options wamp.Dict) (cluster.CancelMode, error) {
 // the call, and its answer is dropped.
 func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	cl.mu.Lock()
-	if reg, _ := cl.findQueued(i.Caller); reg != nil {
+	reg, _ := cl.findQueued(i.Caller)
+	if reg != nil {
 		w := cl.dequeue(i.Caller)
 		cl.ends(reg)
 		cl.unlock(nil)

@@ -151,13 +151,18 @@ type Client struct {
 }
 
 // Forget drops all references to the last message.
-func (cl *Client) Forget() { cl.call, cl.answer, cl.dict = cluster.Call{}, cluster.Answer{}, nil }
+func (cl *Client) Forget() {
+	cl.call = cluster.Call{}
+	cl.answer = cluster.Answer{}
+	cl.dict = nil
+}
 
 // Join returns the dealer's state of a new session.
 func (d *Dealer) Join(s *session.Session) *Client {
 	cl := &Client{dealer: d, session: s, memory: budget.New(d.limits.CallMemory, d.limits.Calls), memoryLimit: d.limits.memoryLimit()}
 	cl.calls.Forget = over
-	if role := s.Identity.Role; role != nil {
+	role := s.Identity.Role
+	if role != nil {
 		cl.role = []byte(role.Name)
 	}
 	if d.limits.CallsInFlight > 0 {

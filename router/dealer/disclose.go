@@ -23,9 +23,11 @@ type identity struct {
 
 // discloseAsDeclared sets the INVOCATION.Details of a call without options.
 func (cl *Client) discloseAsDeclared(may auth.Action) {
-	if rules := cl.session.Access.Load(); rules != cl.identity.rules {
+	rules := cl.session.Access.Load()
+	if rules != cl.identity.rules {
 		cl.identity = identity{rules: rules}
-		if cl.identity.trust, cl.identity.trusted = cl.session.TrustLevel(); cl.identity.trusted {
+		cl.identity.trust, cl.identity.trusted = cl.session.TrustLevel()
+		if cl.identity.trusted {
 			w := wamp.StartDict(cl.session.Format(), nil)
 			w.Uint("trustlevel", cl.identity.trust)
 			cl.identity.plain = w.Dict()
@@ -73,7 +75,8 @@ func (cl *Client) callDetails(options wamp.Dict, disclose, passthru bool) wamp.D
 // caller or enforces timeouts itself, or when the procedure is idempotent.
 func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
 	if flags&cluster.Idempotent != 0 {
-		if room := copyForResend(c); room != nil {
+		room := copyForResend(c)
+		if room != nil {
 			return c.Details, room
 		}
 	}
@@ -160,7 +163,11 @@ func namesCaller(details wamp.Dict) bool {
 // cloneDelivery copies a delivery, so that it can be used after Deliver has returned.
 func cloneDelivery(d *cluster.Delivery) cluster.Delivery {
 	c := *d
-	c.Via, c.Role = nil, nil
-	c.URI, c.Details, c.Payload, c.Tried = strings.Clone(d.URI), d.Details.Clone(), d.Payload.Clone(), slices.Clone(d.Tried)
+	c.Via = nil
+	c.Role = nil
+	c.URI = strings.Clone(d.URI)
+	c.Details = d.Details.Clone()
+	c.Payload = d.Payload.Clone()
+	c.Tried = slices.Clone(d.Tried)
 	return c
 }

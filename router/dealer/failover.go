@@ -30,7 +30,8 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	calling := cl.callsOpen.Load() > 0
 	for id, inv := range cl.invocations.All() {
 		reg := inv.registration
-		if a, abandoned := inv.caller.(abandonedCaller); (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
+		a, abandoned := inv.caller.(abandonedCaller)
+		if (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
 			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback})
 		}
 	}
@@ -75,7 +76,8 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 
 // admitFinishing admits a call that a callee may need in order to finish. Called with mu held.
 func (cl *Client) admitFinishing(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
-	if term, inv.nested = cl.admitNested(d); !inv.nested {
+	term, inv.nested = cl.admitNested(d)
+	if !inv.nested {
 		term, inv.callback = d.AdmittedAsCallback()
 	}
 	return term, inv.nested || inv.callback
@@ -88,11 +90,13 @@ const termDetail = "_term"
 // need the result. Calls that were admitted so admit no others, or the handover might never end. Called with mu
 // held.
 func (cl *Client) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
-	if c, local := d.Caller.(*call); !local || c.client != cl {
+	c, local := d.Caller.(*call)
+	if !local || c.client != cl {
 		return 0, false
 	}
 	for _, inv := range cl.invocations.All() {
-		if _, finishing := d.Finishing(inv.registration.id, cl.session.ID); finishing && !inv.nested {
+		_, finishing := d.Finishing(inv.registration.id, cl.session.ID)
+		if finishing && !inv.nested {
 			return d.Finishing(d.Registration, cl.session.ID)
 		}
 	}

@@ -60,7 +60,8 @@ func (f *Figures) count(via *backlog.Via, how Outcome, total, served time.Durati
 	case how == NoCallee || how == Unavailable:
 		s.waited.Observe(total)
 	}
-	if target := f.Target(); target > 0 && total > target {
+	target := f.Target()
+	if target > 0 && total > target {
 		s.late.Add(1)
 	}
 }
@@ -119,7 +120,8 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 			f = before.byID[id]
 		}
 		if f == nil || f.Match != p.Match || f.URI != p.URI {
-			f, changed = &Figures{Match: p.Match, URI: p.URI, Since: time.Now()}, true
+			f = &Figures{Match: p.Match, URI: p.URI, Since: time.Now()}
+			changed = true
 		}
 		f.target.Store(int64(p.Target))
 		now.byID[id] = f
@@ -159,7 +161,8 @@ func (f *declaredFigures) findShared() {
 
 // Figures yields the figures of all declared procedures, in no order.
 func (d *Dealer) Figures(yield func(*Figures) bool) {
-	if all := d.figures.Load(); all != nil {
+	all := d.figures.Load()
+	if all != nil {
 		for _, f := range all.byID {
 			if !yield(f) {
 				return
@@ -170,7 +173,8 @@ func (d *Dealer) Figures(yield func(*Figures) bool) {
 
 // FiguresOf returns the figures of the declared procedure with this registration id, or nil.
 func (d *Dealer) FiguresOf(id wamp.ID) *Figures {
-	if all := d.figures.Load(); all != nil {
+	all := d.figures.Load()
+	if all != nil {
 		return all.byID[id]
 	}
 	return nil
@@ -189,7 +193,8 @@ func (cl *Client) figuresOf(uri string) *Figures {
 	best := all.exact[uri]
 	switch {
 	case best != nil && !all.shared[best]:
-		cl.measured, cl.measuredLast = all, best
+		cl.measured = all
+		cl.measuredLast = best
 		return best
 	case best == nil && all.patterns != nil:
 		best, _ = all.patterns.Best(uri)
@@ -197,7 +202,8 @@ func (cl *Client) figuresOf(uri string) *Figures {
 	if best == nil {
 		return nil
 	}
-	if id := cl.dealer.realm.Serving(uri); id != 0 {
+	id := cl.dealer.realm.Serving(uri)
+	if id != 0 {
 		if all.byID[id] == nil && all.covering[best] {
 			return best
 		}

@@ -14,11 +14,13 @@ import (
 // recordAnswer records the final answer of the callee to a call. failure is the URI of an ERROR. The
 // answer to a call that has ended without it does not count.
 func (cl *Client) recordAnswer(inv *invocation, failure string) {
-	if _, abandoned := inv.caller.(abandonedCaller); inv.caller == nil || !inv.registration.watched || abandoned {
+	_, abandoned := inv.caller.(abandonedCaller)
+	if inv.caller == nil || !inv.registration.watched || abandoned {
 		return
 	}
 	reg := inv.registration
-	reg.failing, reg.silence = false, 0
+	reg.failing = false
+	reg.silence = 0
 	switch {
 	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// It has enforced what was left of a timeout.
@@ -53,7 +55,8 @@ func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interr
 		reg.silence += inv.age() / time.Duration(reg.limit)
 	}
 	if usedUp(timeout, max(inv.age(), reg.silence)) {
-		reg.failing, reg.silence = true, 0
+		reg.failing = true
+		reg.silence = 0
 		cl.recordFailure(reg, inv.period)
 	}
 	if !told && timeout > 0 && reg.limit > 0 {
@@ -71,7 +74,8 @@ func (cl *Client) watchOverdue(id wamp.ID, timeout time.Duration) {
 		if inv == nil {
 			return
 		}
-		if reg := inv.registration; reg.busy() && reg.overdue == reg.open {
+		reg := inv.registration
+		if reg.busy() && reg.overdue == reg.open {
 			cl.recordFailure(reg, reg.health.Period())
 		}
 		cl.watchOverdue(id, timeout)

@@ -40,7 +40,8 @@ func (cl *Client) findGiven(given wamp.ID) (wamp.ID, bool) {
 func (cl *Client) GivenID(registration wamp.ID) wamp.ID {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
+	reg := cl.registrations[registration]
+	if reg != nil {
 		return reg.given
 	}
 	return 0

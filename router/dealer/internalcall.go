@@ -78,7 +78,8 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 	defer took.release()
 	request := cluster.Call{URI: procedure, Caller: c, Payload: payload, Describe: describe, Must: true}
 	for waiter := d.realm.Call(&request); waiter != nil; waiter = d.realm.Call(&request) {
-		if _ = waiter.WaitRoom(ctx); ctx.Err() != nil {
+		_ = waiter.WaitRoom(ctx)
+		if ctx.Err() != nil {
 			break
 		}
 	}

@@ -19,7 +19,8 @@ func (t *tally[K]) add(key K, n int) {
 	if t.by == nil {
 		t.by = map[K]int{}
 	}
-	if t.by[key] += n; t.by[key] == 0 {
+	t.by[key] += n
+	if t.by[key] == 0 {
 		delete(t.by, key)
 	}
 }
@@ -47,7 +48,8 @@ func (d *Dealer) finished(reg *registration) {
 func (cl *Client) Calls(registration wamp.ID) (running, queued int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
+	reg := cl.registrations[registration]
+	if reg != nil {
 		return reg.open, len(reg.queue)
 	}
 	return 0, 0

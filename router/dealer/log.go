@@ -37,7 +37,8 @@ func (l *callLog) callGivenUp(realm, procedure string, bytes, callees int, cause
 // logIgnoredOption logs, once for each realm and option, a CALL that asks for certain callees or for all of them.
 func (cl *Client) logIgnoredOption(option, procedure string) {
 	l := &cl.dealer.log
-	if _, logged := l.ignored.Load(option); logged || l.logger == nil {
+	_, known := l.ignored.Load(option)
+	if known || l.logger == nil {
 		return
 	}
 	option = strings.Clone(option)

@@ -68,17 +68,22 @@ func (s *reservation) release() {
 func (cl *Client) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	s := reservation{cl.memory, bytes + copyHead}
 	must := d.Must
-	if c := localState(d.Caller); c != nil {
-		s.budget, must = d.Caller.Memory(), must || c.copy.Load() != nil
+	c := localState(d.Caller)
+	if c != nil {
+		s.budget = d.Caller.Memory()
+		must = must || c.copy.Load() != nil
 	}
 	if must {
 		s.budget.Force(s.bytes)
-	} else if room := s.budget.Take(s.bytes); room != nil {
-		// A tiny copy, like that of the details of a progressive call, takes less than the call would if it waited.
-		if bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
-			return reservation{}, cluster.NoRoom{Waiter: room}
+	} else {
+		room := s.budget.Take(s.bytes)
+		if room != nil {
+			// A tiny copy, like that of the details of a progressive call, takes less than the call would if it waited.
+			if bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
+				return reservation{}, cluster.NoRoom{Waiter: room}
+			}
+			s.budget.Force(s.bytes)
 		}
-		s.budget.Force(s.bytes)
 	}
 	return s, nil
 }
@@ -101,14 +106,16 @@ func (l *Limits) memoryLimit() int64 {
 func (cl *Client) Ready() bool {
 	cl.asksReady = true
 	used := cl.memory.Used()
-	if cl.overdrawn = used > cl.memoryLimit || cl.overdrawn && used > cl.memory.Limit(); !cl.overdrawn || cl.hasInvocations() {
+	cl.overdrawn = used > cl.memoryLimit || cl.overdrawn && used > cl.memory.Limit()
+	if !cl.overdrawn || cl.hasInvocations() {
 		return true
 	}
 	if !cl.awaitsMemory.Swap(true) {
 		go func() {
 			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll) // it may get an invocation
 			defer cancel()
-			if room := cl.memory.Take(0); room != nil {
+			room := cl.memory.Take(0)
+			if room != nil {
 				_ = room.WaitRoom(ctx)
 			}
 			cl.awaitsMemory.Store(false)
@@ -147,9 +154,11 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 	if room.Of(cl.memory) && !cl.memoryExhausted() && (awaited || cl.asksReady && !cl.session.Continues()) {
 		// It may exceed its own limit, and not that of the router.
 		size := copyHead + cl.call.Payload.Size()
-		if room = cl.dealer.limits.Calls.Take(size); room == nil {
+		room = cl.dealer.limits.Calls.Take(size)
+		if room == nil {
 			cl.dealer.limits.Calls.Give(size)
-			cl.call.Must, cl.overdrawn = true, true
+			cl.call.Must = true
+			cl.overdrawn = true
 			return true
 		}
 	}
@@ -186,7 +195,8 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 // calling are slowed down, and the others are still read.
 func (cl *Client) mayUseSpare(size int) bool {
 	s := cl.ensureShortage()
-	used, now := cl.memory.Used(), backlog.Now()
+	used := cl.memory.Used()
+	now := backlog.Now()
 	if s.scarceAt == 0 || time.Duration(now-s.scarceAt) > calleeWait || used < s.scarceFrom {
 		s.scarceFrom = used
 	}

@@ -114,7 +114,8 @@ func parseRegister(options wamp.Dict) (o registerOptions, err error) {
 		case "force_reregister":
 			o.force, err = boolOption(key, value)
 		case "concurrency":
-			if o.concurrency, err = uintOption(key, value); err == nil && o.concurrency == 0 && !value.IsNull() {
+			o.concurrency, err = uintOption(key, value)
+			if err == nil && o.concurrency == 0 && !value.IsNull() {
 				err = errors.New("option concurrency must be at least 1; leave it out for no limit")
 			}
 		}

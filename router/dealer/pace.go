@@ -37,7 +37,8 @@ func (cl *Client) noteRequests(first bool) {
 	if cl.pacing == nil {
 		cl.pacing = &pacing{}
 	}
-	p, requests := cl.pacing, cl.session.Requests()
+	p := cl.pacing
+	requests := cl.session.Requests()
 	if requests != p.requests && !first {
 		p.activeUntil = time.Now().Add(activeFor)
 	}
@@ -51,7 +52,8 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	if room == nil && ahead == 0 {
 		return
 	}
-	p, began := cl.pacing, time.Now()
+	p := cl.pacing
+	began := time.Now()
 	patience := time.Duration(1+ahead>>20) * callerWait
 	for ; room != nil; room = caller.Room() {
 		if time.Until(p.due) < pacePoll && (ahead == stalled || !cl.onlyStreams(id)) {
@@ -60,7 +62,8 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), pacePoll)
 		closed := room.WaitRoom(ctx) != nil && ctx.Err() == nil || cl.session.Context().Err() != nil
-		if cancel(); closed || time.Since(began) >= patience {
+		cancel()
+		if closed || time.Since(began) >= patience {
 			ahead = stalled
 			break
 		}
@@ -73,7 +76,8 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if inv := cl.invocations.Get(id); inv != nil {
+	inv := cl.invocations.Get(id)
+	if inv != nil {
 		inv.ahead = int32(ahead)
 	}
 }

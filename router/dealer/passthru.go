@@ -37,7 +37,8 @@ func isScheme(value wamp.Value) bool {
 
 // schemeOption reads ppt_scheme; null and "" count as not given.
 func schemeOption(value wamp.Value) (bool, error) {
-	if _, ok := value.Str(); !ok && !value.IsNull() {
+	_, ok := value.Str()
+	if !ok && !value.IsNull() {
 		return false, errors.New("option ppt_scheme must be a string, not " + value.Kind())
 	}
 	return isScheme(value), nil

@@ -28,7 +28,8 @@ func (c *call) Refusal(procedure string) *cluster.Error {
 
 // forbidden returns why a queued call is no longer allowed, or nil.
 func (cl *Client) forbidden(w *queuedCall) error {
-	rules, procedure := cl.session.Access.Load(), w.delivery.Procedure()
+	rules := cl.session.Access.Load()
+	procedure := w.delivery.Procedure()
 	if rules == w.rules || w.role == "" || access.CallContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
 		return nil
 	}

@@ -28,8 +28,11 @@ func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
 	p := piece{next.Payload, next.Flags}
 	if next.Must {
 		c.Memory().Force(p.size())
-	} else if room := c.Memory().Take(p.size()); room != nil {
-		return room
+	} else {
+		room := c.Memory().Take(p.size())
+		if room != nil {
+			return room
+		}
 	}
 	p.payload = p.payload.Clone()
 	x.mu.Lock()
@@ -70,6 +73,8 @@ func (m *callExtras) nextPiece() (p piece, ok bool) {
 		m.backlog = nil
 		return p, false
 	}
-	p, b.pieces[0], b.pieces = b.pieces[0], piece{}, b.pieces[1:]
+	p = b.pieces[0]
+	b.pieces[0] = piece{}
+	b.pieces = b.pieces[1:]
 	return p, true
 }

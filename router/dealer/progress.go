@@ -26,7 +26,8 @@ func (cl *Client) progress(id wamp.ID) {
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}
-	caller, ahead := inv.caller, int(inv.ahead)
+	caller := inv.caller
+	ahead := int(inv.ahead)
 	cl.mu.Unlock()
 	caller.Answer(&cl.answer)
 	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
@@ -37,7 +38,8 @@ func (c *call) progress(a *cluster.Answer) {
 	if !c.Open() || !c.extras.progress {
 		return
 	}
-	if refusal := c.recheck(); refusal != nil {
+	refusal := c.recheck()
+	if refusal != nil {
 		c.abort(func() { c.client.session.Refuse(wamp.Call, c.request, refusal.URI, refusal.Message) })
 		return
 	}
@@ -115,11 +117,14 @@ func (cl *Client) continueCall(m *wamp.Message) {
 		return
 	}
 	cl.call = cluster.Call{Via: cl.session.Via(), URI: m.URI, Caller: c, Payload: m.Payload}
-	if on, _ := m.Dict.Bool("progress"); on {
+	on, _ := m.Dict.Bool("progress")
+	if on {
 		cl.call.Flags = cluster.Progress
 	}
-	if waiter := c.sendPiece(&cl.call); waiter != nil {
-		if cl.wait(c, waiter, c.sendPiece); !c.Open() { // the callee will not get the rest
+	waiter := c.sendPiece(&cl.call)
+	if waiter != nil {
+		cl.wait(c, waiter, c.sendPiece)
+		if !c.Open() { // the callee will not get the rest
 			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 		}
 	}
@@ -127,7 +132,8 @@ func (cl *Client) continueCall(m *wamp.Message) {
 
 // forward sends a piece to the callee, or returns what to wait for.
 func (c *call) forward(piece *cluster.Call) cluster.Waiter {
-	if cl := c.callee.Load(); cl != nil {
+	cl := c.callee.Load()
+	if cl != nil {
 		found, err := cl.deliverPiece(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
 		lacks, memory := errors.AsType[cluster.NoRoom](err)
 		switch {
@@ -139,7 +145,8 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 			return nil
 		}
 	}
-	if number := c.sentNumber.Load(); number != 0 {
+	number := c.sentNumber.Load()
+	if number != 0 {
 		return c.client.dealer.realm.Continue(number, piece)
 	}
 	if c.Open() {
@@ -174,7 +181,8 @@ func (cl *Client) deliverPiece(d *cluster.Delivery) (found bool, err error) {
 	}
 	payload, err := cl.session.Convert(d.Payload)
 	cl.mu.Lock()
-	if reg, at := cl.findQueued(d.Caller); reg != nil {
+	reg, at := cl.findQueued(d.Caller)
+	if reg != nil {
 		if err != nil { // the callee would not get all of it
 			w := cl.dequeue(d.Caller)
 			cl.mu.Unlock()

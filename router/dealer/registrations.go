@@ -54,7 +54,8 @@ const registrationSize = 340
 
 // Register handles REGISTER.
 func (cl *Client) Register(m *wamp.Message) {
-	s, request := cl.session, m.Request
+	s := cl.session
+	request := m.Request
 	refuse := func(uri, sentence string) { s.Refuse(wamp.Register, request, uri, sentence) }
 	options, err := parseRegister(m.Dict)
 	if err != nil {
@@ -66,13 +67,15 @@ func (cl *Client) Register(m *wamp.Message) {
 		return
 	}
 	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
-	if options.answer = answer; !decision.Allows(auth.Register) {
+	options.answer = answer
+	if !decision.Allows(auth.Register) {
 		s.NotAuthorized(wamp.Register, request, auth.Register, m.URI)
 		return
 	}
 	mayKnow := !options.discloseCaller || decision.Allows(auth.Disclose)
 	if !mayKnow && s.Crossbar() {
-		options.discloseCaller, mayKnow = false, true
+		options.discloseCaller = false
+		mayKnow = true
 	}
 	if !mayKnow {
 		refuse(wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(s.Identity.Role.Name, "disclose_caller", m.URI))
@@ -116,7 +119,8 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 	}
 	reg := cl.registrations[id]
 	if reg == nil {
-		if most := cl.dealer.limits.Registrations; most > 0 && len(cl.registrations) >= most {
+		most := cl.dealer.limits.Registrations
+		if most > 0 && len(cl.registrations) >= most {
 			cl.dealer.counts.refusedRegistrations.Add(1)
 			return fmt.Errorf("the session has %d registrations, the maximum (limits.registrations): unregister some, or register patterns", most)
 		}
@@ -145,7 +149,8 @@ func (cl *Client) applyOptions(r *registration, o *registerOptions) {
 	r.asked = int(min(o.concurrency, math.MaxInt32))
 	cl.applyDeclaration(r)
 	r.answer.Store(o.answer)
-	r.forwardTimeout, r.discloseCaller = o.forwardTimeout, o.discloseCaller
+	r.forwardTimeout = o.forwardTimeout
+	r.discloseCaller = o.discloseCaller
 }
 
 // finishRegister answers a REGISTER, and then checks the permission again, since the rules may have

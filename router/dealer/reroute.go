@@ -28,11 +28,16 @@ func (cl *Client) copyDelivery(reg *registration, d *cluster.Delivery, payload w
 		return nil, err
 	}
 	k := deliveryCopies.Get().(*deliveryCopy)
-	k.registration, k.reroute, k.memory = reg, reroute, took
+	k.registration = reg
+	k.reroute = reroute
+	k.memory = took
 	tried := append(k.delivery.Tried[:0], d.Tried...)
 	k.delivery = *d
-	k.delivery.Via, k.delivery.Role = nil, nil
-	k.delivery.URI, k.delivery.Tried, k.delivery.Payload = strings.Clone(d.URI), tried, wamp.Payload{}
+	k.delivery.Via = nil
+	k.delivery.Role = nil
+	k.delivery.URI = strings.Clone(d.URI)
+	k.delivery.Tried = tried
+	k.delivery.Payload = wamp.Payload{}
 	k.bytes = k.bytes[:0]
 	k.delivery.Details.Raw = k.bytes.copy(d.Details.Raw)
 	if k.reroute {
@@ -82,7 +87,8 @@ func (k *deliveryCopy) release() {
 
 // detach records that a call has left this callee. Called with mu held.
 func (cl *Client) detach(d *cluster.Delivery) {
-	if c := localState(d.Caller); c != nil {
+	c := localState(d.Caller)
+	if c != nil {
 		c.leftCallee(cl)
 	}
 }

@@ -48,8 +48,11 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	took := reservation{c.Caller.Memory(), copyHead + len(c.URI) + len(c.Details.Raw) + c.Payload.Size()}
 	if c.Must {
 		took.budget.Force(took.bytes)
-	} else if room := took.budget.Take(took.bytes); room != nil {
-		return room
+	} else {
+		room := took.budget.Take(took.bytes)
+		if room != nil {
+			return room
+		}
 	}
 	c.Must = true // a copy of it is kept
 	s := callCopies.Get().(*callCopy)
@@ -57,7 +60,8 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	if uri != c.URI {
 		uri = strings.Clone(c.URI)
 	}
-	s.bytes, s.memory = s.bytes[:0], took
+	s.bytes = s.bytes[:0]
+	s.memory = took
 	s.call = cluster.Call{Key: c.Key,
 		URI: uri, Caller: c.Caller, Details: c.Details, Payload: s.bytes.copyPayload(c.Payload), Flags: c.Flags,
 		Timeout: c.Timeout, Describe: c.Describe,
@@ -104,7 +108,8 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 		return false
 	}
 	most := d.maxAttempts(s.call.URI)
-	if s.losses++; s.losses >= most {
+	s.losses++
+	if s.losses >= most {
 		s.memory.release()
 		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
 		return false
@@ -117,7 +122,8 @@ func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
 	}
 	d.counts.resent.Add(1)
 	call := s.call
-	call.Lost, call.Must = s.losses, true
+	call.Lost = s.losses
+	call.Must = true
 	if s.losses+1 == most {
 		call.Flags |= cluster.LastAttempt
 	}

@@ -65,7 +65,8 @@ func (cl *Client) reportOutput(reg *registration) {
 // calls wait for it, or go to others where the policy allows that. It may be called from any goroutine.
 func (cl *Client) Pause(registration wamp.ID, paused bool) {
 	cl.mu.Lock()
-	if reg := cl.registrations[registration]; reg != nil && reg.paused != paused {
+	reg := cl.registrations[registration]
+	if reg != nil && reg.paused != paused {
 		reg.paused = paused
 		cl.ends(reg)
 	}
@@ -77,7 +78,8 @@ func (c *call) Is(callee contract.Callee) bool { return callee == c.client }
 
 // Waited adds the wait to the trace of the call.
 func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
-	if d := c.client.dealer; d.tracer != nil {
+	d := c.client.dealer
+	if d.tracer != nil {
 		_, parent := traceOf(details)
 		d.tracerFor(details).Queued(parent, d.name, strings.Clone(uri), since)
 	}

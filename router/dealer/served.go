@@ -19,7 +19,8 @@ type ServedCounts struct {
 // measure starts or ends counting when the procedure is declared or no longer is.
 func (r *registration) measure(d *Dealer, id wamp.ID) {
 	all := d.figures.Load()
-	switch declared := all != nil && all.byID[id] != nil; {
+	declared := all != nil && all.byID[id] != nil
+	switch {
 	case !declared:
 		r.served = nil
 	case r.served == nil:
@@ -64,7 +65,8 @@ func (i *invocation) interrupted(reason string) {
 func (cl *Client) Served(registration wamp.ID) *ServedCounts {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
+	reg := cl.registrations[registration]
+	if reg != nil {
 		return reg.served
 	}
 	return nil

@@ -15,7 +15,8 @@ func (cl *Client) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits li
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	add := func(id wamp.ID) {
-		if reg := cl.registrations[id]; reg != nil && reg.confirmed {
+		reg := cl.registrations[id]
+		if reg != nil && reg.confirmed {
 			limits = limits.Min(declared[reg.declaredAs])
 		}
 	}
@@ -49,7 +50,8 @@ func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	slices.Sort(ids)
 	for _, id := range ids {
 		inv := cl.invocations.Get(id)
-		if c := localState(inv.caller); c != nil {
+		c := localState(inv.caller)
+		if c != nil {
 			c.leftCallee(cl)
 		}
 		lost = append(lost, inv.caller)
@@ -82,7 +84,8 @@ func (i *invocation) resendable(canResend func(registration wamp.ID) bool) bool 
 
 // WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.
 func (cl *Client) WhenResponsive(f func()) {
-	if conn := cl.session.Liveness(); conn != nil {
+	conn := cl.session.Liveness()
+	if conn != nil {
 		conn.Watch().WhenResponsive(f)
 		return
 	}
@@ -101,7 +104,8 @@ func (cl *Client) Probe(answered func()) bool {
 
 // Drop implements handover.Prober.
 func (cl *Client) Drop(why string) {
-	if conn := cl.session.Liveness(); conn != nil {
+	conn := cl.session.Liveness()
+	if conn != nil {
 		conn.Drop(why)
 		return
 	}

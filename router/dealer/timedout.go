@@ -12,10 +12,12 @@ import (
 // it returns how long the call has waited. It must be called before the call is interrupted.
 func (c *call) whereabouts() (running bool, since time.Duration) {
 	now := backlog.Now()
-	if callee := c.callee.Load(); callee != nil {
+	callee := c.callee.Load()
+	if callee != nil {
 		callee.mu.Lock()
 		defer callee.mu.Unlock()
-		if _, inv := callee.findInvocation(c); inv != nil {
+		_, inv := callee.findInvocation(c)
+		if inv != nil {
 			return true, inv.age()
 		}
 	} else if c.client.dealer.realm.InFlight(c.sentNumber.Load()) {

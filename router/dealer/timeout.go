@@ -118,7 +118,8 @@ func (m *callExtras) extendForCallee() {
 func (m *callExtras) setWake(wake context.CancelFunc) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.wake = wake; m.stopped {
+	m.wake = wake
+	if m.stopped {
 		wake()
 	}
 }

@@ -63,7 +63,8 @@ func (cl *Client) trace(c *call, m *wamp.Message) {
 // traceInvocation begins the span of an invocation, and returns its details with the context.
 func (cl *Client) traceInvocation(inv *invocation, d *cluster.Delivery, details wamp.Dict) wamp.Dict {
 	key, parent := traceOf(details)
-	if inv.span = cl.dealer.tracerFor(details).Invocation(parent, cl.dealer.name, calledURI(inv.registration, d)); inv.span == nil {
+	inv.span = cl.dealer.tracerFor(details).Invocation(parent, cl.dealer.name, calledURI(inv.registration, d))
+	if inv.span == nil {
 		return details
 	}
 	return withTrace(cl.session.Format(), details, key, inv.span.Context())

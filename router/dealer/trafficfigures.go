@@ -21,7 +21,8 @@ type trafficFigures struct {
 // ApplyDeclared for every session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
 	var before map[wamp.ID]*trafficFigures
-	if last := d.traffic.Load(); last != nil {
+	last := d.traffic.Load()
+	if last != nil {
 		before = *last
 	}
 	changed = len(before) != len(declared)
@@ -43,7 +44,8 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 }
 
 func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
-	if all := d.traffic.Load(); all != nil {
+	all := d.traffic.Load()
+	if all != nil {
 		return (*all)[id]
 	}
 	return nil
@@ -92,7 +94,8 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 
 // countTimeoutForEntry counts a timeout at once, because a frozen callee never answers. Called with mu held.
 func (i *invocation) countTimeoutForEntry() {
-	if entry := i.registration.entry; entry != nil {
+	entry := i.registration.entry
+	if entry != nil {
 		entry.Times.Observe(i.age())
 		entry.TimedOut.Add(1)
 	}

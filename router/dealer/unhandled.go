@@ -12,7 +12,8 @@ import (
 func (cl *Client) TimeoutOf(m *wamp.Message) time.Duration {
 	asked, _ := m.Dict.Uint("timeout")
 	timeout := millis(uint32(min(asked, math.MaxUint32)))
-	if declared := cl.dealer.realm.Timeout(m.URI); declared > 0 && (timeout == 0 || declared < timeout) {
+	declared := cl.dealer.realm.Timeout(m.URI)
+	if declared > 0 && (timeout == 0 || declared < timeout) {
 		return declared
 	}
 	return timeout

@@ -43,7 +43,8 @@ type bar struct {
 func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if first = b.bars == nil; first {
+	first = b.bars == nil
+	if first {
 		b.bars = map[Way]bar{}
 	}
 	raised, ok := b.bars[w]
@@ -63,7 +64,8 @@ func (b *Bars) Check(w Way, call uint64) Reason {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if found := b.bars[w]; call <= found.last {
+	found := b.bars[w]
+	if call <= found.last {
 		return found.why
 	}
 	return 0
@@ -86,7 +88,8 @@ func (b *Bars) Expire(now time.Time) (left bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	maps.DeleteFunc(b.bars, func(_ Way, found bar) bool { return !now.Before(found.expires) })
-	if b.n.Store(int32(len(b.bars))); len(b.bars) == 0 {
+	b.n.Store(int32(len(b.bars)))
+	if len(b.bars) == 0 {
 		b.bars = nil
 	}
 	return b.bars != nil

@@ -17,8 +17,10 @@ type Buffer struct{ Bytes []byte }
 // NewBuffer returns an empty buffer for size bytes. It is at most an eighth larger, since only size is
 // counted.
 func NewBuffer(size int) *Buffer {
-	if pool := poolFor(size); pool != nil {
-		if b, ok := pool.Get().(*Buffer); ok && size <= cap(b.Bytes) && cap(b.Bytes) <= size+size/8 {
+	pool := poolFor(size)
+	if pool != nil {
+		b, ok := pool.Get().(*Buffer)
+		if ok && size <= cap(b.Bytes) && cap(b.Bytes) <= size+size/8 {
 			return b
 		}
 	}
@@ -37,14 +39,16 @@ func (b *Buffer) Add(p []byte) []byte {
 
 // Free ends the use of the buffer and its copies.
 func (b *Buffer) Free() {
-	if pool := poolFor(cap(b.Bytes)); pool != nil {
+	pool := poolFor(cap(b.Bytes))
+	if pool != nil {
 		b.Bytes = b.Bytes[:0]
 		pool.Put(b)
 	}
 }
 
 func poolFor(size int) *sync.Pool {
-	if class := bits.Len(uint(size)); class > leastRecycled && class <= mostRecycled {
+	class := bits.Len(uint(size))
+	if class > leastRecycled && class <= mostRecycled {
 		return &buffers[class]
 	}
 	return nil

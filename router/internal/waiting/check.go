@@ -19,7 +19,8 @@ func (m *Machine) Check() error {
 		if m.queues[q.Key] != q || q.index != i {
 			return fmt.Errorf("queue %s is misplaced", q.Key.URI)
 		}
-		if index := m.indexFor(q); q.indexedIn != index || index != nil && !index.Has(q) {
+		index := m.indexFor(q)
+		if q.indexedIn != index || index != nil && !index.Has(q) {
 			return fmt.Errorf("queue %s is not in its index", q.Key.URI)
 		}
 		if q.indexedIn != nil {

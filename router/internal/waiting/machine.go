@@ -84,7 +84,8 @@ func (m *Machine) Add(c *Call, called registry.ProcedureKey) {
 	if c.Caller != nil {
 		c.Caller.Waiting.Add(1)
 	}
-	if earlier := m.queues[called]; earlier != nil {
+	earlier := m.queues[called]
+	if earlier != nil {
 		earlier.touch() // its calls may have to move to a pattern first
 	}
 	q := m.queue(c.Request.Resolve())
@@ -111,7 +112,8 @@ func (m *Machine) Remove(c *Call) {
 
 // CalleesChanged reports that the callee list of a procedure has changed.
 func (m *Machine) CalleesChanged(key registry.ProcedureKey) {
-	if q := m.queues[key]; q != nil {
+	q := m.queues[key]
+	if q != nil {
 		q.changed = true
 		q.touch()
 	}

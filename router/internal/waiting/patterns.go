@@ -22,7 +22,8 @@ func newQueueIndex() *queueIndex {
 // queues of other procedures.
 func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 	if key.Match == registry.Exact {
-		if wider := m.table.MatchPattern(key.Realm, key.URI); wider != nil && m.queues[wider.Key] != nil {
+		wider := m.table.MatchPattern(key.Realm, key.URI)
+		if wider != nil && m.queues[wider.Key] != nil {
 			m.queues[wider.Key].invalidate()
 		}
 		return
@@ -33,7 +34,8 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 		shorter := key
 		for length := range len(key.URI) {
 			shorter.URI = key.URI[:length]
-			if q := m.queues[shorter]; q != nil {
+			q := m.queues[shorter]
+			if q != nil {
 				q.invalidate()
 			}
 		}

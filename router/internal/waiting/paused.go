@@ -29,7 +29,8 @@ func (q *Queue) passCallback(c *Call, t *ticket) (sent bool) {
 	if t == nil || !q.m.router.TakesCallbacks(q.callees, t.callee) {
 		return false
 	}
-	if first := t.callbacks[c.Caller]; first != nil && first.queue != nil && compare(first, c) < 0 {
+	first := t.callbacks[c.Caller]
+	if first != nil && first.queue != nil && compare(first, c) < 0 {
 		return false
 	}
 	rested := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // a full callee returns it

@@ -163,7 +163,8 @@ func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 
 // route sends a call, or moves it to the lane of what it waits for.
 func (q *Queue) route(c *Call) {
-	if key := c.Request.Resolve(); key != q.Key {
+	key := c.Request.Resolve()
+	if key != q.Key {
 		to := q.m.queue(key)
 		to.put(c, &to.unrouted, ForCallee)
 		to.touch()
@@ -172,7 +173,8 @@ func (q *Queue) route(c *Call) {
 	if q.staysBehind(c, q.chainedCallee(c)) {
 		return
 	}
-	if callee := q.boundCallee(c); callee != nil {
+	callee := q.boundCallee(c)
+	if callee != nil {
 		q.awaitRoom(c, Verdict{Busy, callee})
 		return
 	}

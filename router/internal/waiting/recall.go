@@ -77,7 +77,8 @@ func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, 
 		q.notOwner = nil
 		q.ownerPause = time.Time{}
 	}
-	if r := q.recall; r != nil && r.last == last {
+	r := q.recall
+	if r != nil && r.last == last {
 		r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return p.Through.Hash == through && p.To.Hash == to })
 	}
 	q.touch()

@@ -53,7 +53,8 @@ type ticketSet struct {
 
 // Blocked returns why the queue waits for a callee, or 0 if calls may be sent to it without a credit.
 func (q *Queue) Blocked(stamp uint64) Reason {
-	if t := q.byStamp[stamp]; t != nil {
+	t := q.byStamp[stamp]
+	if t != nil {
 		return t.reason
 	}
 	return 0

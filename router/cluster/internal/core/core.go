@@ -127,7 +127,8 @@ func (c *Core) perform() (rest control.Output) {
 			})
 		}
 		for _, e := range out.Messages {
-			if l := c.links[e.To.ID]; l != nil {
+			l := c.links[e.To.ID]
+			if l != nil {
 				l.SendMessage(e.Message)
 			}
 		}

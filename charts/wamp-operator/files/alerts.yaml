@@ -13,7 +13,7 @@ groups:
     annotations:
       summary: No wamp-operator runs, or Prometheus cannot read its metrics.
       description: Routers keep serving. Changes of WampClusters, WampRealms and WampProcedures are not applied, and their status is out of date.
-      runbook: Check the Deployment (kubectl get deployment -A -l app.kubernetes.io/name=wamp-operator) and the logs of its pods. If the pods are ready, Prometheus is not allowed to get /metrics (ClusterRole wamp-operator-metrics-reader), or a NetworkPolicy blocks the port.
+      runbook: Check the Deployment (kubectl get deployment -A -l app.kubernetes.io/name=wamp-operator) and the logs of its pods. If the pods are ready, check that Prometheus has the ClusterRole wamp-operator-metrics-reader, and that no NetworkPolicy blocks the metrics port.
   - alert: WampOperatorNotReady
     expr: max by (namespace) (wamp_operator_ready) == 0
     for: 5m
@@ -22,7 +22,7 @@ groups:
     annotations:
       summary: The operator in {{ $labels.namespace }} runs but is not ready.
       description: It lacks permissions, or has not finished reading all objects. Routers keep serving. Changes are not applied, and every status is out of date; kubectl wamp status shows what the routers report.
-      runbook: The operator's log and /readyz on its port 8081 name the missing permissions. helm upgrade creates its roles again.
+      runbook: The operator's log and /readyz on its port 8081 name the missing permissions. Run helm upgrade to restore the operator's roles.
   - alert: WampNamespaceForbidden
     expr: max by (namespace) (wamp_operator_namespace_forbidden) > 0
     for: 10m
@@ -31,7 +31,7 @@ groups:
     annotations:
       summary: The operator has no permissions in the watched namespace {{ $labels.namespace }}.
       description: The namespace, or the operator's role in it, was deleted. The operator keeps working in the other namespaces.
-      runbook: If the namespace exists, helm upgrade creates the role again. If it is gone for good, remove it from watchNamespaces.
+      runbook: If the namespace exists, helm upgrade creates the role again. If the namespace was deleted on purpose, remove it from watchNamespaces.
   - alert: WampOperatorNobodyWorks
     expr: max by (namespace) (leader_election_master_status{job="wamp-operator"}) == 0
     for: 3m
@@ -40,7 +40,7 @@ groups:
     annotations:
       summary: No operator in {{ $labels.namespace }} holds the lease.
       description: Operators run, but all of them wait to become the leader.
-      runbook: See who holds the lease with kubectl -n {{ $labels.namespace }} get lease wamp-operator.wamp-operator.io -o yaml. The lease of a holder that no longer exists expires after leaseDurationSeconds. If it does not, the operators cannot write the lease; their logs have the error.
+      runbook: See who holds the lease with kubectl -n {{ $labels.namespace }} get lease wamp-operator.wamp-operator.io -o yaml. The lease of a holder that no longer exists expires after leaseDurationSeconds. If no operator takes over after that time, check their logs for errors in writing the lease.
   - alert: WampOperatorReconcileErrors
     expr: sum by (namespace, controller) (rate(controller_runtime_reconcile_errors_total{job="wamp-operator"}[10m])) > 0
     for: 15m
@@ -48,7 +48,7 @@ groups:
       severity: warning
     annotations:
       summary: The controller {{ $labels.controller }} keeps failing.
-      description: The controller {{ $labels.controller }} of the operator in {{ $labels.namespace }} has had errors for 15 minutes. It retries each time.
+      description: The controller {{ $labels.controller }} of the operator in {{ $labels.namespace }} has had errors for 15 minutes. The controller keeps retrying.
       runbook: The operator's log has the errors with the names of the objects. Usual causes are missing permissions and an overloaded API server. After an upgrade, compare the ClusterRole with the one in the chart.
   - alert: WampNamespaceElsewhere
     expr: max by (namespace, owner) (wamp_operator_namespace_elsewhere) > 0
@@ -147,7 +147,7 @@ groups:
     annotations:
       summary: The router {{ $labels.pod }} in {{ $labels.namespace }} is not ready.
       description: New clients connect to the other routers.
-      runbook: /readyz on its administration port (9090) and kubectl describe wampcluster {{ $labels.wamp_cluster }} show what it waits for.
+      runbook: /readyz on its administration port (9090) and kubectl describe wampcluster {{ $labels.wamp_cluster }} show what the router is waiting for.
   - alert: WampClusterSplit
     expr: min by (namespace, wamp_cluster) (wamp_router_cluster_members) < count by (namespace, wamp_cluster) (wamp_router_ready)
     for: 2m
@@ -188,7 +188,7 @@ groups:
     annotations:
       summary: The router {{ $labels.pod }} in {{ $labels.namespace }} rejected the newest realms and procedures.
       description: It keeps serving the last valid ones.
-      runbook: 'Its log has the error. A router older than the operator may not know a field: let the rollout finish, or check spec.image of the WampCluster.'
+      runbook: 'The log of the router has the error. A router older than the operator may not know a field: let the rollout finish, or check spec.image of the WampCluster.'
   - alert: WampCertificateRefused
     expr: wamp_router_certificate_last_reload_ok == 0
     for: 2m
@@ -197,7 +197,7 @@ groups:
     annotations:
       summary: The router {{ $labels.pod }} in {{ $labels.namespace }} cannot use the newest certificate of its client port.
       description: It keeps the last valid certificate until that expires. A router that starts now does not become ready.
-      runbook: The condition Stalled of the WampCluster says what is wrong with the Secret. Put a valid certificate and its key into it.
+      runbook: The condition Stalled of the WampCluster says what is wrong with the Secret. Put a valid certificate and key into that Secret.
   - alert: WampCertificateEnds
     expr: wamp_router_certificate_expiration_timestamp_seconds - time() < 7 * 24 * 3600
     for: 10m
@@ -226,7 +226,7 @@ groups:
     annotations:
       summary: More than 1% of the calls in {{ $labels.namespace }}/{{ $labels.wamp_cluster }} time out.
       description: Their callees take longer than the timeout of the call or of its WampProcedure.
-      runbook: wamp_router_calls_timed_out_total by realm shows where. Check the callees, the calls that queue for them (wamp_router_calls_queued), and the timeout of the WampProcedure.
+      runbook: wamp_router_calls_timed_out_total shows which realm is affected. Check the callees, the calls that queue for them (wamp_router_calls_queued), and the timeout of the WampProcedure.
   # The routers judge procedures and services (wamp_router_problem), so these alerts agree with the page and with
   # status. The expressions in parentheses are for routers before 0.4.0, which lack that metric.
   - alert: WampProcedureHasNoCallee
@@ -241,7 +241,7 @@ groups:
     annotations:
       summary: Calls of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} fail because no callee takes them.
       description: For 5 minutes calls have failed because no callee is registered, or all callees are full or answer that they are not available.
-      runbook: kubectl wamp callees lists the callees. Start them, or add some. With hold in the WampProcedure, calls wait for a callee that restarts.
+      runbook: kubectl wamp callees lists the callees. Start the missing callees, or add more. With hold in the WampProcedure, calls wait for a callee that restarts.
   - alert: WampProcedureFails
     expr: |-
       max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsFail"})
@@ -271,7 +271,7 @@ groups:
     annotations:
       summary: The 99th percentile of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is above its latencyTarget.
       description: For 10 minutes more than 1% of the calls have taken longer than the latencyTarget of the WampProcedure.
-      runbook: kubectl wamp top with the URI of the procedure shows whether one callee is slow. If calls wait for callees (wamp_router_procedure_call_wait_seconds), add some.
+      runbook: kubectl wamp top with the URI of the procedure shows whether one callee is slow. If calls wait for callees (wamp_router_procedure_call_wait_seconds), add more callees.
   - alert: WampProcedureNotServed
     expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"NoCallee|NoUsableCallee|ProceduresMissing"})
     for: 10m
@@ -280,7 +280,7 @@ groups:
     annotations:
       summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served ({{ $labels.reason }}).
       description: No callee is registered, all callees are unreachable, ejected or drained, or the active instance of a service lacks procedures.
-      runbook: kubectl wamp status and kubectl wamp callees show the details. For callees that are scaled to zero on purpose, set hold, and standbys to 0.
+      runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by declaring a hold and setting standbys to 0.
   - alert: WampProcedureAtRisk
     expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"StandbyMissing|CalleesFailing|PolicyDiffers|GuaranteeLimited"})
     for: 15m
@@ -306,7 +306,7 @@ groups:
       severity: warning
     annotations:
       summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} disconnect clients that read too slowly ({{ $labels.reason }}).
-      description: For 10 minutes clients have been disconnected because they read less than was sent to them.
+      description: For 10 minutes clients have been disconnected because they did not keep up with their messages.
       runbook: The routers' logs name the clients. Make them read faster or subscribe to less. If bursts are expected, raise spec.limits.outboundHard of the WampCluster.
   - alert: WampConnectionsRefused
     expr: sum by (namespace, wamp_cluster, reason) (rate(wamp_router_connections_refused_total{reason=~"full|address"}[10m])) > 0

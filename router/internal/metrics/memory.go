@@ -3,7 +3,7 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descKept  = describe("client_memory_bytes", "Bytes kept for clients, which limits.memory bounds.")
+	descKept  = describe("client_memory_bytes", "Memory that the router uses for the data of its clients, in bytes. limits.memory is its upper limit.")
 	descWaits = describe("client_memory_waits_total", "Times that reading a large message was paused because limits.memory was used up.")
 )
 

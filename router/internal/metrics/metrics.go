@@ -53,26 +53,31 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descReady         = describe("ready", "1 when the router is ready for clients.")
-	descSessions      = describe("sessions", "Sessions that joined a realm.", "realm")
-	descConnections   = describe("connections", "Connections of clients, those without a session included.")
-	descCalls         = describe("calls_total", "Calls of this router's callers that ended, by result: ok for RESULT, error for ERROR.", "result")
-	descMessages      = describe("messages_total", "WAMP messages from (in) and to (out) clients.", "direction")
-	descBytes         = describe("bytes_total", "Bytes from (in) and to (out) clients, frame headers included.", "direction")
-	descDropped       = describe("connections_dropped_total", "Connections closed by the router: overflow (limits.outboundHard), stall (the client read nothing), silence (no answer to pings, or no poll), oversize (a message above the limit), memory (a large message that stopped arriving while limits.memory was used up).", "reason")
-	descRefused       = describe("connections_refused_total", "Connections refused before a session, by reason: full, address (too many from one address), origin, timeout (handshake too slow), other (no valid handshake).", "reason")
+	descReady       = describe("ready", "1 when the router is ready for clients.")
+	descSessions    = describe("sessions", "Number of open sessions at this router.", "realm")
+	descConnections = describe("connections", "Number of client connections, including clients that have not logged in yet.")
+	descCalls       = describe("calls_total", "Finished calls. The label result is ok or error. Counted at the caller's router.", "result")
+	descMessages    = describe("messages_total", "WAMP messages from (in) and to (out) clients.", "direction")
+	descBytes       = describe("bytes_total", "Bytes from (in) and to (out) clients, frame headers included.", "direction")
+	descDropped     = describe("connections_dropped_total", "Connections that the router closed. The reason overflow means that limits.outboundHard was exceeded. stall "+
+		"means that the client stopped reading. silence means that the client answered no ping. oversize means that a "+
+		"message was too large. memory means that the client stalled while sending a large message, and the router "+
+		"needed the memory.", "reason")
+	descRefused = describe("connections_refused_total", "Connections that the router refused. The reasons are full (limits.connections), address "+
+		"(limits.connectionsPerAddress), origin (a web page that is not allowed), timeout (a slow handshake) and other "+
+		"(an invalid handshake).", "reason")
 	descPauses        = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
 	descLoopStalls    = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
-	descRegistrations = describe("procedures", "Procedures that have a callee anywhere in the cluster, by realm.", "realm")
-	descCallees       = describe("callees", "Registrations anywhere in the cluster, by realm.", "realm")
-	descUnreachable   = describe("callees_unreachable_total", "Times that a callee on this router went silent: its host did not acknowledge TCP, or it exceeded failover.unresponsiveAfter.")
-	descTopics        = describe("topics", "Topics with a subscriber on this router, by realm.", "realm")
+	descRegistrations = describe("procedures", "Number of procedures that have a callee at any router.", "realm")
+	descCallees       = describe("callees", "Number of registrations at all routers together.", "realm")
+	descUnreachable   = describe("callees_unreachable_total", "Times that a callee connected to this router became unreachable, or exceeded failover.unresponsiveAfter.")
+	descTopics        = describe("topics", "Number of topics that have a subscriber at this router.", "realm")
 	descMembers       = describe("cluster_members", "Number of routers that this router sees, including itself.")
-	descDocuments     = describe("documents_info", "Hash of the documents that are served; always 1.", "hash")
-	descBuild         = describe("build_info", "Version of the router and of Go; always 1.", "version", "goversion")
+	descDocuments     = describe("documents_info", "Always 1. The label hash identifies the version of the realms and procedures that the router has loaded.", "hash")
+	descBuild         = describe("build_info", "Always 1. The labels are the versions of the router and of Go.", "version", "goversion")
 	descCertEnds      = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
 	descCertOK        = describe("certificate_last_reload_ok", "0 when the newest certificate of the client port is invalid and the previous one is in use.")
-	descReloadOK      = describe("documents_last_reload_ok", "0 when the newest documents were rejected and older ones are served.")
+	descReloadOK      = describe("documents_last_reload_ok", "0 if the router has rejected the newest realms and procedures, and still uses the previous ones. Otherwise 1.")
 )
 
 // Describe implements prometheus.Collector.

@@ -4,7 +4,7 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	descWebhookEvents   = describe("webhook_events_total", "Events of a webhook, by outcome: delivered, rejected (by the receiver), expired (maxAge), overflow (the queue was full).", "realm", "webhook", "outcome")
-	descWebhookQueued   = describe("webhook_queued_events", "Events of a webhook that wait or are being sent.", "realm", "webhook")
+	descWebhookQueued   = describe("webhook_queued_events", "Number of events that a webhook has not delivered yet.", "realm", "webhook")
 	descWebhookRequests = describe("webhook_requests_total", "Attempts to send an event, by result: 2xx, 3xx, 4xx, 5xx, error (no usable response), denied (not allowed by spec.egress, or a Secret is missing).", "realm", "webhook", "result")
 	descServiceRequests = describe("service_requests_total", "Attempts to reach the HTTP service of a procedure, by result: 2xx, 3xx, 4xx, 5xx, error (no usable response), denied (not allowed by spec.egress).", "realm", "procedure", "match", "result")
 )

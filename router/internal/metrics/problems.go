@@ -3,7 +3,7 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descProblem = describe("problem", "A problem of a declared procedure or service that the page and status show; always 1. "+
+	descProblem = describe("problem", "1 for each current problem of a declared procedure or service, as wamp status shows them. "+
 		"The reasons are NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsFail, CallsSlow, PolicyDiffers, "+
 		"CalleesFailing, StandbyMissing and GuaranteeLimited.", "realm", "wamp_service", "procedure", "match", "reason")
 	descProblemCount = describe("problems", "Number of problems of declared procedures and services.")

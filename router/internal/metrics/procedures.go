@@ -14,12 +14,15 @@ import (
 var ofProcedure = []string{"realm", "procedure", "match"}
 
 var (
-	descEnded    = describe("procedure_calls_total", "Calls of this router's callers to a declared procedure, by outcome: ok; error (by the callee); timeout; canceled (by the caller, or it left); lost (with the callee or its router); unavailable (no callee accepted it); no_callee; refused (too large, or not possible for one of the two clients).", append(ofProcedure, "outcome")...)
-	descRunning  = describe("procedure_calls_in_flight", "Calls of a declared procedure that callees on this router work on.", ofProcedure...)
-	descWaiting  = describe("procedure_calls_waiting", "Calls of a declared procedure that wait for a callee, or until one has room, at the caller's router.", ofProcedure...)
-	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the latencyTarget of their WampProcedure; absent without one.", ofProcedure...)
-	descTarget   = describe("procedure_latency_target_seconds", "The latencyTarget of the WampProcedure; absent without one.", ofProcedure...)
-	descAnswered = describe("procedure_call_duration_seconds", "Time from CALL to the answer, or to the end of a call without one.", ofProcedure...)
+	descEnded = describe("procedure_calls_total", "Finished calls of a declared procedure, counted at the caller's router. The outcome is ok, error (from the "+
+		"callee), timeout, canceled (by the caller), lost (the callee or its router failed), no_callee, unavailable (no"+
+		" callee accepted the call) or refused (the router could not pass the call or its result on).", append(ofProcedure, "outcome")...)
+	descRunning = describe("procedure_calls_in_flight", "Calls of a declared procedure that a callee is working on. Counted at the callee's router.", ofProcedure...)
+	descWaiting = describe("procedure_calls_waiting", "Calls of a declared procedure that are waiting, because there is no callee or all callees have reached their "+
+		"concurrency limit. Counted at the caller's router.", ofProcedure...)
+	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the procedure's latencyTarget. The metric exists only for procedures that set latencyTarget.", ofProcedure...)
+	descTarget   = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", ofProcedure...)
+	descAnswered = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", ofProcedure...)
 	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", ofProcedure...)
 )
 

@@ -3,8 +3,10 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descEvents        = describe("events_total", "Events written to subscribers on this router, by realm.", "realm")
-	descEventsDropped = describe("events_dropped_total", "Events not delivered to a subscriber on this router (too_large, unrepresentable, passthru, lost), delivered to no subscriber (too_deep), or removed from retained events and history (forgotten), by realm.", "realm", "reason")
+	descEvents        = describe("events_total", "Events that this router has sent to its subscribers.", "realm")
+	descEventsDropped = describe("events_dropped_total", "Events that were dropped. The reasons are too_large (for a subscriber), unrepresentable (in a subscriber's "+
+		"serialization), lost (a subscriber's connection ended), too_deep (the arguments are nested too deeply) and "+
+		"forgotten (there was no room to keep a stored event).", "realm", "reason")
 	descRetained      = describe("retained_events", "Retained events, by realm.", "realm")
 	descRetainedBytes = describe("retained_bytes", "Bytes of the retained events, by realm.", "realm")
 	descHistory       = describe("history_events", "Events in the event history, by realm.", "realm")

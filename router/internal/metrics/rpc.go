@@ -7,18 +7,20 @@ import (
 )
 
 var (
-	descInFlight = describe("calls_in_flight", "Calls of this router's callers that have no answer yet, by realm.", "realm")
-	descQueued   = describe("calls_queued", "Calls of this router's callers that wait until a callee has room, by realm.", "realm")
-	descHeld     = describe("calls_held", "Calls of this router's callers that wait until there is a callee, by realm.", "realm")
-	descCanceled = describe("calls_canceled_total", "Calls that their callers on this router canceled, by realm.", "realm")
-	descTimedOut = describe("calls_timed_out_total", "Calls of this router's callers that timed out, by realm.", "realm")
-	descRerouted = describe("calls_rerouted_total", "Calls that a callee on this router returned as unavailable, by realm.", "realm")
-	descAgain    = describe("calls_sent_again_total", "Times that a call of this router's callers to an idempotent procedure was sent to another callee because the first was lost, by realm.", "realm")
+	descInFlight = describe("calls_in_flight", "Calls that have no answer yet. Counted at the caller's router.", "realm")
+	descQueued   = describe("calls_queued", "Calls that are waiting because the callees are busy. Counted at the caller's router.", "realm")
+	descHeld     = describe("calls_held", "Calls that are waiting for a callee to register. Counted at the caller's router.", "realm")
+	descCanceled = describe("calls_canceled_total", "Calls canceled by the caller. Counted at the caller's router.", "realm")
+	descTimedOut = describe("calls_timed_out_total", "Calls that timed out. Counted at the caller's router.", "realm")
+	descRerouted = describe("calls_rerouted_total", "Calls that a callee declined with wamp.error.unavailable. Counted at the callee's router.", "realm")
+	descAgain    = describe("calls_sent_again_total", "Times that an idempotent call was sent again because its callee was lost. Counted at the caller's router.", "realm")
 	descCrowded  = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal.")
-	descLogins   = describe("authentications_total", "Log-ins by realm, method and result: ok, denied, or failed (the router could not decide, or the client did not finish). Unknown realms and methods count as other.", "realm", "method", "result")
-	descGuesses  = describe("authentications_delayed_total", "Failed log-ins whose answer was delayed because of earlier failures with the same name and address.")
-	descBeyond   = describe("refused_total", "Requests refused by a limit, by its name in the configuration.", "limit")
-	descLimit    = describe("limit", "Limits by their names in the configuration: bytes, seconds or a number; 0 for no limit.", "limit")
+	descLogins   = describe("authentications_total", "Log-in attempts. The result is ok, denied or failed. failed means that the router could not check the "+
+		"credentials, or that the client did not finish logging in. Unknown realms and methods get the label value "+
+		"other.", "realm", "method", "result")
+	descGuesses = describe("authentications_delayed_total", "Failed log-ins whose answer was delayed because of earlier failures with the same name and address.")
+	descBeyond  = describe("refused_total", "Requests that were refused because of a limit. The label names the field of spec.limits.", "limit")
+	descLimit   = describe("limit", "The configured value of each field of spec.limits, in bytes, in seconds or as a count. 0 means that there is no limit.", "limit")
 )
 
 var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descAgain, descCrowded, descLogins, descGuesses, descBeyond, descLimit}

@@ -13,9 +13,9 @@ import (
 var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}
 
 var (
-	descEntryCalls = describe("traffic_calls_total", "Calls at the callees on this router by entry of traffic, and by outcome: ok, "+
-		"error (by the callee, or lost with it) or timeout. instances is empty for the callees that match no entry.", slices.Concat(ofEntry, []string{"outcome"})...)
-	descEntryTime = describe("traffic_call_duration_seconds", "Time from INVOCATION to the answer or the timeout, by entry of traffic.", ofEntry...)
+	descEntryCalls = describe("traffic_calls_total", "Calls for each entry of spec.traffic, counted at the callee's router. The outcome is ok, timeout, or error if "+
+		"the callee answered with an error or was lost. The label instances is empty for callees that match no entry.", slices.Concat(ofEntry, []string{"outcome"})...)
+	descEntryTime = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", ofEntry...)
 )
 
 var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}

@@ -90,7 +90,10 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 // release returns the delivery to the pool, with its buffers only.
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
-	d.m, d.rules, d.delivered, d.own = wamp.Message{}, nil, 0, nil
+	d.m = wamp.Message{}
+	d.rules = nil
+	d.delivered = 0
+	d.own = nil
 	d.work = 0
 	d.backpressure = backpressure{}
 	for f := range d.encoded {

@@ -62,7 +62,8 @@ func (m *Machine) tickFailbacks() {
 			leased = leased || m.ownLease(c) != nil
 		}
 		clear(f.due)
-		if f.advance(m.Now, work, limit, leased); !f.logged && m.Now.Sub(f.since) > limit {
+		f.advance(m.Now, work, limit, leased)
+		if !f.logged && m.Now.Sub(f.since) > limit {
 			f.logged = true
 			m.logger.Warn("a failback waits for calls that take longer than failover.finishWithin", "session", session)
 		}

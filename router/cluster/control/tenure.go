@@ -100,7 +100,9 @@ func (m *Machine) hold(c *callee, working workCache) {
 	case change.to == nil:
 		s.Tenure = standing.Tenure{}
 	default:
-		s.Phase, s.Successor, s.Handover = standing.Released, change.to.Stamp, change.cause
+		s.Phase = standing.Released
+		s.Successor = change.to.Stamp
+		s.Handover = change.cause
 	}
 }
 

@@ -136,6 +136,7 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		b.journal.mu.Lock()
 		p := b.pageAfter(to, match, uri, from, f.Answer)
 		b.journal.mu.Unlock()
+		p = b.fitToAnswer(to, p)
 		// An answer without events means that the client has caught up.
 		if from, gap = p.end, gap || p.gap; len(p.events) > 0 || !p.more {
 			return p.events, from.String(), gap, nil

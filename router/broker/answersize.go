@@ -1,0 +1,64 @@
+package broker
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A client that reads the history from a position cannot get past an answer that is too large for it: it would ask
+// for the same answer again and again. So each page is cut to a size that the client accepts.
+
+const (
+	// maxAnswerBytes bounds an answer with several events. A WebSocket client cannot announce its limit, which is
+	// 1 MiB in Autobahn|Python.
+	maxAnswerBytes = 512 << 10
+	// answerOverhead bounds the size of an answer beside its events and its position.
+	answerOverhead = 128
+	// entryOverhead bounds the size of an event in an answer beside its topic, details and payload.
+	entryOverhead = 192
+)
+
+// fitToAnswer returns the first part of a page that fits into one answer to a session. An event that the session
+// cannot receive even alone is left out, which is a gap. It converts events, so no lock must be held.
+func (b *Broker) fitToAnswer(to *session.Session, p page) page {
+	room := to.SendLimit() - answerOverhead - len(p.end.String())
+	fitted := page{gap: p.gap, more: true, start: p.start, end: p.start}
+	used := 0
+	for _, e := range p.events {
+		size, err := entrySize(to, e, room)
+		switch {
+		case err != nil:
+			b.undelivered(reasonOf(err), e.Topic, to, err)
+			fitted.gap = true
+		case used > 0 && used+size > min(room, maxAnswerBytes):
+			return fitted
+		default:
+			fitted.events = append(fitted.events, e)
+			used += size
+		}
+		fitted.end = fitted.end.With(e.Origin, place(e))
+	}
+	fitted.end = p.end
+	fitted.more = p.more
+	return fitted
+}
+
+// entrySize returns the size of an event in an answer to a session, or an error if the event exceeds room or cannot be
+// converted to the session's serialization.
+func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
+	payload, err := to.Convert(e.Payload)
+	if err != nil {
+		return 0, err
+	}
+	details, err := to.Convert(wamp.Payload{Format: e.Details.Format, Kwargs: e.Details.Raw})
+	if err != nil {
+		return 0, err
+	}
+	size := entryOverhead + len(e.Topic) + details.Size() + payload.Size()
+	if size > room {
+		return 0, transport.ErrTooLarge
+	}
+	return size, nil
+}

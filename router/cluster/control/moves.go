@@ -184,7 +184,7 @@ func (m *Machine) contestedByMove(service registry.ProcedureKey, candidate *regi
 	return contested
 }
 
-// stand gives// stand gives the session of a callee a candidacy in the service that the callee names, unless it has one.
+// stand gives the session of a callee a candidacy in the service that the callee names, unless it has one.
 func (m *Machine) stand(c *callee) {
 	key := serviceKey(c.p, &c.next)
 	session := c.entry.Session
@@ -306,6 +306,27 @@ func (m *Machine) inheritedTerm(c *callee) uint64 {
 		return 0
 	}
 	return s.Term
+}
+
+// awaitsOwnProcedure reports whether a claim of a service must wait for a procedure that its session is active for, and
+// that does not name the service yet. The session would have two terms otherwise: a new one for the procedures that
+// have joined, and the old one for that procedure.
+func (m *Machine) awaitsOwnProcedure(c *callee) bool {
+	if !c.p.Key.IsService() || c.inherited {
+		return false
+	}
+	service := c.p.Key.ServiceID()
+	for p := range m.failover.moving {
+		own := p.Callees().SameSession(c.entry)
+		if own == nil || own.Left() || p.Key.Realm != c.p.Key.Realm {
+			continue
+		}
+		s := own.Standing()
+		if s.Phase == standing.Active && s.Service != service && m.declaredService(p.Key) == service {
+			return true
+		}
+	}
+	return false
 }
 
 // noteJoinedTerm records the largest term of a procedure that has a record that names a service.

@@ -105,8 +105,12 @@ func (m *Machine) countVotes(c *callee) {
 		c.phaseSince = m.Now // the wait for votes begins when the lease has ended
 		return
 	}
-	if c.stale || c.next.Term < c.watch.largestTerm {
+	if c.stale || c.next.Term < c.watch.largestTerm || !c.inherited && m.inheritedTerm(c) != 0 {
 		m.claimTerm(c)
+		return
+	}
+	if m.awaitsOwnProcedure(c) {
+		c.phaseSince = m.Now
 		return
 	}
 	missing, contested := m.requestVotes(c), m.contested(c.list, c.entry) || m.contestedByMove(c.p.Key, c.entry)

@@ -14,6 +14,7 @@ from autobahn.asyncio.wamp import ApplicationSession
 from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocketClientProtocol
 from autobahn.exception import Disconnected
 from autobahn.wamp.exception import Error
+from autobahn.wamp.message import Call
 from autobahn.wamp.types import ComponentConfig
 
 ADDRESSES = os.environ.get("WAMP_ADDRESS", "ws://localhost:8080/ws").split(",")
@@ -72,6 +73,14 @@ class Protocol(WampWebSocketClientProtocol):
     def data_received(self, data):
         self.quiet = 0
         super().data_received(data)
+
+    def send(self, msg):
+        """Drops results and events while the connection closes, as it does after a freeze. Only a call can be repeated."""
+        try:
+            super().send(msg)
+        except Disconnected:
+            if isinstance(msg, Call):
+                raise
 
     async def watch(self, timeout: float) -> None:
         self.sendPing()  # a busy router sends heartbeats to clients that have pinged

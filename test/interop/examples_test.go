@@ -210,6 +210,9 @@ func runExample(t *testing.T, commands map[string][]string) {
 	for _, p := range []*exampleProcess{caller, subscriber, four, five} {
 		p.stop()
 	}
+	if strings.Contains(four.out, "Traceback") {
+		t.Error("the service printed a traceback after it was frozen")
+	}
 }
 
 func TestCalleeOfTheREADME(t *testing.T) {

@@ -89,7 +89,7 @@ func (h *history) inherit(last *history) {
 
 // remember adds an event to the history, if a rule covers its topic.
 func (b *Broker) remember(e *cluster.Event) {
-	for h := b.history.Load(); h.wants(e.Topic) && !h.add(e); {
+	for h := b.history.Load(); h.wants(e.Topic) && !h.add(e, b.limits.storable(e)); {
 		h = b.history.Load()
 	}
 }
@@ -117,8 +117,13 @@ func (h *history) wants(topic string) bool {
 	return false
 }
 
-// add stores an event once. It returns false when other rules have replaced these.
-func (h *history) add(e *cluster.Event) bool {
+// add stores an event once. It returns false when other rules have replaced these. An event that is not
+// storable is dropped at once with the earlier events of its rules, since a history has no holes.
+func (h *history) add(e *cluster.Event, storable bool) bool {
+	limit := h.bytes
+	if !storable {
+		limit = 0
+	}
 	own := cloneEvent(e)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -129,7 +134,7 @@ func (h *history) add(e *cluster.Event) bool {
 		if pattern.Matches(t.rule.Match, t.rule.URI, e.Topic) {
 			last := t.bytes
 			h.memory.Force(eventSize(own))
-			t.add(own, h.bytes)
+			t.add(own, limit)
 			h.memory.Give(last + eventSize(own) - t.bytes)
 		}
 	}

@@ -67,7 +67,7 @@ func (r *retained) put(e *cluster.Event) {
 		r.drop(known[oldest])
 		older--
 	}
-	if eventSize(e) > r.limits.RetainedBytes {
+	if eventSize(e) > r.limits.RetainedBytes || !r.limits.storable(e) {
 		r.counts.drop(Forgotten)
 		return
 	}

@@ -3,6 +3,7 @@ package broker
 import (
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
 )
 
@@ -37,6 +38,16 @@ func (s *Store) join(b *Broker) *budget.Budget {
 func (s *Store) full() bool {
 	limit := s.router.Limit()
 	return limit > 0 && (s.bytes.Used() > limit/storeShare || s.router.Used() > limit)
+}
+
+// storable reports whether an event fits into the memory for stored events when that is empty. Making room for
+// a larger event would drop all events of the realm, and then the event itself.
+func (l *Limits) storable(e *cluster.Event) bool {
+	exceeds := func(memory *budget.Budget) bool {
+		limit := memory.Limit()
+		return limit > 0 && int64(eventSize(e)) > limit/storeShare
+	}
+	return !exceeds(l.Store.router) && !exceeds(l.Cap)
 }
 
 // makeRoom drops events of the realm that stores most, until the others fit, and first those beyond the cap

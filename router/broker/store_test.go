@@ -64,6 +64,32 @@ func TestRealmsShareTheMemoryForEvents(t *testing.T) {
 	}
 }
 
+func TestEventThatCannotBeStoredDisplacesNoOthers(t *testing.T) {
+	for name, limits := range map[string]Limits{
+		"memory of the router": {Store: NewStore(budget.New(400_000, nil))},
+		"cap of the realm":     {Cap: budget.New(400_000, nil)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := New(Config{Name: "realm1", Realm: &realm{}, Limits: limits})
+			b.SetHistory([]HistoryRule{{URI: "small", Limit: 10}, {URI: "large.recorded", Limit: 10}})
+			b.Keep(retainedEvent("small", 1))
+			for i, topic := range []string{"large", "large.recorded"} {
+				e := retainedEvent(topic, uint64(i+2))
+				e.Payload = wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", 100_000)}, nil)
+				b.Keep(e)
+				stats := b.Stats()
+				if stats.Retained != 1 || stats.History != 1 {
+					t.Errorf("after %s: %d retained events and %d in the history, want 1 each", topic, stats.Retained, stats.History)
+				}
+			}
+			dropped, _ := b.history.Load().bounds(wamp.Exact, "large.recorded")
+			if dropped.Of(0) != 3 {
+				t.Error("the history has not recorded the dropped event, so followers would get no gap notice")
+			}
+		})
+	}
+}
+
 // A realm that is removed keeps nothing, also not what comes a moment later; and other rules for its
 // history take and give back what they should.
 func TestRemovedRealmKeepsNothing(t *testing.T) {

@@ -159,7 +159,7 @@ spec:
       annotations:
         summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} do not all see each other.
         description: The network between the routers is split. Each side serves on its own, with its own callees. With partitionPolicy Majority the smaller side refuses registrations.
-        runbook: wamp_router_cluster_members by pod shows which side a router is on. NetworkPolicies have to allow port 7946 (TCP and UDP) and 7947 (TCP) between the routers. A router that lacks the current gossip key also causes this alert. The sides join within seconds of the network working again.
+        runbook: Run kubectl wamp status to see which routers cannot reach each other. NetworkPolicies have to allow port 7946 (TCP and UDP) and 7947 (TCP) between the routers. A router that lacks the current gossip key also causes this alert. The sides join within seconds of the network working again.
     - alert: WampListsDiffer
       expr: |-
         max by (namespace, wamp_cluster, realm) (wamp_router_callees)
@@ -259,7 +259,7 @@ spec:
       annotations:
         summary: More than 5% of the calls of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} fail.
         description: The callee answers with an error, or not in time, or is lost with the call.
-        runbook: wamp_router_procedure_calls_total by outcome shows how they fail. The logs of the callees have the errors. If errors are normal answers of this procedure, raise the threshold.
+        runbook: The label outcome of wamp_router_procedure_calls_total shows how the calls fail. The logs of the callees have the errors. If errors are normal answers of this procedure, raise the threshold.
     - alert: WampProcedureSlow
       expr: |-
         max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsSlow"})
@@ -301,7 +301,7 @@ spec:
       annotations:
         summary: The webhook {{ $labels.webhook }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} drops events ({{ $labels.outcome }}).
         description: In the last 10 minutes events were rejected by the receiver, waited longer than maxAge, or found the queue full. They are not sent again.
-        runbook: wamp_router_webhook_requests_total by result and the routers' logs show how attempts end. If the result is denied, see the condition ResolvedRefs of the WampRealm. If the receiver answers but falls behind, raise concurrency or queueLength of the webhook.
+        runbook: The routers' logs and the label result of wamp_router_webhook_requests_total show why requests fail. If the result is denied, see the condition ResolvedRefs of the WampRealm. If the receiver answers but falls behind, raise concurrency or queueLength of the webhook.
     - alert: WampClientsTooSlow
       expr: sum by (namespace, wamp_cluster, reason) (rate(wamp_router_connections_dropped_total{reason=~"overflow|stall"}[10m])) > 0
       for: 10m
@@ -318,7 +318,7 @@ spec:
         severity: warning
       annotations:
         summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} refuse connections ({{ $labels.reason }}).
-        description: The reason full means that limits.connections is reached, and the reason address means that limits.connectionsPerAddress is reached.
+        description: If the reason is "full", limits.connections is reached. If it is "address", limits.connectionsPerAddress is reached.
         runbook: Add routers, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless the listener accepts its PROXY protocol.
     - alert: WampLogInsFail
       expr: |-

@@ -89,11 +89,7 @@ type watch struct {
 	publicID wamp.ID // the last one that the procedure had
 	key      registry.ProcedureKey
 	seats    map[uint64]*seat // by stamp
-	// allDue makes all callees here due at the next reconciliation, renamed those with one of these instance names.
-	allDue  bool
-	renamed map[string]struct{}
-	// resumeAt is the stamp of the first standby that the last reconciliation had to leave for later.
-	resumeAt uint64
+	dueState
 	// largestTerm is the largest term in which a callee is known to have been active.
 	largestTerm uint64
 	// compareAt is when the standbys of a service are next compared with its holder, or zero; see incomplete.go.
@@ -116,6 +112,7 @@ type seat struct {
 	switchover       *switchover
 	// due reports that the standing must be derived at the next reconciliation. wakeAt is when it must be at the
 	// latest, or zero. Other standbys are skipped, so that a change costs the same however many there are.
+	// Whoever sets one of the two also calls watch.addPending.
 	due    bool
 	wakeAt time.Time
 	// predates reports that the callee registered before the procedure had failover, and that no holder has been
@@ -171,7 +168,7 @@ func (m *Machine) touchAll() {
 
 // again derives the standing of a callee again, at the next tick at the latest.
 func (m *Machine) again(c *callee) {
-	c.due = true
+	c.markDue()
 	m.failover.timed[c.p.ID] = struct{}{}
 }
 
@@ -180,13 +177,14 @@ func (m *Machine) againAt(c *callee, at time.Time) {
 	if c.wakeAt.IsZero() || at.Before(c.wakeAt) {
 		c.wakeAt = at
 	}
+	c.watch.addPending(c.entry.Stamp)
 	m.failover.timed[c.p.ID] = struct{}{}
 }
 
 // wake returns a callee here, and derives its standing in this step.
 func (m *Machine) wake(p *registry.Procedure, e *registry.Entry) *callee {
 	c := m.callee(m.touch(p, &registry.Record{Invoke: registry.First}), p, e)
-	c.due = true
+	c.markDue()
 	return c
 }
 
@@ -196,19 +194,18 @@ func (w *watch) noteChange(e *registry.Entry) {
 		return
 	}
 	s := e.Standing()
+	if e.Handle != nil {
+		w.addPending(e.Stamp)
+	}
 	if own := w.seats[e.Stamp]; own != nil && e.Handle != nil {
 		own.due = true
 	}
 	if s.Phase.Holds() || s.Phase == standing.Released {
 		w.largestTerm = max(w.largestTerm, s.Term)
 	}
-	if s.Instance == "" || len(w.seats) == 0 {
-		return
+	if s.Instance != "" {
+		w.noteRenamed(s.Instance)
 	}
-	if w.renamed == nil {
-		w.renamed = map[string]struct{}{}
-	}
-	w.renamed[s.Instance] = struct{}{}
 }
 
 func (m *Machine) tickFailover() {
@@ -297,57 +294,6 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 	}
 }
 
-// maxStandbysPerRound bounds how many standbys of a procedure one reconciliation derives. The next one continues.
-const maxStandbysPerRound = 32
-
-// dueCallees returns the stamps of the callees here whose standing may change. It reads the list once.
-func (m *Machine) dueCallees(w *watch, v *registry.CalleeList) (stamps []uint64) {
-	d := m.Table.Declaration(w.key)
-	declared := m.declaredFailover(w.key) != nil || d != nil && d.Traffic != nil && !v.Open()
-	var next *registry.Entry
-	if v.Held && v.Holder() == nil {
-		next = v.Next()
-	}
-	standbys := 0
-	postponed := false
-	start := max(0, slices.IndexFunc(v.Entries, func(e registry.Entry) bool { return e.Stamp >= w.resumeAt }))
-	w.resumeAt = 0
-	for i := range v.Entries {
-		e := &v.Entries[(start+i)%len(v.Entries)]
-		if e.Handle == nil {
-			continue
-		}
-		s := w.seats[e.Stamp]
-		switch {
-		case s == nil && !declared && !v.Held:
-		case e == next || e.Standing().Phase != standing.Standby:
-			stamps = append(stamps, e.Stamp)
-		case s != nil && !w.isDue(s, m.Now):
-			postponed = postponed || !s.wakeAt.IsZero()
-		case standbys < maxStandbysPerRound:
-			standbys++
-			stamps = append(stamps, e.Stamp)
-		default:
-			if s != nil {
-				s.due = true
-			}
-			w.resumeAt = cmp.Or(w.resumeAt, e.Stamp)
-			postponed = true
-		}
-	}
-	if postponed {
-		m.failover.timed[w.id] = struct{}{}
-	}
-	w.allDue = false
-	w.renamed = nil
-	return stamps
-}
-
-func (w *watch) isDue(s *seat, now time.Time) bool {
-	_, renamed := w.renamed[s.instance]
-	return s.due || w.allDue || renamed || !s.wakeAt.IsZero() && !now.Before(s.wakeAt)
-}
-
 // declaredFailover returns the failover that applies to a procedure, or nil.
 func (m *Machine) declaredFailover(key registry.ProcedureKey) *registry.Failover {
 	if d := m.Table.Declaration(key); d != nil && !m.failover.members.mixed {
@@ -363,10 +309,7 @@ func (m *Machine) callee(w *watch, p *registry.Procedure, e *registry.Entry) *ca
 		s.unelected = s.predates
 		s.instance, s.authID, s.identity = m.Table.InstanceOf(e.Session)
 		s.principal = m.Table.PrincipalOf(e.Session)
-		if w.seats == nil {
-			w.seats = map[uint64]*seat{}
-		}
-		w.seats[e.Stamp] = s
+		w.addSeat(e.Stamp, s)
 	}
 	return &callee{seat: s, watch: w, p: p, list: p.Callees(), entry: e, declared: m.declaredFailover(p.Key), next: *e.Standing()}
 }

@@ -389,7 +389,7 @@ func (m *Machine) carryLease(from, to *callee) {
 	to.through = from.through
 	to.told = from.told
 	to.endsAt = from.endsAt
-	to.due = true
+	to.markDue()
 	from.leaseSeat = leaseSeat{}
 }
 

@@ -77,7 +77,7 @@ func causeOfLeaving(e *registry.Entry) standing.Cause {
 // forget notes that a callee is removed from the list.
 func (w *watch) forget(e *registry.Entry) {
 	if e.Handle != nil {
-		delete(w.seats, e.Stamp)
+		w.removeSeat(e.Stamp)
 	}
 	if e.Stamp == w.last.Stamp {
 		w.lastLeft = causeOfLeaving(e)

@@ -153,8 +153,8 @@ func (m *Machine) deriveName(c *callee) {
 // have the new one, or calls would go elsewhere in between.
 func (m *Machine) inheritPlace(c *callee) {
 	s := &c.next
-	old := c.list.Find(func(e *registry.Entry) bool {
-		return e.Standing().Away && e.Standing().SameInstance(s) && e.Place() < c.entry.Place()
+	old := c.list.FindAway(func(e *registry.Entry) bool {
+		return e.Standing().SameInstance(s) && e.Place() < c.entry.Place()
 	})
 	switch {
 	case old != nil:
@@ -322,7 +322,7 @@ func (m *Machine) describeOwn(w *watch, p *registry.Procedure, e registry.Entry,
 	c := m.callee(w, p, &e)
 	c.predates = false
 	c.unelected = false
-	c.due = true
+	c.markDue()
 	if len(c.list.Entries) == 0 { // the policy of an empty list means nothing
 		c.list = &registry.CalleeList{Invoke: e.Invoke}
 	}

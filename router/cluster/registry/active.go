@@ -77,11 +77,13 @@ func (e *Entry) Handicap() (int, standing.Cause) {
 // readStandings derives the fields of the list that depend on the standings of its callees.
 func (v *CalleeList) readStandings() {
 	drained := 0
+	index := v.newIndex()
 	for i := range v.Entries {
 		s := v.Entries[i].state
 		if s == nil {
 			continue
 		}
+		index.addStanding(&v.Entries[i])
 		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching || s.Drained)
 		v.Exclusive = v.Exclusive || !v.Open() && s.Exclusive
 		v.Guarded = v.Guarded || v.Held || s.Left
@@ -110,7 +112,7 @@ func (v *CalleeList) Holder() *Entry {
 		return v.SameSession(v.service.list.Load().Holder())
 	}
 	var best *Entry
-	if index := v.indexed(); index != nil {
+	if index := v.index.Load(); index != nil {
 		for _, e := range index.holders {
 			best = v.stayingHolder(best, e)
 		}

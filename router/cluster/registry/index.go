@@ -3,6 +3,7 @@ package registry
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -10,44 +11,68 @@ import (
 // shortList is the length up to which a search of a list is cheaper than an index.
 const shortList = 8
 
-// listIndex answers questions about a long callee list without a search. It is built when the first
-// call needs it, so a burst of registrations builds none.
+// listIndex answers questions about a long callee list without a search.
 type listIndex struct {
+	// holders and away are collected when the list is made, since control asks for them after each change.
+	holders []*Entry // the callees whose phase holds the procedure
+	away    []*Entry // the callees that are away
+	// sessions is built when the first call needs it, so a burst of registrations builds none.
+	sessions atomic.Pointer[sessionIndex]
+}
+
+// sessionIndex has the locations of the callees of a list.
+type sessionIndex struct {
 	members []*Member
-	holders []*Entry             // the callees whose phase holds the procedure
-	away    []*Entry             // the callees that are away
 	local   map[wamp.ID][]*Entry // the callees that are connected here, by session
 }
 
-// indexed returns the index of the list, or nil if the list is short.
-func (v *CalleeList) indexed() *listIndex {
+// newIndex gives a long list an empty index and returns it. It returns nil for a short list.
+func (v *CalleeList) newIndex() *listIndex {
 	if len(v.Entries) <= shortList {
 		return nil
 	}
-	index := v.index.Load()
-	if index != nil {
-		return index
-	}
-	index = &listIndex{members: v.appendMembers(nil), local: map[wamp.ID][]*Entry{}}
-	for i := range v.Entries {
-		e := &v.Entries[i]
-		if e.Handle != nil {
-			index.local[e.Session] = append(index.local[e.Session], e)
-		}
-		if e.Standing().Away {
-			index.away = append(index.away, e)
-		}
-		if e.Standing().Phase.Holds() {
-			index.holders = append(index.holders, e)
-		}
-	}
+	index := &listIndex{}
 	v.index.Store(index)
 	return index
 }
 
+// addStanding adds a callee that has a standing. The index may be nil.
+func (index *listIndex) addStanding(e *Entry) {
+	if index == nil {
+		return
+	}
+	if e.state.Away {
+		index.away = append(index.away, e)
+	}
+	if e.state.Phase.Holds() {
+		index.holders = append(index.holders, e)
+	}
+}
+
+// bySession returns the session index of the list, or nil if the list is short.
+func (v *CalleeList) bySession() *sessionIndex {
+	index := v.index.Load()
+	if index == nil {
+		return nil
+	}
+	sessions := index.sessions.Load()
+	if sessions != nil {
+		return sessions
+	}
+	sessions = &sessionIndex{members: v.appendMembers(nil), local: map[wamp.ID][]*Entry{}}
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.Handle != nil {
+			sessions.local[e.Session] = append(sessions.local[e.Session], e)
+		}
+	}
+	index.sessions.Store(sessions)
+	return sessions
+}
+
 // Members returns the members that have a callee in the list. The result must not be modified.
 func (v *CalleeList) Members() []*Member {
-	if index := v.indexed(); index != nil {
+	if index := v.bySession(); index != nil {
 		return index.members
 	}
 	return v.appendMembers(nil)
@@ -65,7 +90,7 @@ func (v *CalleeList) appendMembers(members []*Member) []*Member {
 // EachLocal calls f for the entries of a session that is connected here. A session that has registered
 // again has two, until the calls of its first registration have ended.
 func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
-	if index := v.indexed(); index != nil {
+	if index := v.bySession(); index != nil {
 		for _, e := range index.local[session] {
 			f(e)
 		}
@@ -80,7 +105,7 @@ func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
 
 // FindAway is Find among the callees that are away.
 func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
-	index := v.indexed()
+	index := v.index.Load()
 	if index == nil {
 		return v.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
 	}

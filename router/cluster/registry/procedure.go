@@ -101,7 +101,7 @@ type CalleeList struct {
 	division *division // nil unless spec.traffic divides the callees
 	service  *election // nil unless the list follows a service
 
-	index atomic.Pointer[listIndex] // nil until it is needed; see indexed
+	index atomic.Pointer[listIndex] // nil for a short list
 }
 
 // Entry is one callee.

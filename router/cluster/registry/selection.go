@@ -124,7 +124,7 @@ func (l Load) less(o Load) bool { return l.Open*max(1, o.Limit) < o.Open*max(1, 
 
 // hasLocal reports whether a callee is connected to this replica.
 func (v *CalleeList) hasLocal() bool {
-	if index := v.indexed(); index != nil {
+	if index := v.bySession(); index != nil {
 		return len(index.local) > 0
 	}
 	return slices.ContainsFunc(v.Entries, func(e Entry) bool { return e.Handle != nil })

@@ -10,12 +10,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// queueIndex has queues in the order of their URIs.
+// queueIndex has queues in the order of their fixed starts, and then of their URIs.
 type queueIndex = btree.BTreeG[*Queue]
 
 func newQueueIndex() *queueIndex {
 	const degree = 8
-	return btree.NewG(degree, func(a, b *Queue) bool { return cmp.Less(a.Key.URI, b.Key.URI) })
+	return btree.NewG(degree, func(a, b *Queue) bool {
+		return cmp.Or(cmp.Compare(fixedStart(a.Key), fixedStart(b.Key)), cmp.Compare(a.Key.URI, b.Key.URI)) < 0
+	})
+}
+
+// ascendFrom visits the queues of an index from the first one with a fixed start, until visit returns false.
+func ascendFrom(index *queueIndex, start string, visit func(*Queue) bool) {
+	index.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{Match: registry.Exact, URI: start}}, visit)
 }
 
 // ProcedureCreated reports that a procedure has got its first callee. It may take calls over from the
@@ -40,14 +47,26 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 			}
 		}
 	}
+	m.invalidateWildcards(key)
+}
+
+// invalidateWildcards invalidates the queues of the wildcard patterns that may overlap a new pattern. Two patterns
+// can only overlap if the fixed start of one begins with that of the other.
+func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
+	if m.wildcards.Len() == 0 {
+		return
+	}
 	start := fixedStart(key)
-	m.wildcards.Ascend(func(q *Queue) bool {
-		other := fixedStart(q.Key)
-		if q.Key != key && (strings.HasPrefix(start, other) || strings.HasPrefix(other, start)) {
-			q.invalidate()
-		}
-		return true
-	})
+	for length := range len(start) + 1 {
+		ascendFrom(m.wildcards, start[:length], func(q *Queue) bool {
+			other := fixedStart(q.Key)
+			overlaps := other == start[:length] || length == len(start) && strings.HasPrefix(other, start)
+			if overlaps && q.Key != key {
+				q.invalidate()
+			}
+			return overlaps
+		})
+	}
 }
 
 // fixedStart returns what every URI that matches a pattern begins with.
@@ -65,7 +84,7 @@ func fixedStart(key registry.ProcedureKey) string {
 // touchUnserved marks the queues of the URIs that have no callee and match a pattern.
 func (m *Machine) touchUnserved(key registry.ProcedureKey) {
 	start := fixedStart(key)
-	m.unserved.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{URI: start}}, func(q *Queue) bool {
+	ascendFrom(m.unserved, start, func(q *Queue) bool {
 		if pattern.Matches(key.Match, key.URI, q.Key.URI) {
 			q.touch()
 		}

@@ -136,3 +136,26 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 		time.Sleep(time.Minute)
 	})
 }
+
+// Gossip refuses a member whose current version is below the minimum of another one, even if their versions overlap.
+func TestNextReleaseMayDropTheOldestProtocol(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net := memnet.New(3)
+		current, _ := startSpeaking(t, net, 1, member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol})
+		next, _ := startSpeaking(t, net, 2, member.Versions{Least: wire.Protocol, Most: wire.Protocol + 1})
+		time.Sleep(founding.JoinWait)
+		nodes := []*Node{current, next}
+		for _, n := range nodes {
+			if !n.Joined() || len(n.Members()) != len(nodes) {
+				t.Errorf("%s: joined %v, sees %v, waiting: %s", n.Member(), n.Joined(), n.Members(), n.Waiting())
+			}
+		}
+		for _, n := range nodes {
+			if err := n.Close(); err != nil {
+				t.Error(err)
+			}
+		}
+		time.Sleep(time.Minute)
+	})
+}

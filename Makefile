@@ -58,7 +58,7 @@ test: check-generated kube-tool ## Test router, simulation, controllers, chart a
 	@$(MAKE) --no-print-directory test-released
 
 .PHONY: test-all
-test-all: test test-manifests test-no-loop test-chaos test-ui interop test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-unit
 test-unit: test-released ## Run the part of make test that needs no API server
@@ -81,6 +81,15 @@ test-long: test-large kube-tool ## Run the simulations and the tests of size and
 	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
 		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7
 	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
+
+# Further packages in which make test-growth counts work, such as slices,maps. All that import them are compiled anew.
+GROWTH_ALSO ?=
+GROWTH_RUN ?= .
+
+.PHONY: test-growth
+test-growth: ## Test that the work of routers does not grow with callees, calls, procedures and subscribers (GROWTH_RUN=Growth/standbys)
+	counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
+		$(GO_TEST) -count=1 -covermode=atomic -coverpkg="$$counted" ./router/internal/growth -run '$(GROWTH_RUN)'
 
 ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
 

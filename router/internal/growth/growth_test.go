@@ -1,0 +1,129 @@
+package growth
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// scale is how much larger the second run of a situation is.
+const scale = 10
+
+// attempts is how often a block must exceed its bound before an operation fails. Periodic work, such as a poll
+// of all queues, can fall into a measurement.
+const attempts = 3
+
+// bound is how often a block may run at the larger size: factor times as often as at the smaller one, plus a
+// margin. The margin covers paths that only one of the runs takes, such as that of a full buffer.
+type bound struct {
+	name   string
+	factor uint64
+	margin func(size uint64) uint64
+}
+
+var (
+	// constant allows log n. A search that visits half of the elements exceeds it.
+	constant = bound{"constant work", 2, func(size uint64) uint64 { return size / 5 }}
+	// linear allows n log n. Such a search for each element exceeds it.
+	linear = bound{"n log n", 2 * scale, func(size uint64) uint64 { return size * max(50, size/10) }}
+)
+
+// result is the work of an operation at both sizes.
+type result struct {
+	operation
+	// exception is empty if the situation has none for the operation.
+	exception    exception
+	size         int
+	small, large work
+}
+
+// exceeds reports whether a block exceeds a bound.
+func (r *result) exceeds(b block, limit bound) bool {
+	return r.large.blocks[b] > limit.factor*r.small.blocks[b]+limit.margin(uint64(r.size))
+}
+
+// growing returns the blocks whose work is not constant, the most frequent one first.
+func (r *result) growing() []block {
+	var blocks []block
+	for b := range r.large.blocks {
+		if r.exceeds(b, constant) {
+			blocks = append(blocks, b)
+		}
+	}
+	slices.SortFunc(blocks, func(x, y block) int { return cmp.Compare(r.large.blocks[y], r.large.blocks[x]) })
+	return blocks
+}
+
+// boundOf returns the bound that applies to a block.
+func (r *result) boundOf(t *testing.T, b block) bound {
+	switch {
+	case r.bulk:
+		return linear
+	case r.exception.reason == "":
+		return constant
+	case r.exception.packages == nil, r.exception.covers(r.large.locate(t, b).function):
+		return linear
+	}
+	return constant
+}
+
+// violations returns the blocks that exceed their bounds, the most frequent one first.
+func (r *result) violations(t *testing.T) []block {
+	return slices.DeleteFunc(r.growing(), func(b block) bool { return !r.exceeds(b, r.boundOf(t, b)) })
+}
+
+func TestGrowth(t *testing.T) {
+	if testing.CoverMode() != "atomic" {
+		t.Skip("needs the coverage counters: make test-growth")
+	}
+	for _, s := range situations {
+		for _, routers := range []int{1, 3} {
+			t.Run(fmt.Sprintf("%s/%d routers", s.name, routers), func(t *testing.T) {
+				for _, r := range measure(t, s, routers) {
+					t.Run(r.name, func(t *testing.T) { r.check(t, s) })
+				}
+			})
+		}
+	}
+}
+
+// measure runs the operations of a situation at both sizes.
+func measure(t *testing.T, s situation, routers int) []*result {
+	var results []*result
+	runWorld(t, routers, s.at(s.n), func(w *world) {
+		for _, op := range operations {
+			if op.needs == nil || op.needs(w) {
+				results = append(results, &result{operation: op, exception: s.grows[op.name], size: scale * s.n, small: w.measure(op)})
+			}
+		}
+	})
+	runWorld(t, routers, s.at(scale*s.n), func(w *world) {
+		for _, r := range results {
+			r.large = w.measure(r.operation)
+			for attempt := 1; attempt < attempts && !r.last && len(r.violations(w.t)) > 0; attempt++ {
+				r.large.keepLeast(w.measure(r.operation))
+			}
+		}
+	})
+	if t.Failed() {
+		return nil
+	}
+	return results
+}
+
+func (r *result) check(t *testing.T, s situation) {
+	t.Logf("%d blocks at n = %d, %d at %d", r.small.total(), s.n, r.large.total(), r.size)
+	reported := map[string]bool{}
+	for _, b := range r.violations(t) {
+		at := r.large.locate(t, b)
+		if !reported[at.function] {
+			reported[at.function] = true
+			t.Errorf("%s exceeds %s: %s ran %d and %d times", at.function, r.boundOf(t, b).name, at.position, r.small.blocks[b], r.large.blocks[b])
+		}
+	}
+	// This keeps the exceptions current, and shows in each run that the counters detect a loop.
+	if r.exception.reason != "" && len(r.growing()) == 0 {
+		t.Errorf("the work does not grow; remove the exception %q", r.exception.reason)
+	}
+}

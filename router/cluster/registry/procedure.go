@@ -21,6 +21,9 @@ type Procedure struct {
 	// view is replaced and never modified, so that readers need no lock.
 	view atomic.Pointer[CalleeList]
 
+	// LastOwner is the owner through which this router has sent calls that may still be in flight, or nil.
+	LastOwner atomic.Pointer[Member]
+
 	// RotationMu guards Rotation and Balancer. It is held while a turn is dealt, and while a dealt turn is
 	// delivered. So when it is acquired after the slot's promised epoch was raised, every turn that
 	// passed before is visible.

@@ -27,9 +27,10 @@ const (
 	NoRenewal     // a ticket is not repeated
 
 	// Bars, recalls and binding.
-	NoBars   // calls behind a returned one are delivered
-	NoRecall // a queue does not wait for the calls in flight
-	NoBind   // a call that a full connection returned goes to another callee
+	NoBars       // calls behind a returned one are delivered
+	NoRecall     // a queue does not wait for the calls in flight
+	NoFormerPath // calls take a new path while earlier ones may be returned from the former one
+	NoBind       // a call that a full connection returned goes to another callee
 
 	// Order across procedures.
 	NoChains    // a call passes an earlier one to another procedure of its callee

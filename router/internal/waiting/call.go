@@ -38,7 +38,8 @@ type Call struct {
 	Caller *Caller
 	// Number is unique at this router, and larger for later calls of a caller. It never changes.
 	Number uint64
-	// Redelivery reports that a callee had the call before it first waited. It never changes.
+	// Redelivery reports that a callee had the call before it first waited, and that Number does not tell its position.
+	// It never changes.
 	Redelivery bool
 	// Since is when it first waited.
 	Since time.Time

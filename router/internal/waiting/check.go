@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -58,21 +59,26 @@ func (q *Queue) checkSchedule() error {
 
 // checkLanes adds the calls of each caller to waiting.
 func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
-	sets := map[*laneSet]State{&q.unrouted: ForCallee, &q.behind: Behind, &q.shared: ForRoom}
-	for _, t := range q.tickets {
-		sets[&t.lanes] = ForRoom
-	}
 	var calls [states]int
-	for set, state := range sets {
+	var broken error
+	check := func(set *laneSet, state State) {
 		for _, l := range *set {
 			if l.set != set || l.state != state || len(l.calls) == 0 || set.find(l.class) != l {
-				return errors.New("a lane is empty or misplaced")
+				broken = errors.New("a lane is empty or misplaced")
+				return
 			}
-			if err := q.checkLane(l, waiting); err != nil {
-				return err
-			}
+			broken = cmp.Or(broken, q.checkLane(l, waiting))
 			calls[state] += len(l.calls)
 		}
+	}
+	check(&q.unrouted, ForCallee)
+	check(&q.behind, Behind)
+	check(&q.shared, ForRoom)
+	for _, t := range q.tickets {
+		check(&t.lanes, ForRoom)
+	}
+	if broken != nil {
+		return broken
 	}
 	if calls != q.calls {
 		return fmt.Errorf("it has %v calls and counts %v", calls, q.calls)
@@ -86,7 +92,10 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 func (q *Queue) checkLane(l *lane, waiting map[*Caller]int32) error {
 	bytes := 0
 	for i, c := range l.calls {
-		calls := q.m.chains[c.chain]
+		var calls []*Call
+		if c.chain != (chainKey{}) {
+			calls = q.m.chains[c.chain]
+		}
 		at, chained := slices.BinarySearchFunc(calls, c, compare)
 		switch {
 		case c.queue != q || c.lane != l || c.index != i || c.Request == nil:

@@ -23,6 +23,7 @@
 // later calls may be in flight behind it. The router raises a bar ([Bars]) and returns those too. The
 // queue sends a recall behind them on every path, and sends no call until all recalls are answered. Links
 // keep their order, so by then every call is either delivered or back in the queue, which sorts them.
+// A queue also recalls before its calls take another path, for example through a new owner.
 //
 // # Order across procedures: chains and gathering
 //

@@ -77,6 +77,7 @@ func (q *Queue) wakeWithin(d time.Duration) {
 // up first. No credit is spent before all calls are routed, since an unrouted call may be the earlier one.
 func (q *Queue) advance() bool {
 	q.refresh()
+	q.recallFormerPath()
 	if q.recalling() {
 		q.wakeWithin(PollInterval)
 		return true

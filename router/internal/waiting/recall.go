@@ -151,7 +151,6 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 
 // recallFrom recalls the calls in flight, after a member has returned one.
 func (q *Queue) recallFrom(from *registry.Member) {
-	m := q.m
 	q.unrecalled = false
 	q.touch()
 	var paths []Path
@@ -161,9 +160,34 @@ func (q *Queue) recallFrom(from *registry.Member) {
 	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
 		return // its answer comes behind the calls that it returns
 	}
+	q.recallOn(q.appendPaths(paths, from))
+}
+
+// recallFormerPath recalls the calls that went through an owner that new calls no longer pass.
+func (q *Queue) recallFormerPath() {
+	if q.procedure == nil {
+		return
+	}
+	owner := q.m.router.TakeFormerOwner(q.procedure)
+	if owner == nil {
+		return
+	}
+	paths := []Path{{owner, owner}}
+	if q.recall != nil {
+		paths = append(paths, q.recall.pending...)
+	}
+	for _, member := range q.members {
+		paths = append(paths, Path{member, member}, Path{owner, member})
+	}
+	q.recallOn(paths)
+}
+
+// recallOn begins a recall on some paths, in place of the current one.
+func (q *Queue) recallOn(paths []Path) {
+	m := q.m
 	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}
 	q.recall = r
-	for _, path := range q.appendPaths(paths, from) {
+	for _, path := range paths {
 		if path.Through == nil || path.Through == m.self || slices.Contains(r.pending, path) {
 			continue
 		}

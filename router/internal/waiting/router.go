@@ -31,6 +31,9 @@ type Router interface {
 	// Recall sends a recall for the calls up to a number. It reports false if there is no link. The answer
 	// is an input: Machine.Recalled.
 	Recall(procedure wamp.ID, path Path, last uint64) bool
+	// TakeFormerOwner returns, once, an owner that may have calls of a procedure on a path that new calls no longer take.
+	// It returns nil if there is none.
+	TakeFormerOwner(p *registry.Procedure) *registry.Member
 	// LiftBars ends the bars at this router for its calls after a number.
 	LiftBars(procedure wamp.ID, last uint64)
 }

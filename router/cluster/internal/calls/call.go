@@ -25,8 +25,8 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 		c.wait = &memoryWait{since: now}
 	}
 	lacks := route.lacks
+	route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
 	if lacks == nil {
-		route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
 		lacks = x.wait(route)
 	}
 	// The dealer ends the wait for memory earlier, with an error that names the limit.
@@ -73,6 +73,8 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	case p == nil && r.creditFrom == nil:
 		return waiting.Verdict{Reason: x.withoutCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
+		return waiting.Verdict{Reason: waiting.Changed}
+	case q == nil && !x.Alone && x.formerOwner(p) != nil: // a queue has to recall the calls in flight first
 		return waiting.Verdict{Reason: waiting.Changed}
 	case v.Exclusive && x.table.InMinority.Load():
 		x.refuseInMinority(r)
@@ -155,6 +157,13 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
 		r.group(p.Callees())
 		deal.Position = r.position
+	}
+	r.asks = p == nil || !p.Callees().Served()
+	if r.asks {
+		x.noteQuestion(r.procedure, owner)
+	} else {
+		noteOwner(p, owner)
+		deal.Listed = owner.Protocol.Load() >= wire.ProtocolListed
 	}
 	x.beginSend(r, &deal.Request, owner, true)
 	if !x.endSend(r, deal.Number, owner, peer.Send(owner, r.via, deal)) {

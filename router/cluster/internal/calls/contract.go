@@ -185,6 +185,7 @@ type Delivery struct {
 	procedure *registry.Procedure
 	called    string     // the procedure that was called, even if it is not a pattern
 	key       uint64     // see Call.Key
+	number    uint64     // gives the call its position if it comes back; 0 if no earlier call can be waiting
 	record    callRecord // the zero value if the caller is on another router
 }
 

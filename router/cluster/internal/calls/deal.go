@@ -30,6 +30,7 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	if x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
+	noteOwner(p, x.self)
 	result := x.deal(p, x.self, 0, r)
 	if result.Reason != 0 && result.Reason != waiting.NoMemory && p.Callees() != v {
 		return waiting.Verdict{Reason: waiting.Changed}
@@ -143,13 +144,14 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	deal := f.Deal()
 	way := waiting.Way{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
 	why := x.bars.Check(way, deal.Number)
-	if why == 0 {
+	// A call that is not listed fails if it is returned for lack of a callee, so no bar may be the cause of that.
+	if why == 0 || why == waiting.NoCallee && !deal.Listed {
 		why = x.dealFor(f.Via, from, &deal)
 	}
 	if why == 0 {
 		return
 	}
-	if why != waiting.NoCallee && why != waiting.AllDeclined {
+	if why != waiting.AllDeclined && (why != waiting.NoCallee || deal.Listed) {
 		x.raiseBar(way, deal.Procedure.ID, deal.Number, why)
 	}
 	x.refuse(from, f, why)

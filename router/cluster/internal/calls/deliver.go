@@ -88,14 +88,18 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 		procedure:    p,
 		called:       p.Key.URI,
 		key:          r.skip.Key,
+		number:       r.number,
 		record:       r.in(stateDelivered),
 	}
 	if p.Key.Match != registry.Exact {
 		d.URI = r.uri
 	}
 	behind := r.behind
-	if r.order != nil && r.order.paths.Remote() {
+	if r.caller != nil && r.order != nil && r.order.paths.Remote() {
 		behind = x.ordering.DepartHere(&r.order.paths)
+		if len(v.Entries) > 1 { // another callee may get it, while an earlier call is returned
+			d.number = x.last.Add(1)
+		}
 	}
 	var err error
 	if behind == "" {

@@ -25,6 +25,8 @@ type openCall struct {
 	forwarder *registry.Member
 	// killed reports that it was canceled with Kill.
 	killed bool
+	// asks reports that it went to the owner because this router knew no callee.
+	asks bool
 	// departure counts the call on its path until it is answered. It is the zero value if the order does not matter.
 	departure ordering.Departure
 	// window is set when progressive results have arrived.
@@ -33,6 +35,8 @@ type openCall struct {
 
 // openCalls are the calls of callers here that are on another router, by number. Consecutive numbers
 // are in different shards, so concurrent calls rarely share a lock.
+//
+// Each of them is in stateInFlight, names the router that has it, and is in no queue.
 type openCalls struct {
 	shards [registry.ShardCount]struct {
 		sync.Mutex
@@ -92,9 +96,13 @@ func (o *openCalls) remove(call uint64) (openCall, bool) {
 // fixed, so that simulations are reproducible.
 func (o *openCalls) each(f func(uint64, openCall)) {
 	for i := range o.shards {
-		content := map[uint64]openCall{}
 		s := &o.shards[i]
 		s.Lock()
+		if s.calls.Len() == 0 {
+			s.Unlock()
+			continue
+		}
+		content := map[uint64]openCall{}
 		for id, c := range s.calls.All() {
 			content[(id-1)*registry.ShardCount+uint64(i)] = c
 		}
@@ -113,7 +121,7 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
-	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to}
+	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, asks: r.asks}
 	if r.order != nil {
 		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
 	}

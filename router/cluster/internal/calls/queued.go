@@ -31,6 +31,7 @@ func (r *routing) Send(credit *registry.Entry) waiting.Verdict {
 	r.via = w.via
 	r.creditFrom = credit
 	r.credited = credit != nil
+	r.asks = false
 	if r.timeout > 0 {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}

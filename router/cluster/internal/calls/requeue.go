@@ -68,7 +68,9 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 		x.failNoneAvailable(&r)
 		return
 	case waiting.NoCallee:
-		if x.resolve(&r) == nil && x.holdTime(&r) == 0 {
+		// If neither router knew a callee, the call fails even if one has registered since. Later calls may have reached
+		// that callee already.
+		if (c.asks || x.resolve(&r) == nil) && x.holdTime(&r) == 0 {
 			x.failNoProcedure(&r)
 			return
 		}
@@ -116,6 +118,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 		callRecord: d.record.in(stateRouted),
 		callMemory: callMemory{must: true},
 		procedure:  d.Registration,
+		number:     d.number,
 		uri:        d.Procedure(),
 		pattern:    d.URI != "",
 		flags:      d.Flags &^ Queue,

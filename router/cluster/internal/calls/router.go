@@ -36,6 +36,8 @@ type Router struct {
 	open    openCalls
 	rooms   waitingRooms
 	sending sendLocks
+	// questions has the last call of each slot that went to its owner for lack of a callee; see formerowner.go.
+	questions [registry.SlotCount]atomic.Pointer[question]
 
 	// As an owner.
 

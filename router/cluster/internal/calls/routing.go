@@ -51,6 +51,8 @@ type routing struct {
 	creditFrom *registry.Entry
 	// reports is wire.Turn.WantsLoad.
 	reports bool
+	// asks reports that the call goes to the owner because this router knows no callee.
+	asks bool
 }
 
 // newRouting returns a new call of a caller here. Whatever a Call has for routing or waiting is copied here.

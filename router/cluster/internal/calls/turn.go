@@ -39,7 +39,6 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	r := x.routingOf(f.Via, &turn.Request, 0)
 	r.callRecord = c.callRecord
 	r.caller = nil
-	r.order = nil
 	why := x.deliverTurn(turn, &r, x.self, c.caller)
 	if why != 0 {
 		x.takeRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)

@@ -181,7 +181,7 @@ func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = &waitState{room: w}
 		r.wait.Number = cmp.Or(r.number, w.x.last.Add(1))
-		r.wait.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0
+		r.wait.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
 		r.wait.AddAbsent(r.held)
 		if r.order != nil {
 			r.wait.Caller = &r.order.queued

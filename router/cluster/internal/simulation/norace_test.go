@@ -2,4 +2,4 @@
 
 package simulation
 
-const simDefaultSeeds = 20
+const simDefaultSeeds = 30

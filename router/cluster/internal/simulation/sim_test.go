@@ -19,6 +19,7 @@ var (
 	simFirst   = flag.Uint64("sim.first", 1, "the first seed")
 	simTrace   = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
 	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
+	simCalm    = flag.Bool("sim.calm", false, "play the load without faults, so that almost no exception applies")
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 
@@ -27,12 +28,15 @@ var (
 func TestSimulation(t *testing.T) {
 	var total simStats
 	failed := eachSeed(t, *simSeeds, &total, func(seed uint64, options ...simOption) *simWorld {
+		if *simCalm {
+			options = append(options, available(simTrouble{}))
+		}
 		w := newSimWorld(seed, options...)
 		w.play(t)
 		return w
 	})
 	t.Logf("%v", &total)
-	if !failed && *simSeeds >= 200 {
+	if !failed && *simSeeds >= 200 && !*simCalm {
 		total.check(t)
 	}
 }

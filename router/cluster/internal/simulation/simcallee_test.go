@@ -139,6 +139,10 @@ func (s *simSession) invoked(m *wamp.Message) {
 	call := w.callOf(m.Payload)
 	if int(m.Request) > len(s.invocations) {
 		c := s.registration(m.ID)
+		if int(m.Request) != len(s.invocations)+1 {
+			w.net.fail("%v got the INVOCATION %d after %d others: %v", s, m.Request, len(s.invocations), call)
+			return
+		}
 		if c == nil {
 			w.net.fail("P7: %v got an INVOCATION before REGISTERED: %v", s, call)
 			return

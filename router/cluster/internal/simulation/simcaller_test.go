@@ -32,8 +32,7 @@ type simCall struct {
 	// pauses is how often its router had been paused by then.
 	pauses int
 	// policy is that of the procedure at its router when it began.
-	policy   registry.Policy
-	unserved bool
+	policy registry.Policy
 	// pause is the last one of a simWaiter.
 	pause time.Duration
 	// waited reports that it was in a queue.
@@ -191,7 +190,6 @@ func (c *simCall) begin() {
 	c.begun = c.w.net.now
 	c.pauses = c.node.pauses
 	c.policy = c.node.view(c.procedure.uri).Invoke
-	c.unserved = len(c.node.view(c.procedure.uri).Entries) == 0
 	c.record.Life.From = c.w.elapsed()
 }
 

@@ -13,7 +13,7 @@ import (
 // much. A flaw applies to the whole process, so the test is not parallel.
 func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 	needFlaws(t)
-	const seeds = 40
+	const seeds = 200
 	calm := available(simTrouble{})
 	severed := available(simTrouble{sever: 300 * time.Millisecond})
 	for _, test := range []struct {
@@ -32,6 +32,7 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 		{"renewal of tickets", flaw.NoRenewal, "P5", severed},
 		{"bars", flaw.NoBars, "P7 (order)", calm},
 		{"recalls", flaw.NoRecall, "P7 (order)", calm},
+		{"recalls on a former path", flaw.NoFormerPath, "P7 (order)", available(simTrouble{join: time.Second, leave: time.Second})},
 		{"binding", flaw.NoBind, "P7 (order)", calm},
 		{"chains", flaw.NoChains, "P7 (order)", calm},
 		{"gathering", flaw.NoGathering, "P7 (order)", calm},

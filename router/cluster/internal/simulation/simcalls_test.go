@@ -169,20 +169,12 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 
 // orderGivenUp reports whether routers no longer had to keep a call before later ones.
 func (w *simWorld) orderGivenUp(call *simCall) bool {
-	if call.givenUp() || w.linkedOnTheWay(call) || call.changedPath() {
+	if call.givenUp() || w.linkedOnTheWay(call) {
 		return true
 	}
 	// A router on its way may have been silent.
 	slow := w.net.now.Sub(call.begun) > link.SilentAfter-link.HeartbeatInterval
 	return slow && !w.calmSince(call.begun)
-}
-
-// changedPath reports whether a call was returned while later calls of its procedure could take another path: it went to
-// an owner that was being replaced, or its procedure was getting its first callee.
-func (c *simCall) changedPath() bool {
-	return slices.ContainsFunc(c.returns, func(back simReturn) bool {
-		return c.unserved || back.Reason == waiting.NoCallee || back.Reason == waiting.NotOwner || back.Reason == waiting.Stale
-	})
 }
 
 // linkedOnTheWay reports whether the links on which an owner sent a call on came up after the call began. Nothing
@@ -294,11 +286,10 @@ func (w *simWorld) judgeCalls() {
 	open := map[*simNode]bool{}
 	for _, c := range w.calls {
 		r := &c.record
-		resent := c.lost > 0 && s.now.Sub(c.begun) <= c.most()
 		if r.Ended() == judge.Forever {
 			open[c.node] = true
 		}
-		if r.Outcome == "" && !resent {
+		if r.Outcome == "" {
 			w.judge.CheckOutcome(r)
 		}
 		for _, inv := range r.Invocations {
@@ -311,6 +302,9 @@ func (w *simWorld) judgeCalls() {
 	for _, n := range s.live() {
 		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
 			s.fail("P5 (memory): %s has no calls and %d bytes of them", n.id, used)
+		}
+		if err := n.calls.CheckIdle(); err != nil && len(open) == 0 {
+			s.fail("P5 (leftovers): at %s: %v", n.id, err)
 		}
 	}
 }

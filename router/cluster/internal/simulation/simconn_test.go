@@ -83,13 +83,20 @@ func (c *simConn) read() {
 		piece = c.next.piece
 	}
 	if c.mayBlock {
-		go c.runReader()
+		n.net.bubble.spawn(c.runReader)
 	} else {
 		c.runReader()
 	}
 	if c.mayBlock || piece {
 		synctest.Wait()
 	}
+}
+
+// readNow makes the router read the next message within the current event. The reader must not block.
+func (c *simConn) readNow() {
+	c.next = &c.unread[0]
+	c.unread = c.unread[1:]
+	c.resume()
 }
 
 func (c *simConn) runReader() {
@@ -127,9 +134,13 @@ func (c *simConn) fill(d time.Duration) {
 // deliver passes a message of the router to the client.
 func (c *simConn) deliver(message []byte) {
 	var m wamp.Message
-	if err := wamp.Decode(wamp.MessagePack, message, &m); err != nil {
+	err := wamp.Decode(wamp.MessagePack, message, &m)
+	switch {
+	case err != nil && m.Type == wamp.Invocation && m.ID == 0:
+		c.node.net.fail("P7: an INVOCATION was written before REGISTERED: %v", err)
+	case err != nil:
 		c.node.net.fail("a client cannot decode a message: %v", err)
-	} else if !c.node.dead {
+	case !c.node.dead:
 		c.receive(&m)
 	}
 }

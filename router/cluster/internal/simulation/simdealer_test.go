@@ -35,6 +35,9 @@ type simBubble struct {
 	// shown is what the clock of the bubble showed then.
 	shown time.Time
 
+	// idle passes work to a goroutine of spawn that has none.
+	idle chan func()
+
 	mu    sync.Mutex
 	posts []simPost
 	// resends come from timers without a delay, which can fire at any time. Only sync is sure to find them all.
@@ -54,6 +57,25 @@ func (b *simBubble) post(list *[]simPost, order uint64, do func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	*list = append(*list, simPost{order, do})
+}
+
+// spawn runs f in another goroutine. Goroutines are used again, because growing a new stack costs more than a call.
+func (b *simBubble) spawn(f func()) {
+	select {
+	case b.idle <- f:
+		return
+	default:
+	}
+	go func() {
+		for {
+			f()
+			select {
+			case f = <-b.idle:
+			case <-b.ctx.Done():
+				return
+			}
+		}
+	}()
 }
 
 // sync advances the clock of the bubble to that of the net. It must precede each event that can set a timer of the

@@ -168,9 +168,13 @@ func (w *simFailover) someChange() {
 
 // admitted returns the callees that would get a call of a procedure now.
 func (w *simFailover) admitted(uri string) (all []simActivation) {
+	id := simID(uri)
 	for _, n := range w.net.nodes {
-		p, ok := n.m.Table.Find(registry.ProcedureKey{Realm: "realm1", URI: uri})
-		if !ok || n.dead {
+		if n.dead {
+			continue
+		}
+		p, ok := n.m.Table.Procedures.Get(id)
+		if !ok {
 			continue
 		}
 		for _, e := range p.Callees().Entries {

@@ -49,6 +49,9 @@ func (w *simWorld) watch() {
 	s := w.net
 	ready := w.ready()
 	for _, n := range ready {
+		if err := n.calls.CheckRecords(); err != nil {
+			s.fail("P5 (records): at %s: %v", n.id, err)
+		}
 		seen := w.versions[n]
 		if seen == nil {
 			n.served = s.now

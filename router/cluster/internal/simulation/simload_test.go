@@ -177,11 +177,19 @@ func (w *simWorld) someEnd() {
 	c.unregister()
 }
 
+// maxCallers bounds the callers at a router. It is reached while they wait for memory.
+const maxCallers = 8
+
 // someCaller returns one of three callers at a router whose connections are read, or nil.
 func (w *simWorld) someCaller(n *simNode) *simSession {
-	free := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 && !s.conn.reading })
-	if len(free) < 3 {
+	callers := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 })
+	mayOpen := len(callers) < maxCallers
+	free := slices.DeleteFunc(callers, func(s *simSession) bool { return s.conn.reading })
+	if len(free) < 3 && mayOpen {
 		free = append(free, w.openSession(n))
+	}
+	if len(free) == 0 {
+		return nil
 	}
 	return oneOf(w.net, free)
 }
@@ -194,7 +202,10 @@ func (w *simWorld) someCalls(procedures []*simProcedure) {
 	}
 	p := oneOf(w.net, procedures)
 	for range 1 + w.net.random.IntN(3) {
-		w.someCaller(n).call(p)
+		s := w.someCaller(n)
+		if s != nil {
+			s.call(p)
+		}
 	}
 }
 
@@ -212,6 +223,9 @@ func (w *simWorld) someBurst() {
 		}
 	}
 	s := w.someCaller(n)
+	if s == nil {
+		return
+	}
 	var at time.Duration
 	for range 3 + w.net.random.IntN(10) {
 		at += w.net.between(0, 2*time.Millisecond)
@@ -226,8 +240,13 @@ func (w *simWorld) someBurst() {
 // flood calls a procedure from all routers faster than its callee answers.
 func (w *simWorld) flood() {
 	w.every(5*time.Millisecond, w.net.now.Add(600*time.Millisecond), func() {
-		if n := w.pick(); n != nil {
-			w.someCaller(n).newCall(simQueued).send()
+		n := w.pick()
+		if n == nil {
+			return
+		}
+		s := w.someCaller(n)
+		if s != nil {
+			s.newCall(simQueued).send()
 		}
 	})
 }
@@ -241,5 +260,24 @@ func (w *simWorld) someCallerLeaves() {
 	if len(callers) > 0 {
 		w.stats.CallersLeft++
 		oneOf(w.net, callers).close()
+	}
+}
+
+// callDuringChange makes a call at a moment that events cannot reach: a pattern has its first callee, and the queues of
+// its URIs have not been notified. In a router, the reader of any connection can run then.
+func (w *simWorld) callDuringChange(n *simNode, changed *registry.Procedure) {
+	list := changed.Callees()
+	// A callee at this router may be locked, and a reader that waits for memory needs a goroutine.
+	if changed.Key.Match == registry.Exact || !list.Created() || list.Entries[0].Handle != nil || w.tight {
+		return
+	}
+	for _, waiting := range slices.Backward(w.calls) {
+		s := waiting.client
+		idle := len(s.callees) == 0 && !s.leaving && !s.conn.reading && len(s.conn.unread) == 0
+		if waiting.node == n && waiting.procedure.uri == changed.Key.URI && waiting.waited && !waiting.givenUp() && idle {
+			s.newCall(waiting.procedure).send()
+			s.conn.readNow()
+			return
+		}
 	}
 }

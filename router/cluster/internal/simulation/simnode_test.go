@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -255,7 +256,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
 	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
-		if err := m.Check(); err != nil {
+		if err := errors.Join(m.Check(), n.calls.CheckStep()); err != nil {
 			s.fail("the waiting calls of %s: %v", id, err)
 		}
 	})

@@ -43,13 +43,17 @@ func (s *simNet) abandoned(n *simNode) {
 }
 
 // isolated notes that nobody has had links with a member for so long that it counts as gone. What one that is
-// paused has, nobody can ask it for.
+// paused has, nobody can ask it for. A broken link that a busy member has not yet taken out of use carries nothing.
 func (s *simNet) isolated(n *simNode) {
 	if n.dead {
 		return
 	}
 	for _, o := range s.nodes {
-		if l := o.links[n.id]; l != nil && l.to == n && !o.dead && !o.paused {
+		l := o.links[n.id]
+		if l == nil || l.to != n || o.dead || o.paused {
+			continue
+		}
+		if !o.toils() || l.pair.broken.IsZero() || !l.rev.closed {
 			return
 		}
 	}

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,6 +134,11 @@ func (w *simWorld) adopt(n *simNode) *simNode {
 	n.calls.Observe = func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 		w.observe(n, p, t, passed, delivered)
 	}
+	notify := n.m.Table.OnCalleesChange
+	n.m.Table.OnCalleesChange = func(p *registry.Procedure) {
+		w.callDuringChange(n, p)
+		notify(p)
+	}
 	n.calls.Displaced = w.displaced
 	n.calls.Returned = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
@@ -143,7 +149,7 @@ func (w *simWorld) adopt(n *simNode) *simNode {
 // play runs the world: a while of trouble, then quiet, then the verdict.
 func (w *simWorld) play(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now()}
+		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now(), idle: make(chan func())}
 		w.playInBubble()
 	})
 }
@@ -175,11 +181,27 @@ func (w *simWorld) playInBubble() {
 	w.every(10*time.Millisecond, quiet.Add(500*time.Millisecond), func() { w.someCalls(simProcedures) })
 	s.tickEvery = 4 * core.TickInterval
 	s.run(quiet.Add(calls.RouteWait + 2*time.Second))
+	w.awaitLateCalls()
 	w.judgeCalls()
 	w.judgeEnd()
 	w.stats.Ownerships = s.ownership
 	w.stats.Virtual = w.elapsed()
 	w.stats.Seeds = 1
+}
+
+// awaitLateCalls runs on while a router that was out of memory reads the calls that its clients have sent meanwhile.
+func (w *simWorld) awaitLateCalls() {
+	s := w.net
+	late := func(c *simCall) bool {
+		return c.record.Ended() == judge.Forever && (c.begun.IsZero() || s.now.Sub(c.begun) <= c.most())
+	}
+	limit := s.now.Add(2 * time.Minute)
+	for s.failed == nil && s.now.Before(limit) && slices.ContainsFunc(w.calls, late) {
+		s.run(s.now.Add(calls.RouteWait))
+		if !slices.ContainsFunc(w.calls, late) {
+			s.run(s.now.Add(audited)) // for what is left of the last call
+		}
+	}
 }
 
 func (w *simWorld) every(mean time.Duration, end time.Time, f func()) {

@@ -91,6 +91,9 @@ type Deal struct {
 	Key uint64
 	// Position selects the group of spec.traffic. If it is 0, the owner draws one.
 	Position uint16
+	// Listed reports that the caller's router knows a callee. If the owner knows none, the call is sent again, so the
+	// owner raises a bar.
+	Listed bool
 }
 
 // Frame implements Message.
@@ -98,12 +101,13 @@ func (d Deal) Frame() Frame {
 	f := d.frame(KindDeal)
 	f.epoch = d.Key
 	f.origin = uint64(d.Position)
+	f.bits = bit(bitCredited, d.Listed)
 	return f
 }
 
 // Deal returns the content of a frame of KindDeal.
 func (f *Frame) Deal() Deal {
-	return Deal{Request: f.request(), Key: f.epoch, Position: uint16(f.origin)}
+	return Deal{Request: f.request(), Key: f.epoch, Position: uint16(f.origin), Listed: f.has(bitCredited)}
 }
 
 // Turn goes from the owner to the callee's router, with a call whose callee the owner has chosen.

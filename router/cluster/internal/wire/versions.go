@@ -11,6 +11,8 @@ const (
 
 	// ProtocolPositions is the first version with Deal.Position.
 	ProtocolPositions = 6
+	// ProtocolListed is the first version with Deal.Listed.
+	ProtocolListed = 6
 	// ProtocolWindows is the first version with Event.Header, Delivered and Fragment.
 	ProtocolWindows = 6
 )

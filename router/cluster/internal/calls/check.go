@@ -1,0 +1,117 @@
+package calls
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+)
+
+// The methods here verify the invariants that stand at the fields of Router and its parts. They are not safe for
+// concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
+
+// CheckStep verifies the calls in flight, and that the counters and indexes of queues and arbiters agree with what they
+// count. A waiting room may be locked.
+func (x *Router) CheckStep() error {
+	queues := 0
+	for _, room := range x.rooms.byRealm.Range {
+		for q := range room.(*waitingRoom).machine.Queues() {
+			if !x.hasQueue(q.ID) {
+				return fmt.Errorf("new calls of %s would pass its queue", q.Key.URI)
+			}
+			queues++
+		}
+	}
+	if queues != x.Queues() {
+		return fmt.Errorf("there are %d queues, and %d are counted", queues, x.Queues())
+	}
+	if len(x.arbiters.all) != x.Arbiters() {
+		return fmt.Errorf("there are %d arbiters, and %d are counted", len(x.arbiters.all), x.Arbiters())
+	}
+	for _, a := range x.arbiters.all {
+		if a.removed || x.arbiters.find(a.key) != a {
+			return fmt.Errorf("the arbiter of callee %d is misplaced", a.key.stamp)
+		}
+	}
+	return x.checkInFlight()
+}
+
+// checkInFlight verifies the invariant of openCalls.
+func (x *Router) checkInFlight() error {
+	for i := range x.open.shards {
+		shard := &x.open.shards[i].calls
+		if shard.Len() == 0 {
+			continue
+		}
+		for _, open := range shard.All() {
+			if open.state != stateInFlight || open.at == nil {
+				return fmt.Errorf("a call of %s is in flight in state %d", open.name, open.state)
+			}
+			if open.wait != nil && open.wait.State() != waiting.NotWaiting {
+				return fmt.Errorf("a call of %s is in flight and in a queue", open.name)
+			}
+		}
+	}
+	return nil
+}
+
+// CheckRecords verifies that no call has two records, and that exactly the queued calls are in waitingRooms.byNumber.
+func (x *Router) CheckRecords() error {
+	var broken error
+	seen := map[Caller]bool{}
+	note := func(record *callRecord) {
+		if seen[record.caller] {
+			broken = fmt.Errorf("a call of %s has two records", record.name)
+		}
+		seen[record.caller] = true
+	}
+	x.open.each(func(_ uint64, open openCall) { note(&open.callRecord) })
+	listed := 0
+	x.rooms.byNumber.Each(func(number uint64, wait *waitState) {
+		listed++
+		r, ok := wait.Request.(*routing)
+		if !ok || wait.number != number || wait.State() == waiting.NotWaiting || r.state != stateQueued {
+			broken = fmt.Errorf("call %d is listed as queued and is in no queue", number)
+			return
+		}
+		note(&r.callRecord)
+	})
+	queued := 0
+	x.EachQueue(func(q *waiting.Queue) {
+		queued += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
+	})
+	if queued != listed {
+		return fmt.Errorf("%d calls are in queues, and %d are listed as queued", queued, listed)
+	}
+	return broken
+}
+
+// CheckIdle verifies that nothing is left of calls. All calls of the cluster must have ended some seconds ago.
+func (x *Router) CheckIdle() error {
+	inFlight := 0
+	x.open.each(func(uint64, openCall) { inFlight++ })
+	var leftovers []error
+	for _, left := range []struct {
+		what  string
+		count int
+	}{
+		{"calls in flight", inFlight},
+		{"queued calls", size(&x.rooms.byNumber)},
+		{"queues", size(&x.rooms.queues)},
+		{"arbiters", size(&x.arbiters.byKey)},
+		{"progressive calls", size(&x.progressive)},
+		{"streams of results", size(&x.streams)},
+	} {
+		if left.count > 0 {
+			leftovers = append(leftovers, fmt.Errorf("%d %s are left", left.count, left.what))
+		}
+	}
+	return errors.Join(leftovers...)
+}
+
+func size[K comparable, V any](s *registry.Shards[K, V]) int {
+	n := 0
+	s.Each(func(K, V) { n++ })
+	return n
+}

@@ -61,6 +61,10 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 		if why == 0 {
 			return waiting.Verdict{}
 		}
+		if why == waiting.Busy && r.keyHasMoved(v) {
+			// If it waited for this callee only, later calls with its key would overtake it at the key's own callee.
+			why = waiting.Limit
+		}
 		if !r.passOver(v, e.Stamp, why) {
 			return waiting.Verdict{Reason: why, Callee: v.FindAt(e.Member, e.Stamp)}
 		}
@@ -102,6 +106,15 @@ func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Rea
 		r.skip.Limited = append(r.skip.Limited, stamp)
 	}
 	return true
+}
+
+// keyHasMoved reports whether a call has skipped the callee of its key, which is at its concurrency.
+func (r *routing) keyHasMoved(v *registry.CalleeList) bool {
+	if !r.Keyed(v) || len(r.skip.Limited) == 0 {
+		return false
+	}
+	own := r.SoleCallee(v)
+	return own != nil && slices.Contains(r.skip.Limited, own.Stamp)
 }
 
 // whyNone returns why a call has skipped every callee.

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,11 @@ var (
 	firstSeed = flag.Uint64("oracle.first", 1, "the first seed")
 	seeds     = flag.Uint64("oracle.seeds", 13, "how many applications to generate")
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // each cluster is small, and gone soon
+	m.Run()
+}
 
 func TestOneReplicaIsTheOracle(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {

@@ -141,9 +141,16 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	if c.boundTo == 0 {
 		return nil
 	}
+	var callee *registry.Entry
 	t := q.byStamp[c.boundTo]
-	if t != nil && t.reason == Busy && !q.boundUntil.IsZero() && q.mayTake(c, t) {
-		return t.callee
+	switch {
+	case t == nil: // the ticket has ended while the call was behind another one
+		callee = q.callees.Find(func(e *registry.Entry) bool { return e.Stamp == c.boundTo })
+	case t.reason == Busy:
+		callee = t.callee
+	}
+	if callee != nil && !q.boundUntil.IsZero() && c.Request.MayTake(q.callees, c.Request.Class(q.callees), callee) {
+		return callee
 	}
 	c.boundTo = 0
 	return nil

@@ -33,6 +33,9 @@ type openCall struct {
 	window *resultWindow
 }
 
+// followed reports whether the caller has sent further calls behind this one.
+func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.departure) }
+
 // openCalls are the calls of callers here that are on another router, by number. Consecutive numbers
 // are in different shards, so concurrent calls rarely share a lock.
 //

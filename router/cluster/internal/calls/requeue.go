@@ -23,8 +23,10 @@ func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	}
 	// After a split, an owner that has just met this router may not have every list yet.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
+	// A call that was made before this router knew a callee does not go to one that later calls may have reached.
+	overtaken := r.asks && refusal.Followed && x.resolve(r) != nil
 	switch {
-	case noCallee && !x.mayHold(r):
+	case (noCallee || overtaken) && !x.mayHold(r):
 		x.failNoProcedure(r)
 		r.freeMemory()
 		return
@@ -67,18 +69,18 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 	case waiting.AllDeclined:
 		x.failNoneAvailable(&r)
 		return
-	case waiting.NoCallee:
-		// If neither router knew a callee, the call fails even if one has registered since. Later calls may have reached
-		// that callee already.
-		if (c.asks || x.resolve(&r) == nil) && x.holdTime(&r) == 0 {
+	case waiting.NoCallee, waiting.NotOwner:
+		if refused.Reason == waiting.NoCallee && x.resolve(&r) == nil && x.holdTime(&r) == 0 {
 			x.failNoProcedure(&r)
 			return
 		}
+		r.asks = c.asks
+		refusal.Followed = c.followed()
 	case waiting.Unavailable: // it raised no bar
 		r.skip.Tried = append(r.skip.Tried, refused.Callee)
 		refusal = waiting.Refusal{}
 	case waiting.Busy:
-		refusal.Followed = r.order != nil && r.order.paths.SentAfter(c.departure)
+		refusal.Followed = c.followed()
 	}
 	w := x.room(r.realm)
 	if w.tryLock(via) {

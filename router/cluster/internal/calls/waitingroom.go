@@ -195,6 +195,7 @@ func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 	r.wait.Size = r.size()
 	// These belong to an earlier attempt.
 	r.number = 0
+	r.asks = false
 	r.behind = ""
 	r.role = nil
 	r.lacks = nil

@@ -89,14 +89,7 @@ func (s *session) call(j *job, then func()) {
 		}
 	})
 	request := m.Request
-	for piece := 1; piece <= j.pieces; piece++ {
-		r.after(time.Duration(piece)*pieceEvery, func() {
-			s.send(&wamp.Message{
-				Type: wamp.Call, Request: request, URI: j.uri(),
-				Dict: s.dict(map[string]any{"progress": piece < j.pieces}), Payload: s.payload(uint64(c.id), piece, j.size),
-			})
-		})
-	}
+	s.sendPieces(c, request, 1)
 	if j.cancel > 0 {
 		r.after(j.cancel, func() {
 			if c.ended() == forever {
@@ -107,6 +100,21 @@ func (s *session) call(j *job, then func()) {
 			}
 		})
 	}
+}
+
+// sendPieces sends a piece of a call and those after it. Each one starts the timer of the next, because timers that
+// expire during a stall run in any order.
+func (s *session) sendPieces(c *call, request wamp.ID, piece int) {
+	if piece > c.pieces {
+		return
+	}
+	s.run.after(pieceEvery, func() {
+		s.send(&wamp.Message{
+			Type: wamp.Call, Request: request, URI: c.job.uri(),
+			Dict: s.dict(map[string]any{"progress": piece < c.pieces}), Payload: s.payload(uint64(c.id), piece, c.size),
+		})
+		s.sendPieces(c, request, piece+1)
+	})
 }
 
 func (j *job) options() map[string]any {

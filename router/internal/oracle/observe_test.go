@@ -20,12 +20,14 @@ func (r *run) observe(tick int, faultless bool) {
 	r.do(func() {
 		r.checkIdleCallees()
 		if tick%5 == 0 {
-			r.checkEjections()
 			for _, s := range r.current {
 				s.ping()
 			}
 		}
 	})
+	if tick%5 == 0 {
+		r.checkEjections()
+	}
 	if faultless && tick == 14 {
 		r.checkAccounting()
 	}
@@ -90,19 +92,23 @@ func (r *run) healthy(p *procedure) bool {
 	})
 }
 
+// checkEjections checks that no healthy callee is ejected. It reads the routers without the lock, since clients
+// must go on while a router is slow to answer.
 func (r *run) checkEjections() {
 	for _, i := range r.cluster.Running() {
 		for _, state := range r.cluster.Procedures(i) {
-			if !slices.ContainsFunc(state.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil != 0 }) {
-				continue
+			if slices.ContainsFunc(state.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil != 0 }) {
+				r.do(func() { r.noteEjection(r.procedureOf(state.URI)) })
 			}
-			p := r.procedureOf(state.URI)
-			if !r.ejected[p] && r.healthy(p) {
-				r.failf("ejected", "at %v a healthy callee of %s is ejected", r.now(), p.uri)
-			}
-			r.ejected[p] = true
 		}
 	}
+}
+
+func (r *run) noteEjection(p *procedure) {
+	if !r.ejected[p] && r.healthy(p) {
+		r.failf("ejected", "at %v a healthy callee of %s is ejected", r.now(), p.uri)
+	}
+	r.ejected[p] = true
 }
 
 // checkAccounting checks that waiting calls are counted once, and stay within the memory limit.

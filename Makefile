@@ -58,7 +58,7 @@ test: check-generated kube-tool ## Test router, simulation, controllers, chart a
 	@$(MAKE) --no-print-directory test-released
 
 .PHONY: test-all
-test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-mixed test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-unit
 test-unit: test-released ## Run the part of make test that needs no API server

@@ -88,6 +88,19 @@ e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pod
 interop: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
 	@cd $(TEST_SRC) && $(GO_TEST) -count=1 ./app ./demo ./e2e ./interop ./previous
 
+# 13 seeds have each kind of load once, and 156 have it on each mixture of releases, with and without faults.
+MIXED_SEEDS ?= 13
+# The applications mostly wait. Each runs three routers.
+MIXED_PARALLEL ?= 14
+
+.PHONY: test-mixed
+test-mixed: ## Run the oracle's applications on routers of the previous release beside those of this source (MIXED_SEEDS=156 FIRST=1)
+	@mkdir -p bin
+	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
+	@previous=$$(cd $(TEST_SRC) && go run ./cmd/previous-router -repo '$(CURDIR)') && \
+		$(GO_TEST) ./router/internal/oracle -count=1 -timeout 0 -run TestMixedReleases -parallel $(MIXED_PARALLEL) -args \
+		-mixed.previous="$$previous" -mixed.current='$(CURDIR)/bin/wamp-router' -oracle.seeds=$(MIXED_SEEDS) -oracle.first=$(FIRST)
+
 # The tests below need -count=1: Go's test cache ignores files outside a test's module.
 .PHONY: test-released
 test-released: ## Check that the interfaces of all releases still work (part of make test)

@@ -100,18 +100,28 @@ func (c *Cluster) Metrics(replicas ...int) Metrics {
 	}
 	sums := Metrics{}
 	for _, i := range replicas {
-		for line := range strings.SplitSeq(c.Admin(i, "/metrics"), "\n") {
-			if line, ok := strings.CutPrefix(line, "wamp_router_"); ok {
-				space := strings.LastIndexByte(line, ' ')
-				value, err := strconv.ParseFloat(line[space+1:], 64)
-				if err != nil {
-					c.t.Fatal(err)
-				}
-				sums[line[:space]] += value
-			}
+		if err := sums.Add(c.Admin(i, "/metrics")); err != nil {
+			c.t.Fatal(err)
 		}
 	}
 	return sums
+}
+
+// Add adds the values of a router's page of metrics.
+func (m Metrics) Add(page string) error {
+	for line := range strings.SplitSeq(page, "\n") {
+		line, ok := strings.CutPrefix(line, "wamp_router_")
+		if !ok {
+			continue
+		}
+		space := strings.LastIndexByte(line, ' ')
+		value, err := strconv.ParseFloat(line[space+1:], 64)
+		if err != nil {
+			return err
+		}
+		m[line[:space]] += value
+	}
+	return nil
 }
 
 // Sum adds up the series of a metric whose labels contain all the given texts.

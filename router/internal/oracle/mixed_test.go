@@ -1,0 +1,162 @@
+//go:build unix
+
+package oracle
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var (
+	previousRouter = flag.String("mixed.previous", "", "the wamp-router program of the previous release")
+	currentRouter  = flag.String("mixed.current", "", "the wamp-router program of this source")
+)
+
+// release is the release that a router runs.
+type release string
+
+const (
+	previous release = "previous"
+	current  release = "current"
+)
+
+func (r release) program() string {
+	if r == previous {
+		return *previousRouter
+	}
+	return *currentRouter
+}
+
+func (r release) other() release {
+	if r == previous {
+		return current
+	}
+	return previous
+}
+
+func programs(releases []release) []string {
+	var paths []string
+	for _, r := range releases {
+		paths = append(paths, r.program())
+	}
+	return paths
+}
+
+func needReleases(t *testing.T) {
+	t.Helper()
+	if *previousRouter == "" || *currentRouter == "" {
+		t.Skip("needs the routers of two releases: make test-mixed")
+	}
+}
+
+// mixtures are the ways in which three routers can run both releases.
+var mixtures = [][]release{
+	{previous, current, current}, {current, previous, current}, {current, current, previous},
+	{current, previous, previous}, {previous, current, previous}, {previous, previous, current},
+}
+
+// TestMixedReleases runs the generated applications on router processes of the previous release and of this one.
+// Even seeds have faults. A router that stops comes back with the other release, as in an update or a rollback.
+func TestMixedReleases(t *testing.T) {
+	needReleases(t)
+	slack = 500 * ms
+	transit = 100 * ms
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			for attempt := 1; ; attempt++ {
+				if !runMixed(t, seed, attempt < mixedAttempts) {
+					return
+				}
+			}
+		})
+	}
+}
+
+// mixedAttempts is how often a seed runs at most.
+const mixedAttempts = 3
+
+// runMixed runs one seed, and reports whether it has to run again. The judge relies on bounds of time, so its findings
+// prove nothing if the machine kept the test itself waiting. They fail the test all the same unless mayRepeat is set.
+func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
+	p := generate(seed)
+	p.raiseMemory()
+	releases := mixtures[seed/2%uint64(len(mixtures))]
+	var faults []fault
+	if seed%2 == 0 {
+		faults = withoutSplits(p.faults)
+	}
+	cluster := startProcesses(t, programs(releases), p.documents(), p.configure)
+	defer cluster.stop()
+	for i, r := range releases {
+		cluster.setProgram(i, r.other().program())
+	}
+	r := newRun(p)
+	stall := longestStall(func() { r.executeOn(t, cluster, faults) })
+	found := r.report(strings.Trim(fmt.Sprint(releases), "[]"))
+	switch {
+	case found == "":
+	case stall > transit && mayRepeat:
+		t.Logf("repeating the seed, because the test got no processor for %v:\n%s", stall, found)
+		return true
+	default:
+		t.Errorf("make test-mixed FIRST=%d MIXED_SEEDS=1 (longest stall of the test: %v)\n%s%v", seed, stall, found, p)
+	}
+	return false
+}
+
+// longestStall returns the longest time that a timer of this process was late while f ran.
+func longestStall(f func()) time.Duration {
+	const interval = 20 * ms
+	done := make(chan struct{})
+	longest := make(chan time.Duration, 1)
+	go func() {
+		var stall time.Duration
+		for {
+			began := time.Now()
+			select {
+			case <-time.After(interval):
+				stall = max(stall, time.Since(began)-interval)
+			case <-done:
+				longest <- max(stall, time.Since(began)-interval)
+				return
+			}
+		}
+	}()
+	func() {
+		defer close(done) // f may end the test
+		f()
+	}()
+	return <-longest
+}
+
+// raiseMemory raises a limit of memory to the least one that the program accepts, and the calls that are to
+// exceed it by the same factor.
+func (p *plan) raiseMemory() {
+	const least = 16 << 20
+	if p.memory == 0 {
+		return
+	}
+	factor := int(least / p.memory)
+	p.memory = least
+	for _, j := range p.jobs {
+		if j.caller != nil && j.caller.floods {
+			j.size *= factor
+		}
+	}
+}
+
+// withoutSplits returns the faults with a pause in place of each split.
+func withoutSplits(faults []fault) []fault {
+	faults = slices.Clone(faults)
+	for i := range faults {
+		if faults[i].kind == split {
+			faults[i].kind = pause
+		}
+	}
+	return faults
+}

@@ -258,6 +258,13 @@ func (m *Machine) leasedToOther(c *callee) bool {
 	return l != nil && (l.election == c.p.Key || !c.p.Key.IsService() || !c.raisesTerm && m.ownLease(c) == nil)
 }
 
+// leasedInFormerTerm reports whether a callee that claims a new term still has the lease of its former one. Its calls
+// must wait for the end of that lease: once they have written in the new term, a fence refuses the writes of its job.
+func (m *Machine) leasedInFormerTerm(c *callee) bool {
+	l := m.ownLease(c)
+	return l != nil && l.exclusive && l.election == c.p.Key && l.term != c.next.Term
+}
+
 // jobMayOverlap reports whether a lease for a callee would let its job begin beside that of another callee.
 func (m *Machine) jobMayOverlap(c *callee) bool {
 	l := m.findLeaseOfService(c.p.Key, m.excludes(c.entry.Session))
@@ -441,7 +448,8 @@ func (m *Machine) leaseConfirmed(c *callee, serial uint64) bool {
 // watchLapse pings a holder shortly before its lease runs out. If it is still silent then, its session ends. Without
 // that, the standby would wait until failover.unresponsiveAfter.
 func (m *Machine) watchLapse(c *callee) {
-	if c.endsAt.IsZero() || m.ownLease(c) == nil || !c.next.Phase.Holds() {
+	blocksStandby := c.next.Phase.Holds() || c.next.Phase == standing.Claiming
+	if c.endsAt.IsZero() || m.ownLease(c) == nil || !blocksStandby {
 		return
 	}
 	pingAt := c.endsAt.Add(-c.told.Duration / 4)

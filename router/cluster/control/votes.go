@@ -109,7 +109,7 @@ func (m *Machine) countVotes(c *callee) {
 		m.claimTerm(c)
 		return
 	}
-	if m.awaitsOwnProcedure(c) {
+	if m.awaitsOwnProcedure(c) || m.leasedInFormerTerm(c) {
 		c.phaseSince = m.Now
 		return
 	}

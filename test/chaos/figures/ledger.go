@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -36,7 +37,7 @@ type ledger struct {
 
 	historyMu sync.Mutex
 	writes    []ledgerWrite
-	paused    map[string]pauseSpan // the latest pause of each instance
+	paused    map[string]*pauseSpan // the latest pause of each instance
 }
 
 // ledgerLoad is what the instances of a ledger do.
@@ -59,14 +60,58 @@ func ledgerProcedure(number int) string {
 // languages are the names of the instances. The index is the number of the host.
 var languages = []string{"python", "javascript", "go"}
 
-type pauseSpan struct{ from, until time.Time }
+// pauseSpan is a pause of an instance, and the time afterwards in which it works off what has waited in its socket.
+type pauseSpan struct {
+	until time.Time
+	// term is that of the instance's last write before the pause.
+	term uint64
+	// refusedSteps counts the writes of its job that were refused since.
+	refusedSteps int
+}
+
+// maxLateSteps is how many steps a job may take after a pause, before it has noticed the end of its lease.
+const maxLateSteps = 3
+
+// pauseInstance notes that an instance is about to be paused.
+func (l *ledger) pauseInstance(name string, lasts time.Duration) {
+	l.historyMu.Lock()
+	defer l.historyMu.Unlock()
+	span := &pauseSpan{until: time.Now().Add(lasts)}
+	for _, w := range slices.Backward(l.writes) {
+		if w.instance == name {
+			span.term = w.term
+			break
+		}
+	}
+	l.paused[name] = span
+}
+
+// delayedByPause reports whether a write was refused in the term in which its instance was paused. An instance that
+// is still active a second after its pause has recovered. historyMu must be held.
+func (l *ledger) delayedByPause(w ledgerWrite) bool {
+	span := l.paused[w.instance]
+	if span == nil || w.term != span.term {
+		return false
+	}
+	if w.accepted {
+		if w.at.After(span.until.Add(time.Second)) {
+			delete(l.paused, w.instance)
+		}
+		return false
+	}
+	if w.kind != "job" {
+		return true
+	}
+	span.refusedSteps++
+	return span.refusedSteps <= maxLateSteps
+}
 
 // ledgerWrite is an attempt to write, in the order in which the database got it.
 type ledgerWrite struct {
 	instance, kind string
 	term           uint64
 	accepted       bool
-	afterPause     bool // the instance was paused until a moment ago
+	afterPause     bool // see delayedByPause
 	at             time.Time
 }
 
@@ -103,7 +148,7 @@ func (b *Bench) ledger(ctx context.Context, load ledgerLoad) (*ledger, error) {
 	}
 	l := &ledger{
 		cluster: c, bench: b, dir: filepath.Join(b.Dir, fmt.Sprintf("cluster%d", b.labs)), ledgerLoad: load,
-		instances: map[string]*exec.Cmd{}, paused: map[string]pauseSpan{},
+		instances: map[string]*exec.Cmd{}, paused: map[string]*pauseSpan{},
 	}
 	if err := l.begin(); err != nil {
 		l.close()
@@ -310,8 +355,7 @@ func (l *ledger) record(attempts io.Reader) {
 		}
 		w.accepted = answer == "accepted"
 		l.historyMu.Lock()
-		span := l.paused[w.instance]
-		w.afterPause = w.at.After(span.from) && w.at.Before(span.until.Add(time.Second))
+		w.afterPause = l.delayedByPause(w)
 		l.writes = append(l.writes, w)
 		l.historyMu.Unlock()
 	}

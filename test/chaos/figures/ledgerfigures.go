@@ -68,9 +68,7 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 		"kill an instance":    func() error { return l.restartInstance(name, syscall.SIGKILL) },
 		"replace an instance": func() error { return l.restartInstance(name, syscall.SIGTERM) },
 		"pause an instance": func() error {
-			l.historyMu.Lock()
-			l.paused[name] = pauseSpan{time.Now(), time.Now().Add(lasts)}
-			l.historyMu.Unlock()
+			l.pauseInstance(name, lasts)
 			return errors.Join(process.Signal(syscall.SIGSTOP), l.pause(lasts), process.Signal(syscall.SIGCONT))
 		},
 		"cut an instance":    during(func() { l.cutInstance(name) }),

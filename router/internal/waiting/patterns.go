@@ -81,15 +81,20 @@ func fixedStart(key registry.ProcedureKey) string {
 	return start
 }
 
-// touchUnserved marks the queues of the URIs that have no callee and match a pattern.
-func (m *Machine) touchUnserved(key registry.ProcedureKey) {
+// touchUnserved marks the queues of the URIs that have no callee and match a pattern. It returns the paths on
+// which these queues wait for the answer to a recall.
+func (m *Machine) touchUnserved(key registry.ProcedureKey) (recalling []Path) {
 	start := fixedStart(key)
 	ascendFrom(m.unserved, start, func(q *Queue) bool {
 		if pattern.Matches(key.Match, key.URI, q.Key.URI) {
 			q.touch()
+			if q.recall != nil {
+				recalling = append(recalling, q.recall.pending...)
+			}
 		}
 		return strings.HasPrefix(q.Key.URI, start)
 	})
+	return recalling
 }
 
 // indexFor returns the index that a queue belongs in, or nil.

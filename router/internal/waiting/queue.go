@@ -117,7 +117,11 @@ func (q *Queue) gather() bool {
 		return false
 	}
 	m.gathered = q.procedure
-	m.touchUnserved(q.Key)
+	recalling := m.touchUnserved(q.Key)
+	if len(recalling) > 0 {
+		// Those queues hand over when their recalls are answered. This recall is answered behind theirs.
+		q.recallOn(recalling)
+	}
 	q.touch()
 	return true
 }

@@ -326,7 +326,9 @@ func (q *Queue) spend(t *ticket) {
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
-		if q.staysBehind(c, t.callee) {
+		// A call with a choice of callees is in no chain. In Behind, later calls of its own queue would overtake it.
+		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !c.Request.Keyed(q.callees)
+		if !hasChoice && q.staysBehind(c, t.callee) {
 			continue
 		}
 		switch c.Request.Send(t.callee).Reason {

@@ -85,7 +85,8 @@ func (n *Node) declaredProcedures(declared map[registry.ProcedureKey]*registry.D
 // ServiceOf returns the id of the service of a procedure, or "".
 func (r *Realm) ServiceOf(match registry.Match, uri string) string {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
-	if d := r.node.table.Declaration(key); d != nil {
+	d := r.node.table.Declaration(key)
+	if d != nil {
 		return d.Service
 	}
 	return key.ServiceID()

@@ -38,7 +38,8 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.continueCall(m)
 		return
 	}
-	if c, ok := cl.calls.Find(m.Request); ok && c.Open() {
+	earlier, ok := cl.calls.Find(m.Request)
+	if ok && earlier.Open() {
 		cl.refuseCall(m.Request, wamp.ErrInvalidArgument, fmt.Sprintf(
 			"the request id %d belongs to a call that has no answer yet: use another id", m.Request))
 		return
@@ -85,7 +86,8 @@ func (cl *Client) Call(m *wamp.Message) {
 	streams := cl.call.Flags&(cluster.ReceiveProgress|cluster.Progress) != 0
 	if streams || cl.call.Timeout > 0 {
 		c.extras = &callExtras{timeout: millis(cl.call.Timeout), progress: cl.call.Flags&cluster.ReceiveProgress != 0, declared: declared}
-		c.extras.pieces, c.extras.allowed = cl.call.Flags&cluster.Progress != 0, cl.call.Timeout
+		c.extras.pieces = cl.call.Flags&cluster.Progress != 0
+		c.extras.allowed = cl.call.Timeout
 	}
 	if streams {
 		c.extras.stream = cl.newStream(m.URI)
@@ -101,11 +103,13 @@ func (cl *Client) Call(m *wamp.Message) {
 	cl.calls.Put(c.request, c)
 	cl.mu.Unlock()
 	if c.extras != nil {
-		if c.startTimer(); cl.call.Timeout > 0 && s.Waited() > 0 {
+		c.startTimer()
+		if cl.call.Timeout > 0 && s.Waited() > 0 {
 			cl.call.Timeout = c.TimeoutLeft()
 		}
 	}
-	if waiter := cl.dealer.realm.Call(&cl.call); waiter != nil {
+	waiter := cl.dealer.realm.Call(&cl.call)
+	if waiter != nil {
 		uri := strings.Clone(m.URI) // it belongs to a frame
 		cl.dealer.blocked.add(uri, 1)
 		cl.wait(c, waiter, cl.dealer.realm.Call)
@@ -213,7 +217,9 @@ func (c *call) finishAs(uri string, a *cluster.Answer) {
 	cl := c.client
 	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details}
 	if a.Error != "" {
-		m.Type, m.Of, m.URI = wamp.Error, wamp.Call, uri
+		m.Type = wamp.Error
+		m.Of = wamp.Call
+		m.URI = uri
 	}
 	err := c.send(a.Via, m, a.Payload)
 	switch {
@@ -239,9 +245,11 @@ func (c *call) send(via *backlog.Via, m wamp.Message, payload wamp.Payload) (err
 		if m.Type == wamp.Result {
 			return errPassthru
 		}
-		m.Dict, payload = wamp.Dict{}, wamp.Payload{} // the client can only use the error URI
+		m.Dict = wamp.Dict{}
+		payload = wamp.Payload{} // the client can only use the error URI
 	}
-	if m.Payload, err = s.Convert(payload); err != nil {
+	m.Payload, err = s.Convert(payload)
+	if err != nil {
 		return err
 	}
 	return send(s, via, m)

@@ -54,7 +54,8 @@ func (w *queuedCall) size() int {
 // SetConcurrency sets the declared concurrency limits by registration id. When it reports a change,
 // call ApplyDeclared for every session of the realm.
 func (d *Dealer) SetConcurrency(declared map[wamp.ID]int) (changed bool) {
-	if before := d.concurrency.Load(); before != nil && maps.Equal(*before, declared) || before == nil && len(declared) == 0 {
+	before := d.concurrency.Load()
+	if before != nil && maps.Equal(*before, declared) || before == nil && len(declared) == 0 {
 		return false
 	}
 	d.concurrency.Store(&declared)
@@ -111,9 +112,11 @@ func (cl *Client) enqueue(reg *registration, d *cluster.Delivery, payload wamp.P
 	if err != nil {
 		return err
 	}
-	call.Payload, call.Must = payload, true
+	call.Payload = payload
+	call.Must = true
 	w := &queuedCall{delivery: cloneDelivery(&call), memory: took, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
-	if role := d.Caller.Role(); role != nil {
+	role := d.Caller.Role()
+	if role != nil {
 		w.role = string(role)
 	}
 	if cl.dealer.tracer != nil {
@@ -194,7 +197,8 @@ func (r *registration) next() *queuedCall {
 func (cl *Client) Release(registration wamp.ID, caller cluster.Caller) {
 	cl.mu.Lock()
 	var failed []failedDelivery
-	if reg := cl.registrations[registration]; reg != nil {
+	reg := cl.registrations[registration]
+	if reg != nil {
 		for at, w := range reg.queue {
 			if w.early && cluster.SameCall(w.delivery.Caller, caller) {
 				w.early = false
@@ -281,7 +285,8 @@ func (cl *Client) waitQueue(ctx context.Context) error {
 func (cl *Client) Load(registration wamp.ID) (open, limit int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if reg := cl.registrations[registration]; reg != nil {
+	reg := cl.registrations[registration]
+	if reg != nil {
 		return reg.open + len(reg.queue), reg.limit
 	}
 	return 0, 0

@@ -45,7 +45,8 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		return
 	}
 	cl.callsOpen.Add(1)
-	if slow, ok := cl.dealer.meta.(slowMetaProcedures); !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
+	slow, ok := cl.dealer.meta.(slowMetaProcedures)
+	if !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
 		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 	}
 }

@@ -23,7 +23,8 @@ func (x *Router) procedureName(r *routing) string {
 
 // failNoProcedure answers a call because there is no callee.
 func (x *Router) failNoProcedure(r *routing) {
-	if why := x.whyUnserved(r); why != "" {
+	why := x.whyUnserved(r)
+	if why != "" {
 		r.fail(wamp.ErrNoSuchProcedure, why)
 		return
 	}
@@ -49,7 +50,8 @@ func (x *Router) whyUnserved(r *routing) string {
 		return ""
 	}
 	if service, follows := v.Follows(); follows {
-		if election, ok := x.table.Find(service); ok && election.Callees().Served() {
+		election, ok := x.table.Find(service)
+		if ok && election.Callees().Served() {
 			return fmt.Sprintf("the active instance of the service %s has not registered %q, and standbys get no calls", service.ServiceID(), p.Key.URI)
 		}
 	}

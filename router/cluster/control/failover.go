@@ -17,15 +17,10 @@ import (
 // lets the procedures of a service share one election, planned.go has the conditions of a planned change, and
 // leases.go the lease of the active callee.
 
-// protocolFailover is the first version of the link protocol with standings, votes and switchovers.
-const protocolFailover = 5
-
 // protocolServices is the first version with services, leases, probes of callees and drained instances.
 const protocolServices = 6
 
 func (p *Peer) supportsServices() bool { return p.Protocol.Load() >= protocolServices }
-
-func (p *Peer) supportsFailover() bool { return p.Protocol.Load() >= protocolFailover }
 
 // failoverState is the state of a machine for all procedures with failover or an active callee.
 type failoverState struct {
@@ -76,8 +71,7 @@ func newFailoverState() failoverState {
 
 // memberSummary changes whenever something about the members does that standings depend on.
 type memberSummary struct {
-	hash  uint64
-	mixed bool // the release of a member has no failover
+	hash uint64
 	// older reports that the release of a member has no services and leases.
 	older  bool
 	cutOff bool // this replica is alone or without a majority
@@ -228,7 +222,6 @@ func (m *Machine) summarizeMembers() memberSummary {
 			}
 		}
 		s.hash += registry.Score(p.Hash+state, 0)
-		s.mixed = s.mixed || p.Live() && !p.supportsFailover()
 		s.older = s.older || p.Live() && !p.supportsServices()
 		s.cutOff = s.cutOff && !p.Up.Load()
 	}
@@ -296,7 +289,7 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 
 // declaredFailover returns the failover that applies to a procedure, or nil.
 func (m *Machine) declaredFailover(key registry.ProcedureKey) *registry.Failover {
-	if d := m.Table.Declaration(key); d != nil && !m.failover.members.mixed {
+	if d := m.Table.Declaration(key); d != nil {
 		return d.Failover
 	}
 	return nil
@@ -327,7 +320,7 @@ func (m *Machine) reconcileCallee(c *callee, working workCache) {
 	switch {
 	case c.next != *c.entry.Standing(): // the tenure depends on the list with this change
 	case follows, m.yieldToService(c, working):
-	case c.list.Held && !m.failover.members.mixed && !m.awaitsService(c):
+	case c.list.Held && !m.awaitsService(c):
 		m.deriveTenure(c, working)
 	default:
 		c.next.Tenure = standing.Tenure{}
@@ -401,11 +394,11 @@ func entryOf(p *registry.Procedure, who *registry.Member, session wamp.ID) *regi
 
 // SetUnreachable marks all registrations of a session here as unreachable, or removes the mark.
 func (m *Machine) SetUnreachable(session wamp.ID, unreachable bool) {
-	m.markUnreachable(session, unreachable)
+	m.setUnreachable(session, unreachable)
 	m.EndStep()
 }
 
-func (m *Machine) markUnreachable(session wamp.ID, unreachable bool) {
+func (m *Machine) setUnreachable(session wamp.ID, unreachable bool) {
 	for p, e := range m.ownCallees(session) {
 		s := *e.Standing()
 		s.Unreachable = unreachable && s.Service == "" // in a service, the candidacy has the mark

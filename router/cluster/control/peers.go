@@ -136,7 +136,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 		}
 	}
 	m.Send(p, greet)
-	if ended := m.failover.endedTerm; ended != 0 && p.supportsFailover() {
+	if ended := m.failover.endedTerm; ended != 0 {
 		m.Send(p, &vote{Ended: ended})
 	}
 	m.sendElectionNews(p)

@@ -78,7 +78,7 @@ func (m *Machine) deriveDrained(c *callee) {
 // lease. It stays exclusive until that lease ends.
 func (m *Machine) leaseOutlastsDeclaration(c *callee) bool {
 	l := m.exclusiveLease(c.p.Key)
-	if l == nil || c.list.Open() || m.failover.members.mixed || c.p.Key.IsService() && !c.next.Declared {
+	if l == nil || c.list.Open() || c.p.Key.IsService() && !c.next.Declared {
 		return false
 	}
 	m.again(c)
@@ -89,7 +89,7 @@ func (m *Machine) leaseOutlastsDeclaration(c *callee) bool {
 // does while the policy alone would choose another callee, which would begin beside its open calls.
 func (m *Machine) outlastsDeclaration(c *callee) bool {
 	s, v := &c.next, c.list
-	if s.Phase == standing.Standby || s.Phase == standing.Released || v.Open() || m.failover.members.mixed {
+	if s.Phase == standing.Standby || s.Phase == standing.Released || v.Open() {
 		return false
 	}
 	if v.Find(func(e *registry.Entry) bool { return e.Standing().Drained }) != nil {

@@ -248,7 +248,7 @@ func (m *Machine) expireProofs() {
 		if p.ghost {
 			m.failover.endings[session] = endingGhost
 		}
-		m.markUnreachable(session, true) // other replicas report that as the cause of the take-over
+		m.setUnreachable(session, true) // other replicas report that as the cause of the take-over
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.prober.Drop(p.why) })
 	}
 }

@@ -102,7 +102,7 @@ func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uin
 	m.lastAsk++
 	number = m.lastAsk
 	answer := func(outcome Switched) { m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) }) }
-	if p, ok := m.Table.Procedures.Get(s.Registration); ok && !m.failover.members.mixed {
+	if p, ok := m.Table.Procedures.Get(s.Registration); ok {
 		p = m.electionOf(p)
 		if e := p.Callees().Active(); e != nil && m.ownerPeer(e.Member) != nil {
 			peer := m.ownerPeer(e.Member)
@@ -216,8 +216,6 @@ func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *
 	switch {
 	case v.Invoke != registry.First && v.Invoke != registry.Last:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, v.Invoke)
-	case m.failover.members.mixed:
-		outcome = failedSwitch(wamp.ErrUnavailable, "a router of the cluster is too old for switchovers; upgrade all routers")
 	case from == nil || from.Member != m.Self, m.joinsService(p),
 		slices.ContainsFunc(m.failover.switchovers, func(o *switchover) bool { return o.from == from.Session }):
 		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)

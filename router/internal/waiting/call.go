@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"sync/atomic"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // State is what a call waits for.
@@ -73,6 +75,8 @@ type Call struct {
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
 //     them. That is WAMP's guarantee of order.
+//   - Only the first call of a lane is checked for the end of its hold (Queue.awaitCallee), so it must be the one
+//     that has waited longest. Calls that are sorted by anything but age need lanes of their own: see Call.class.
 //   - An Arbiter serves the router whose first call has waited longest (Ticket.Waited). It knows no other
 //     order between the calls of different routers.
 func compare(a, b *Call) int {
@@ -109,3 +113,17 @@ func (c *Call) Absent() time.Duration {
 
 // AddAbsent counts time without a callee that the call spent outside of the machine.
 func (c *Call) AddAbsent(d time.Duration) { c.absent += d }
+
+// Class is equal for calls that may go to the same callees and have the same hold. The machine asks only
+// the first call of a lane, so a new rule of selection must add its input here.
+type Class struct {
+	// Declined identifies the callees that answered the call with wamp.error.unavailable.
+	Declined string
+	// Lost reports that the call was lost with a callee, which prolongs its hold.
+	Lost bool
+	// Group is the group of spec.traffic that gets the call.
+	Group int
+}
+
+// class returns the class of the call, which selects its lane.
+func (c *Call) class(list *registry.CalleeList) Class { return c.Request.Class(list) }

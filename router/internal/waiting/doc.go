@@ -9,6 +9,11 @@
 // The machine has no rule of selection. It asks the [Request], and calls/choose.go answers for calls
 // that wait and for those that do not.
 //
+// # Order in a queue
+//
+// A queue divides its calls into lanes by what they wait for, and sends the first call of all lanes that can
+// proceed. The function compare in call.go defines "first", and lists the rules that depend on it.
+//
 // # Room: tickets and credits
 //
 // A queue whose call finds a callee full takes a ticket for that callee, and sends it to the [Arbiter] at

@@ -39,7 +39,7 @@ func (q *Queue) put(c *Call, set *laneSet, state State) {
 	} else if c.queue != nil {
 		c.queue.take(c)
 	}
-	class := c.Request.Class(q.callees)
+	class := c.class(q.callees)
 	l := set.find(class)
 	if l == nil {
 		l = &lane{state: state, class: class, set: set}

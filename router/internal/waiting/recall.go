@@ -149,7 +149,7 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	case t.reason == Busy:
 		callee = t.callee
 	}
-	if callee != nil && !q.boundUntil.IsZero() && c.Request.MayTake(q.callees, c.Request.Class(q.callees), callee) {
+	if callee != nil && !q.boundUntil.IsZero() && c.Request.MayTake(q.callees, c.class(q.callees), callee) {
 		return callee
 	}
 	c.boundTo = 0

@@ -78,17 +78,6 @@ type Selector interface {
 	MayTake(list *registry.CalleeList, class Class, callee *registry.Entry) bool
 }
 
-// Class is equal for calls that may go to the same callees and have the same hold. The machine asks only
-// the first call of a lane, so a new rule of selection must add its input here.
-type Class struct {
-	// Declined identifies the callees that answered the call with wamp.error.unavailable.
-	Declined string
-	// Lost reports that the call was lost with a callee, which prolongs its hold.
-	Lost bool
-	// Group is the group of spec.traffic that gets the call.
-	Group int
-}
-
 // Verdict is the result of an attempt to send a call. The zero value means that the call is on its way, or
 // was answered.
 type Verdict struct {

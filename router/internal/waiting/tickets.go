@@ -88,7 +88,7 @@ func (q *Queue) OnlyLimited() bool { return q.limited == len(q.tickets) }
 
 // Saturated reports whether calls of the same class wait for any of their callees. All of these are Blocked then.
 func (q *Queue) Saturated(c *Call) bool {
-	return len(q.shared) > 0 && q.shared.find(c.Request.Class(q.callees)) != nil
+	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
 }
 
 // Credit applies the answer of a callee's arbiter. It reports false if no call waits for that callee. The
@@ -141,7 +141,7 @@ func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
 
 // takeTickets takes a ticket for each callee that may take a call. It reports false if there is none.
 func (q *Queue) takeTickets(c *Call, why Reason) bool {
-	return q.cover(c, c.Request.Class(q.callees), why)
+	return q.cover(c, c.class(q.callees), why)
 }
 
 // cover is takeTickets for the class of a call.
@@ -165,7 +165,7 @@ func (q *Queue) cover(c *Call, class Class, why Reason) bool {
 
 // mayTake reports whether the callee of a ticket may get a call for which the choice is open.
 func (q *Queue) mayTake(c *Call, t *ticket) bool {
-	return c.Request.MayTake(q.callees, c.Request.Class(q.callees), t.callee)
+	return c.Request.MayTake(q.callees, c.class(q.callees), t.callee)
 }
 
 // dropTicket ends a ticket. Calls that waited for its callee alone are routed again.

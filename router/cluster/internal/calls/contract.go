@@ -111,43 +111,6 @@ const (
 	LastAttempt
 )
 
-// Call is a CALL from a client of this router.
-type Call struct {
-	// Via is the connection that the call came in on, if Realm.Call is called by the goroutine that
-	// reads it. Then messages may be sent with the next flush of Via. If Realm.Call returns a
-	// Waiter, Via must be flushed before waiting.
-	Via    *backlog.Via
-	URI    string
-	Caller Caller
-	// Details are the part of INVOCATION.Details that the caller's router determines: everything
-	// except procedure and timeout, which the callee's router adds.
-	Details wamp.Dict
-	Payload wamp.Payload
-	Flags   CallFlags
-	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
-	// is sent to callees that handle timeouts themselves.
-	Timeout uint32
-	// Describe is called, if it is not nil, when a callee of the procedure has flags that the
-	// caller's dealer must know. It returns the Details to use instead, or what the call must wait
-	// for before it can be sent. If the call has to wait, it is called again with the flags that new
-	// callees add, possibly from another goroutine.
-	Describe func(c *Call, flags registry.RegistrationFlags) (wamp.Dict, Waiter)
-	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
-	// is 0, the caller named no key, and the arguments may contain one.
-	Key uint64
-	// Must allows copies of the call even if Caller.Memory has no room, because there is a copy
-	// already, or the call cannot wait in its connection.
-	Must bool
-	// Lost is how often the call was lost with a callee before; for Realm.Retry.
-	Lost int
-	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
-	// Only the goroutine that makes the calls of the session may pass it.
-	Order *Order
-
-	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
-	described registry.RegistrationFlags // see callRecord
-}
-
 // Delivery is a call for a callee of this router.
 type Delivery struct {
 	// Via is the connection that the call came in on. Callee.Deliver may send with it, but must not

@@ -52,9 +52,11 @@
 //
 // # Adding a property of a call
 //
-// The dealer sets it in [Call], and newRouting (routing.go) copies it. If it must survive a refusal, it belongs in
-// callRecord. If it decides the order of waiting calls, waitingRoom.prepare passes it to the waiting.Call. If it
-// restricts the callees, see choose.go. It needs a field in package wire only if another router must know it.
+// The dealer reads the options of a CALL into a [Call] (dealer/options.go). The rest is in record.go: newRecord
+// copies what must survive a wait or a refusal, and newWaitState passes on what decides the order of waiting calls
+// (compare in waiting/call.go). A property that restricts the callees also concerns choose.go. A property needs a
+// field in package wire only if another router must know it. An idempotent call that was lost gets a new record,
+// from the dealer's copy of the Call (dealer/resend.go).
 //
 // # Locks
 //

@@ -1,10 +1,53 @@
 package calls
 
 import (
+	"cmp"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
+
+// This file has the forms in which the caller's router keeps a call: the Call that the dealer passes, the record
+// that lasts until the answer, and the part of the record that a queue sorts by.
+
+// Call is a CALL from a client of this router.
+type Call struct {
+	// Via is the connection that the call came in on, if Realm.Call is called by the goroutine that
+	// reads it. Then messages may be sent with the next flush of Via. If Realm.Call returns a
+	// Waiter, Via must be flushed before waiting.
+	Via    *backlog.Via
+	URI    string
+	Caller Caller
+	// Details are the part of INVOCATION.Details that the caller's router determines: everything
+	// except procedure and timeout, which the callee's router adds.
+	Details wamp.Dict
+	Payload wamp.Payload
+	Flags   CallFlags
+	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
+	// is sent to callees that handle timeouts themselves.
+	Timeout uint32
+	// Describe is called, if it is not nil, when a callee of the procedure has flags that the
+	// caller's dealer must know. It returns the Details to use instead, or what the call must wait
+	// for before it can be sent. If the call has to wait, it is called again with the flags that new
+	// callees add, possibly from another goroutine.
+	Describe func(c *Call, flags registry.RegistrationFlags) (wamp.Dict, Waiter)
+	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
+	// is 0, the caller named no key, and the arguments may contain one.
+	Key uint64
+	// Must allows copies of the call even if Caller.Memory has no room, because there is a copy
+	// already, or the call cannot wait in its connection.
+	Must bool
+	// Lost is how often the call was lost with a callee before; for Realm.Retry.
+	Lost int
+	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
+	// Only the goroutine that makes the calls of the session may pass it.
+	Order *Order
+
+	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
+	described registry.RegistrationFlags // see callRecord
+}
 
 // callState is where a call of a caller here is, and so what holds its record.
 //
@@ -54,6 +97,18 @@ type callRecord struct {
 	state     callState
 }
 
+// newRecord returns the record of a new call. It copies from the Call what must outlast Router.Call.
+func newRecord(realm string, c *Call) callRecord {
+	return callRecord{
+		caller:    c.Caller,
+		realm:     realm,
+		order:     c.Order,
+		describe:  c.Describe,
+		described: c.described,
+		lost:      int32(c.Lost),
+	}
+}
+
 // in returns the record for its next holder.
 func (c *callRecord) in(state callState) callRecord {
 	next := *c
@@ -69,4 +124,19 @@ type waitState struct {
 	number uint64
 	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
 	left chan struct{}
+}
+
+// newWaitState returns the state of a call that waits for the first time.
+//
+// Everything that the machine sorts by is set here and never changes, so a call that comes back gets its old
+// position. The rules that depend on the order are at compare in waiting/call.go.
+func (w *waitingRoom) newWaitState(r *routing) *waitState {
+	s := &waitState{room: w}
+	s.Number = cmp.Or(r.number, w.x.last.Add(1))
+	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
+	s.AddAbsent(r.held)
+	if r.order != nil {
+		s.Caller = &r.order.queued
+	}
+	return s
 }

@@ -55,17 +55,10 @@ type routing struct {
 	asks bool
 }
 
-// newRouting returns a new call of a caller here. Whatever a Call has for routing or waiting is copied here.
+// newRouting returns a new call of a caller here.
 func (x *Router) newRouting(realm string, c *Call) routing {
 	return routing{
-		callRecord: callRecord{
-			caller:    c.Caller,
-			realm:     realm,
-			order:     c.Order,
-			describe:  c.Describe,
-			described: c.described,
-			lost:      int32(c.Lost),
-		},
+		callRecord: newRecord(realm, c),
 		callMemory: callMemory{must: c.Must},
 		procedure:  x.table.LikelyID(registry.ProcedureKey{Realm: realm, Match: registry.Exact, URI: c.URI}),
 		uri:        c.URI,

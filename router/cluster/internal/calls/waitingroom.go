@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -174,18 +173,9 @@ func (x *Router) wait(r routing) Waiter {
 }
 
 // prepare makes a call ready for the machine. It may still refer to its message, so keep must follow.
-//
-// Everything that the machine sorts by is set here, when the call waits for the first time. It stays with the
-// record, so a call that comes back gets its old position. See compare in waiting/call.go for the rules.
 func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
-		r.wait = &waitState{room: w}
-		r.wait.Number = cmp.Or(r.number, w.x.last.Add(1))
-		r.wait.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
-		r.wait.AddAbsent(r.held)
-		if r.order != nil {
-			r.wait.Caller = &r.order.queued
-		}
+		r.wait = w.newWaitState(r)
 	}
 	if flaw.Is(flaw.LostPosition) {
 		r.wait.Number = w.x.last.Add(1)

@@ -215,3 +215,33 @@ func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
 		}
 	})
 }
+
+// A holder whose router has lost the majority for a moment gets a new term. A call that wrote in that term would make
+// the fence refuse a job that still has the lease of the old one.
+func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
+	withService(t, "first", "failover: {leaseDuration: 20s}", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		time.Sleep(2 * time.Second)
+		result, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(err)
+		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
+		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
+
+		s.c.Pause(0)
+		time.Sleep(700 * time.Millisecond) // long enough to end the term, and too short to break the links
+		s.c.Resume(0)
+		time.Sleep(5 * time.Second)
+		if term := activeTerm(); term > leased {
+			t.Errorf("the term is %d while the lease of the term %d lasts", term, leased)
+		}
+
+		_, err = active.Call("wamp.service.release", "svc.a")
+		s.must(err)
+		if took := s.answers(2, "a"); took > time.Second {
+			t.Errorf("a call waited %v after the release", took)
+		}
+		if term := activeTerm(); term <= leased {
+			t.Errorf("the term is %d after the term %d was lost", term, leased)
+		}
+	})
+}

@@ -88,8 +88,10 @@ GROWTH_RUN ?= .
 
 .PHONY: test-growth
 test-growth: ## Test that the work of routers does not grow with callees, calls, procedures and subscribers (GROWTH_RUN=Growth/standbys)
-	counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
-		$(GO_TEST) -count=1 -covermode=atomic -coverpkg="$$counted" ./router/internal/growth -run '$(GROWTH_RUN)'
+	@mkdir -p bin
+	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
+		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/growth
+	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -growth.parts=2 -growth.part=PART
 
 ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
 

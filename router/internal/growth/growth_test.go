@@ -2,9 +2,16 @@ package growth
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"slices"
 	"testing"
+)
+
+// The counters belong to the process, so situations can only run in parallel in several processes.
+var (
+	parts = flag.Int("growth.parts", 1, "among how many processes the situations are divided")
+	part  = flag.Int("growth.part", 0, "which of these this process is, from 0")
 )
 
 // scale is how much larger the second run of a situation is.
@@ -77,7 +84,10 @@ func TestGrowth(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth")
 	}
-	for _, s := range situations {
+	for i, s := range situations {
+		if i%*parts != *part {
+			continue
+		}
 		for _, routers := range []int{1, 3} {
 			t.Run(fmt.Sprintf("%s/%d routers", s.name, routers), func(t *testing.T) {
 				for _, r := range measure(t, s, routers) {

@@ -62,10 +62,9 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
-	s.call = cluster.Call{Key: c.Key,
-		URI: uri, Caller: c.Caller, Details: c.Details, Payload: s.bytes.copyPayload(c.Payload), Flags: c.Flags,
-		Timeout: c.Timeout, Describe: c.Describe,
-	}
+	s.call = c.ForRetry()
+	s.call.URI = uri
+	s.call.Payload = s.bytes.copyPayload(c.Payload)
 	s.call.Details.Raw = s.bytes.copy(c.Details.Raw)
 	at.storeCopy(s)
 	return nil

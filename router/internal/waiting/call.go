@@ -78,7 +78,13 @@ type Call struct {
 //   - Only the first call of a lane is checked for the end of its hold (Queue.awaitCallee), so it must be the one
 //     that has waited longest. Calls that are sorted by anything but age need lanes of their own: see Call.class.
 //   - An Arbiter serves the router whose first call has waited longest (Ticket.Waited). It knows no other
-//     order between the calls of different routers.
+//     order between the calls of different routers. If a newer call could come first, it would make the ticket
+//     younger and put its router behind the others. Queue.firstFor in tickets.go would then need the oldest age.
+//   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
+//     search. So Number breaks all ties, and no rule can depend on whether two calls have the same caller.
+//   - Calls usually join a chain at its end. Any other position costs time in proportion to its length.
+//   - Classes must be few, and not up to clients: a queue visits every lane to find its first call, and only one
+//     lane follows a new active callee as a whole (follow.go).
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery == b.Redelivery:

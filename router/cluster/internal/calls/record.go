@@ -109,6 +109,25 @@ func newRecord(realm string, c *Call) callRecord {
 	}
 }
 
+// rebuildCall returns the Call of a call that has waited or was returned. The dealer may keep it for a resend, so it
+// must have every field that routes or orders a call.
+func (r *routing) rebuildCall() *Call {
+	return &Call{
+		URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
+		Describe: r.describe, Key: r.skip.Key, Must: true, Lost: int(r.lost),
+	}
+}
+
+// ForRetry returns the fields that a call needs to be sent again. The result refers to the memory of c.
+//
+// A retry gets a new record from this copy alone, so it must have every field that routes or orders a call.
+func (c *Call) ForRetry() Call {
+	return Call{
+		URI: c.URI, Caller: c.Caller, Details: c.Details, Payload: c.Payload, Flags: c.Flags, Timeout: c.Timeout,
+		Describe: c.Describe, Key: c.Key,
+	}
+}
+
 // in returns the record for its next holder.
 func (c *callRecord) in(state callState) callRecord {
 	next := *c

@@ -127,10 +127,7 @@ func (r *routing) describeFor(flags registry.RegistrationFlags) Waiter {
 	}
 	c := r.original
 	if c == nil {
-		c = &Call{
-			URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
-			Describe: r.describe, Key: r.skip.Key, Must: true, Lost: int(r.lost),
-		}
+		c = r.rebuildCall()
 	}
 	details, lacks := r.describe(c, missing)
 	if lacks != nil {

@@ -21,15 +21,8 @@ import (
 // subscription is the subscription of a session to a topic or a pattern.
 type subscription struct {
 	client *Client
-	uri    string
-	match  wamp.Match
 	// id is what the client knows: publicID, unless the session has ids of its own.
 	id, publicID wamp.ID
-
-	answer   atomic.Pointer[access.Answer] // of the authorizer; nil where permissions decided
-	revoking atomic.Bool
-
-	topic *topic // where it is listed; guarded by Broker.mu
 
 	// mu is held while anything is sent for the subscription, so that no event precedes SUBSCRIBED
 	// or follows UNSUBSCRIBED.
@@ -41,10 +34,20 @@ type subscription struct {
 	ready                bool        // SUBSCRIBED was sent, since every replica forwards events
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
 	rules                *auth.Realm // the rules by which permitted was last true
-	waiting              []request   // to be answered when ready
-	early                earlyEvents
 	throttle             session.Throttle
 	follower             *follower // nil unless it gets positions
+
+	// A usual delivery reads only the fields above, which fit into one cache line.
+	waiting []request // to be answered when ready
+	early   earlyEvents
+
+	uri   string
+	match wamp.Match
+
+	answer   atomic.Pointer[access.Answer] // of the authorizer; nil where permissions decided
+	revoking atomic.Bool
+
+	topic *topic // where it is listed; guarded by Broker.mu
 }
 
 // subscriptionSize is what a subscription takes in the broker, besides its URI.

@@ -93,25 +93,30 @@ type Conn interface {
 // that calls ReadMessage, and its writing side (outbound.go) is guarded by mu. Its watcher only
 // reads the atomics.
 type conn struct {
+	// Each sent message reads the fields up to out. They stand together, because an event for thousands of
+	// subscribers finds none of them in the processor's cache.
 	kind    Kind
 	format  wamp.Format
+	closing atomic.Bool // set once, with out.mu held
 	framing framing
+	packing *packing
+	cfg     *Config
+	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee; see liveness.go
+	out     outbound
+
 	nc      net.Conn // a *tls.Conn under TLS
 	sock    stream   // reads from nc and writes to it
 	loop    *looped  // nil outside of an event loop
-	packing *packing
 	header  keptHeader
 	request atomic.Pointer[http.Header] // see Info.Request
 	remote  net.Addr                    // the client's address
 	from    netip.Prefix                // the network that it counts for, when connections of an address are limited
 	state   *tls.ConnectionState        // where nc is not the TLS connection itself
-	cfg     *Config
 	stats   *Stats
 	watcher *watcher
 
 	in  inbound
 	via backlog.Via // of the goroutine that reads
-	out outbound
 
 	signs outputSigns // see progress.go
 
@@ -120,7 +125,6 @@ type conn struct {
 
 	failure   atomic.Pointer[error] // why this side dropped the connection, if it did
 	last      atomic.Pointer[func(error) *wamp.Message]
-	closing   atomic.Bool  // set once, with mu held
 	readSince atomic.Int64 // watcher time at which a blocking read began, 0 when none
 	takeSince atomic.Int64 // watcher time of the last progress of a write, 0 when none
 	closeBy   atomic.Int64 // watcher time at which closing ends, 0 when open
@@ -136,8 +140,7 @@ type conn struct {
 	largeBuffer atomic.Bool                        // the read buffer is larger than a quiet connection needs
 
 	// See liveness.go.
-	noPings atomic.Bool                    // the peer may fail at a ping
-	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee
+	noPings atomic.Bool // the peer may fail at a ping
 
 	heartbeat heartbeat
 }
@@ -161,11 +164,18 @@ type outbound struct {
 
 // connParams is the result of a handshake.
 type connParams struct {
-	nc      net.Conn
+	nc net.Conn
+	// Each sent message reads the fields up to out. They stand together, because an event for thousands of
+	// subscribers finds none of them in the processor's cache.
 	kind    Kind
 	format  wamp.Format
+	closing atomic.Bool // set once, with out.mu held
 	framing framing
 	packing *packing
+	cfg     *Config
+	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee; see liveness.go
+	out     outbound
+
 	early   []byte      // octets that were read beyond the handshake
 	header  keptHeader  // the part of the request's headers that is kept
 	request http.Header // all headers

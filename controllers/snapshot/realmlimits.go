@@ -14,7 +14,7 @@ func supportsRealmLimits(info ClusterInfo) bool {
 	return !slices.ContainsFunc(info.Unsupported, func(u Unsupported) bool { return u.unknown && u.path == "realmLimits" })
 }
 
-// noteRealmLimits tells the owner of each accepted realm what the WampCluster allows it.
+// noteRealmLimits records for each accepted realm what the WampCluster allows it.
 func (s *Snapshot) noteRealmLimits(info ClusterInfo) {
 	for _, o := range s.items {
 		if o.key.Kind != v1alpha1.KindWampRealm {

@@ -184,7 +184,7 @@ func (m *Machine) contestedByMove(service registry.ProcedureKey, candidate *regi
 	return contested
 }
 
-// stand gives the session of a callee a candidacy in the service that the callee names, unless it has one.
+// stand adds a candidacy for the session of a callee to the service that the callee names, unless it has one.
 func (m *Machine) stand(c *callee) {
 	key := serviceKey(c.p, &c.next)
 	session := c.entry.Session

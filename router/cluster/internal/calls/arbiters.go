@@ -183,7 +183,7 @@ func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 	return own
 }
 
-// regrant gives credits after the room of a callee here may have grown. a may be nil.
+// regrant grants credits after the room of a callee here may have grown. a may be nil.
 func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 	if a == nil {
 		return

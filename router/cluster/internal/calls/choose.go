@@ -214,7 +214,7 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 	return registry.Owner
 }
 
-// rotateLocally gives a call the next turn of this router's own rotation. A turn that a callee on
+// rotateLocally sends a call to the next callee in this router's own rotation. A turn that a callee on
 // another router refused is used up.
 func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	p.RotationMu.Lock()

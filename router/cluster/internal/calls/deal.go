@@ -38,7 +38,7 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	return result
 }
 
-// deal gives a call to a callee, as the owner of the procedure's slot. In a rotation that is the
+// deal sends a call to a callee, as the owner of the procedure's slot. In a rotation that is the
 // next turn. origin is the caller's router, and call the number of the call there. Both are used
 // only if it is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {

@@ -55,6 +55,8 @@ type Call struct {
 
 	entered time.Time     // when it entered its lane
 	absent  time.Duration // how long it was in ForCallee before that
+	// routing is the part of absent during which a callee could be reached. The call waited for a recall or an owner.
+	routing time.Duration
 
 	// chain is the zero value unless the call waits and is in that chain of the machine.
 	chain chainKey
@@ -116,6 +118,10 @@ func (c *Call) Absent() time.Duration {
 	}
 	return c.absent
 }
+
+// HoldUsed returns how much of its hold the call has used. That is Absent without earlier waits during which a
+// callee could be reached.
+func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.routing }
 
 // AddAbsent counts time without a callee that the call spent outside of the machine.
 func (c *Call) AddAbsent(d time.Duration) { c.absent += d }

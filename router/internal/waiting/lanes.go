@@ -60,6 +60,9 @@ func (q *Queue) put(c *Call, set *laneSet, state State) {
 func (q *Queue) unlink(c *Call) {
 	l := c.lane
 	c.absent = c.Absent()
+	if l.state == ForCallee {
+		c.routing += q.servedFor(c)
+	}
 	c.queue = nil
 	c.lane = nil
 	l.bytes -= c.Size

@@ -207,7 +207,7 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 			q.held = true
 			q.m.router.Held()
 		}
-		q.wakeWithin(min(hold-absent, Renewal))
+		q.wakeWithin(min(hold-c.HoldUsed(), Renewal))
 	case absent >= max(hold, RouteWait):
 		c.Request.GiveUp()
 		q.m.Remove(c)

@@ -180,17 +180,24 @@ func (q *Queue) stillShared(l *lane) bool {
 // noteServed records whether a callee can be reached. When the last one is gone, the time that calls have
 // waited for an owner meanwhile is given back to their hold.
 func (q *Queue) noteServed() {
-	now := q.m.now
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {
 	case served && q.served.IsZero():
-		q.served = now
+		q.served = q.m.now
 	case !served && !q.served.IsZero():
 		for _, l := range q.unrouted {
 			for _, c := range l.calls {
-				c.absent -= min(now.Sub(q.served), now.Sub(c.entered))
+				c.absent -= q.servedFor(c)
 			}
 		}
 		q.served = time.Time{}
 	}
+}
+
+// servedFor returns for how long a call has been in its lane while a callee could be reached.
+func (q *Queue) servedFor(c *Call) time.Duration {
+	if q.served.IsZero() {
+		return 0
+	}
+	return min(q.m.now.Sub(q.served), q.m.now.Sub(c.entered))
 }

@@ -117,7 +117,7 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 		}
 	}
 	q := r.queue()
-	if q != nil && q.Held() && r.wait.Absent() >= waiting.OrderWait && !x.table.InMinority.Load() {
+	if q != nil && q.Held() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
 		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
 		return 0
 	}

@@ -103,5 +103,5 @@ func (x *Router) mayHold(r *routing) bool {
 	if r.wait == nil {
 		return x.holdTime(r) > 0
 	}
-	return x.holdTime(r) > r.wait.Absent()
+	return x.holdTime(r) > r.wait.HoldUsed()
 }

@@ -76,3 +76,33 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 		t.Errorf("the callee got %v", callee.got)
 	}
 }
+
+func TestRecallDoesNotUseTheHold(t *testing.T) {
+	t.Parallel()
+	const hold = 2 * time.Second
+	s, a, callee := slotPair()
+	key := registry.ProcedureKey{Realm: "realm1", Match: registry.Exact, URI: "x.slot"}
+	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.First, Hold: hold}}
+	for _, n := range s.nodes {
+		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+	}
+	link := a.links[callee.node.id].pair
+	link.slow = 80 * time.Millisecond
+	refused := slotCall(2)
+	a.realm.Call(slotCall(1))
+	a.realm.Call(refused)
+	s.run(s.now.Add(time.Second))
+	link.slow = time.Millisecond
+	s.run(s.now.Add(time.Second))
+
+	callee.node.step(func(m *control.Machine) { m.UnregisterAll(1) })
+	answers := refused.Caller.(*holdCaller).answered
+	s.run(s.now.Add(hold * 97 / 100)) // clocks drift
+	if len(answers) != 0 {
+		t.Fatalf("the call ended before its hold was over: %s", (<-answers).Error)
+	}
+	s.run(s.now.Add(hold / 10))
+	if len(answers) != 1 {
+		t.Error("the call still waits after its hold")
+	}
+}

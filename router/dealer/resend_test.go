@@ -95,6 +95,9 @@ func TestLostCallIsSentAgain(t *testing.T) {
 					if args, _, _ := c.Payload.Decode(); c.URI != uri || c.Lost != i+1 || c.Caller != l.first || len(args) != 1 || args[0] != "x" {
 						t.Errorf("sent again: %+v with %v", c, args)
 					}
+					if c.Order != &l.order {
+						t.Error("the call was sent again without the order of its session")
+					}
 				}
 				if open, _ := l.OpenCalls(); open != 0 {
 					t.Errorf("%d calls are open", open)

@@ -42,7 +42,7 @@ type Call struct {
 	// Lost is how often the call was lost with a callee before; for Realm.Retry.
 	Lost int
 	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
-	// Only the goroutine that makes the calls of the session may pass it.
+	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
 
 	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
@@ -114,7 +114,7 @@ func newRecord(realm string, c *Call) callRecord {
 func (r *routing) rebuildCall() *Call {
 	return &Call{
 		URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
-		Describe: r.describe, Key: r.skip.Key, Must: true, Lost: int(r.lost),
+		Describe: r.describe, Order: r.order, Key: r.skip.Key, Must: true, Lost: int(r.lost),
 	}
 }
 
@@ -124,7 +124,7 @@ func (r *routing) rebuildCall() *Call {
 func (c *Call) ForRetry() Call {
 	return Call{
 		URI: c.URI, Caller: c.Caller, Details: c.Details, Payload: c.Payload, Flags: c.Flags, Timeout: c.Timeout,
-		Describe: c.Describe, Key: c.Key,
+		Describe: c.Describe, Order: c.Order, Key: c.Key,
 	}
 }
 
@@ -154,7 +154,8 @@ func (w *waitingRoom) newWaitState(r *routing) *waitState {
 	s.Number = cmp.Or(r.number, w.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
 	s.AddAbsent(r.held)
-	if r.order != nil {
+	// A call that was lost stays behind its caller's marks, but holds up none of the caller's waiting calls.
+	if r.order != nil && r.lost == 0 {
 		s.Caller = &r.order.queued
 	}
 	return s

@@ -142,7 +142,6 @@ func (x *Router) Retry(realm string, c *Call) {
 	route := x.newRouting(realm, c)
 	route.must = true
 	route.owned = true
-	route.order = nil
 	route.original = nil
 	x.requeue(&route)
 }

@@ -106,3 +106,56 @@ func TestRecallDoesNotUseTheHold(t *testing.T) {
 		t.Error("the call still waits after its hold")
 	}
 }
+
+// orderedCallee records the first byte of each call when the call may be invoked. It answers no call.
+type orderedCallee struct {
+	fullCallee
+	early map[cluster.Caller]byte
+	got   []byte
+}
+
+func (c *orderedCallee) Deliver(d *cluster.Delivery) error {
+	if d.Early {
+		c.early[d.Caller] = d.Payload.Args[0]
+	} else {
+		c.got = append(c.got, d.Payload.Args[0])
+	}
+	return nil
+}
+
+func (c *orderedCallee) Release(_ wamp.ID, caller cluster.Caller) {
+	c.got = append(c.got, c.early[caller])
+}
+
+func TestLostCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
+	t.Parallel()
+	s := newSimNet(1)
+	nodes := []*simNode{s.start("a"), s.start("b"), s.start("c")}
+	s.run(s.now.Add(2 * time.Second))
+	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID("x.rotate"))].Owner.Load().ID
+	others := slices.DeleteFunc(nodes, func(n *simNode) bool { return n.id == ownerID })
+	from := others[0]
+	callee := &orderedCallee{early: map[cluster.Caller]byte{}}
+	register := func(uri string, invoke registry.Policy, session wamp.ID) {
+		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
+		others[1].step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
+	}
+	register("x.slot", registry.First, 1)
+	register("x.rotate", registry.RoundRobin, 1)
+	register("x.rotate", registry.RoundRobin, 2)
+	s.run(s.now.Add(time.Second))
+	from.links[ownerID].pair.slow = 50 * time.Millisecond
+
+	earlier := slotCall(1)
+	earlier.URI = "x.rotate"
+	earlier.Order = new(cluster.Order)
+	from.realm.Call(earlier)
+	lost := slotCall(2)
+	lost.Lost = 1
+	lost.Order = earlier.Order
+	from.realm.Retry(lost)
+	s.run(s.now.Add(500 * time.Millisecond))
+	if !slices.Equal(callee.got, []byte{1, 2}) {
+		t.Errorf("the callee got %v", callee.got)
+	}
+}

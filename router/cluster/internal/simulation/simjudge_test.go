@@ -180,9 +180,11 @@ func (w *simWorld) apart(c, other *simCallee) bool {
 	return s.separate(other.node, c.node, c.asked, s.now) || owner != nil && s.separate(other.node, owner, c.asked, s.now)
 }
 
-// mayBothBeSingle is apart, unless the routers of both callees belong to a majority.
+// mayBothBeSingle is apart, unless the routers of both callees belong to a majority. A router that was paused during
+// the request was lost, even if it has a lease again: by P3 one of the callees loses its registration afterwards.
 func (w *simWorld) mayBothBeSingle(c, other *simCallee) bool {
-	inMajority := !other.node.paused && w.leased(other.node) && w.leased(c.node)
+	lost := other.node.paused || other.node.woke.After(c.asked)
+	inMajority := !lost && w.leased(other.node) && w.leased(c.node)
 	return w.apart(c, other) && !inMajority
 }
 

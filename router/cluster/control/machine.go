@@ -66,6 +66,7 @@ type Machine struct {
 	// slotsChanged reports that there may be slots to claim. ownersChanged reports that asks may
 	// wait for a member that is no longer the owner.
 	slotsChanged, ownersChanged bool
+	orphans                     orphans
 	maxEpoch                    uint64
 	// maxStamp is the largest stamp seen so far. No stamp is granted twice, even if the clocks of
 	// the replicas differ. Calls and rotations identify callees by their stamps, including callees
@@ -225,6 +226,7 @@ func (m *Machine) Tick() {
 	m.checkLease()
 	m.expireRotations()
 	m.expireAsks()
+	m.reportOrphans()
 	m.tickFailover()
 	if !m.unreachedSince.IsZero() {
 		m.missesMembers() // to notice when they have been met

@@ -164,18 +164,11 @@ type outbound struct {
 
 // connParams is the result of a handshake.
 type connParams struct {
-	nc net.Conn
-	// Each sent message reads the fields up to out. They stand together, because an event for thousands of
-	// subscribers finds none of them in the processor's cache.
+	nc      net.Conn
 	kind    Kind
 	format  wamp.Format
-	closing atomic.Bool // set once, with out.mu held
 	framing framing
 	packing *packing
-	cfg     *Config
-	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee; see liveness.go
-	out     outbound
-
 	early   []byte      // octets that were read beyond the handshake
 	header  keptHeader  // the part of the request's headers that is kept
 	request http.Header // all headers

@@ -110,7 +110,7 @@ func (s *session) sendPieces(c *call, request wamp.ID, piece int) {
 	}
 	s.run.after(pieceEvery, func() {
 		s.send(&wamp.Message{
-			Type: wamp.Call, Request: request, URI: c.job.uri(),
+			Type: wamp.Call, Request: request, URI: c.uri(),
 			Dict: s.dict(map[string]any{"progress": piece < c.pieces}), Payload: s.payload(uint64(c.id), piece, c.size),
 		})
 		s.sendPieces(c, request, piece+1)

@@ -106,3 +106,20 @@ func (w *slotWatch) look() {
 		w.both++
 	}
 }
+
+// A claimant can be lost when one member has promised it a slot, and the owner has not heard of the claim.
+func TestOwnerReclaimsASlotThatIsPromisedToALostMember(t *testing.T) {
+	t.Parallel()
+	w := watchSlot(0, registry.FlawNone)
+	promiser := w.net.nodes[1]
+	claimant := w.net.nodes[2]
+	promise := &promiser.m.Table.Slots[w.slot]
+	promise.Promised.Add(1)
+	promise.Owner.Store(promiser.m.Peer(claimant.id).Member)
+	w.net.crash(claimant, false)
+	w.run(4 * time.Second)
+	epoch := w.n.calls.OwnedEpoch(&w.n.m.Table.Slots[w.slot])
+	if promise.Owner.Load().ID != w.n.id || promise.Promised.Load() != epoch {
+		t.Errorf("the slot is promised to %s in epoch %d, want %s in epoch %d", promise.Owner.Load().ID, promise.Promised.Load(), w.n.id, epoch)
+	}
+}

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// renameService gives the service that has the lease another name. Each router learns that at a time of its own.
+// renameService renames the service that has the lease. Each router learns that at a time of its own.
 func (w *simWorld) renameService(from, to string) {
 	declared := map[registry.ProcedureKey]registry.Declaration{}
 	for key, d := range w.net.declare {

@@ -77,7 +77,13 @@ func (cl *Client) Call(m *wamp.Message) {
 	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
 	cl.keepGrant(c, m.URI)
 	c.since = s.Via().Now()
-	cl.call = cluster.Call{Via: s.Via(), URI: m.URI, Caller: c, Payload: m.Payload, Describe: describe, Order: &cl.order}
+	cl.call = cluster.Call{}
+	cl.call.Via = s.Via()
+	cl.call.URI = m.URI
+	cl.call.Caller = c
+	cl.call.Payload = m.Payload
+	cl.call.Describe = describe
+	cl.call.Order = &cl.order
 	cl.discloseAsDeclared(may)
 	if hasEntries(m.Dict) && !cl.callOptions(m, may) {
 		return

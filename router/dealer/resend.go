@@ -62,7 +62,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
-	s.call = c.ForRetry()
+	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)
 	s.call.Details.Raw = s.bytes.copy(c.Details.Raw)
@@ -89,7 +89,9 @@ func (c *callState) dropCopy() {
 	}
 	s.memory.release()
 	if s.losses == 0 && cap(s.bytes) <= maxRecycled {
-		s.call = cluster.Call{URI: s.call.URI}
+		uri := s.call.URI // the next copy is likely to have the same one
+		s.call = cluster.Call{}
+		s.call.URI = uri
 		callCopies.Put(s)
 	}
 }

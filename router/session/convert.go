@@ -19,11 +19,15 @@ func (s *Session) SendLimit() int {
 // Convert returns a payload in the serialization of the client. The error is a transport.ErrTooLarge if the result
 // would exceed SendLimit.
 func (s *Session) Convert(p wamp.Payload) (wamp.Payload, error) {
-	f := s.Format()
-	if p.Format == f {
+	if p.Format == s.format {
 		return p, nil
 	}
-	converted, err := p.InWithin(f, s.SendLimit())
+	return s.convert(p)
+}
+
+// convert is apart from Convert so that the compiler inlines the usual case.
+func (s *Session) convert(p wamp.Payload) (wamp.Payload, error) {
+	converted, err := p.InWithin(s.format, s.SendLimit())
 	if errors.Is(err, wamp.ErrTooLarge) {
 		err = fmt.Errorf("%w: %w", transport.ErrTooLarge, err)
 	}

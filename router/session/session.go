@@ -309,13 +309,13 @@ func announcesWaits(t wamp.MessageType) bool {
 // receive reads one message. With a refusal the session is over.
 func (s *Session) receive(m *wamp.Message) (Step, *Refusal) {
 	frame, err := s.readMessage()
-	if errors.Is(err, transport.ErrSuspended) {
+	switch {
+	case err == nil:
+	case errors.Is(err, transport.ErrSuspended):
 		return Suspend, nil
-	}
-	if errors.Is(err, transport.ErrWoken) {
+	case errors.Is(err, transport.ErrWoken):
 		return Ignore, nil
-	}
-	if err != nil {
+	default:
 		return Ignore, s.readFailed(err)
 	}
 	s.frame = frame

@@ -245,9 +245,19 @@ func (s *Shards[K, V]) Init() {
 	}
 }
 
+// indexOf returns the shard of a key.
+func (s *Shards[K, V]) indexOf(k K) uint64 {
+	// Every call looks up an id, for which one multiplication spreads well enough.
+	id, ok := any(k).(wamp.ID)
+	if ok {
+		return (uint64(id) * 0x9e3779b97f4a7c15 >> 32) % ShardCount
+	}
+	return maphash.Comparable(s.seed, k) % ShardCount
+}
+
 // Get returns the value of a key.
 func (s *Shards[K, V]) Get(k K) (V, bool) {
-	shard := &s.shards[maphash.Comparable(s.seed, k)%ShardCount]
+	shard := &s.shards[s.indexOf(k)]
 	shard.RLock()
 	v, ok := shard.m[k]
 	shard.RUnlock()
@@ -256,7 +266,7 @@ func (s *Shards[K, V]) Get(k K) (V, bool) {
 
 // Set sets the value of a key.
 func (s *Shards[K, V]) Set(k K, v V) {
-	shard := &s.shards[maphash.Comparable(s.seed, k)%ShardCount]
+	shard := &s.shards[s.indexOf(k)]
 	shard.Lock()
 	shard.m[k] = v
 	shard.Unlock()
@@ -265,7 +275,7 @@ func (s *Shards[K, V]) Set(k K, v V) {
 // Update changes the value of a key, which may be missing, under the lock of its shard. f returns
 // the new value, and whether to store it.
 func (s *Shards[K, V]) Update(k K, f func(V, bool) (V, bool)) {
-	shard := &s.shards[maphash.Comparable(s.seed, k)%ShardCount]
+	shard := &s.shards[s.indexOf(k)]
 	shard.Lock()
 	v, ok := shard.m[k]
 	if v, ok = f(v, ok); ok {
@@ -276,7 +286,7 @@ func (s *Shards[K, V]) Update(k K, f func(V, bool) (V, bool)) {
 
 // Take removes a key and returns its value.
 func (s *Shards[K, V]) Take(k K) (V, bool) {
-	shard := &s.shards[maphash.Comparable(s.seed, k)%ShardCount]
+	shard := &s.shards[s.indexOf(k)]
 	shard.Lock()
 	v, ok := shard.m[k]
 	delete(shard.m, k)

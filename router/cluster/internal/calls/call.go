@@ -13,7 +13,8 @@ import (
 
 // Call implements cluster.Realm.Call, which has the contract.
 func (x *Router) Call(realm string, c *Call) Waiter {
-	route := x.newRouting(realm, c)
+	var route routing
+	route.fromCall(x, realm, c)
 	if c.Must && x.refuseForbidden(&route) || !c.Caller.Open() {
 		return nil
 	}
@@ -153,7 +154,8 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	if !ok || !r.isFor(p) {
 		p = nil
 	}
-	deal := wire.Deal{Request: r.request(p), Key: r.skip.Key}
+	deal := wire.Deal{Key: r.skip.Key}
+	r.toRequest(&deal.Request, p)
 	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
 		r.group(p.Callees())
 		deal.Position = r.position
@@ -166,7 +168,9 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		deal.Listed = owner.Protocol.Load() >= wire.ProtocolListed
 	}
 	x.beginSend(r, &deal.Request, owner, true)
-	if !x.endSend(r, deal.Number, owner, peer.Send(owner, r.via, deal)) {
+	f := peer.NewFrame()
+	deal.Fill(f)
+	if !x.endSend(r, deal.Number, owner, peer.SendFrame(owner, r.via, f)) {
 		return waiting.NotOwner
 	}
 	return 0

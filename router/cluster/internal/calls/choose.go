@@ -242,9 +242,12 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 	case e.Member.Full():
 		return waiting.Busy
 	}
-	call := wire.Call{Request: r.request(p), Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
+	call := wire.Call{Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
+	r.toRequest(&call.Request, p)
 	x.beginSend(r, &call.Request, e.Member, false)
-	if !x.endSend(r, call.Number, e.Member, peer.Send(e.Member, r.via, call)) {
+	f := peer.NewFrame()
+	call.Fill(f)
+	if !x.endSend(r, call.Number, e.Member, peer.SendFrame(e.Member, r.via, f)) {
 		return waiting.Gone
 	}
 	return 0

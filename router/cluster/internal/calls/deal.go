@@ -27,7 +27,8 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 			return verdict
 		}
 	}
-	if x.OwnedEpoch(p.Slot) == 0 {
+	// At the owner, deal checks the epoch. That reads the clock, so it is not done twice.
+	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
 	noteOwner(p, x.self)
@@ -87,7 +88,8 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 		case e.Member.Full():
 			return waiting.Busy
 		default:
-			turn := wire.Turn{Request: r.request(p), Origin: origin.Hash, Turn: next, WantsLoad: balance != nil}
+			turn := wire.Turn{Origin: origin.Hash, Turn: next, WantsLoad: balance != nil}
+			r.toRequest(&turn.Request, p)
 			turn.Number = call
 			rerouted = origin != x.self
 			if !x.sendTurn(origin, e.Member, r, &turn) {
@@ -109,13 +111,16 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 
 // sendTurn sends a turn to the router of its callee.
 func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
+	f := peer.NewFrame()
 	if origin == x.self {
 		x.beginSend(r, &turn.Request, to, false)
-		return x.endSend(r, turn.Number, to, peer.Send(to, r.via, *turn))
+		turn.Fill(f)
+		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.via, f))
 	}
 	// Routed must be sent before the turn. Then it arrives before the news that the link broke.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
-	return peer.Send(to, r.via, *turn)
+	turn.Fill(f)
+	return peer.SendFrame(to, r.via, f)
 }
 
 // refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority
@@ -167,7 +172,8 @@ func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Dea
 		}
 		return waiting.NoCallee
 	}
-	r := x.routingOf(via, &deal.Request, deal.Key)
+	var r routing
+	r.fromRequest(x, via, &deal.Request, deal.Key)
 	r.position = deal.Position
 	return x.deal(p, from, deal.Number, &r).Reason
 }

@@ -18,7 +18,8 @@ func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
 		x.refuse(from, f, waiting.Gone)
 		return
 	}
-	r := x.routingOf(f.Via, &call.Request, call.Key)
+	var r routing
+	r.fromRequest(x, f.Via, &call.Request, call.Key)
 	r.credited = call.Credited
 	why := x.deliver(p, call.Callee, &r, from, newRemoteCaller(x, from, r.number, r.flags))
 	if why != 0 {
@@ -70,27 +71,27 @@ var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
 func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
 	d := deliveries.Get().(*Delivery)
 	v := p.Callees()
-	*d = Delivery{
-		Via:          r.via,
-		Registration: p.ID,
-		Caller:       caller,
-		Details:      r.details,
-		Payload:      r.payload,
-		Flags:        r.flags,
-		Timeout:      r.timeout,
-		Stamp:        stamp,
-		Tried:        r.skip.Tried,
-		Must:         r.must,
-		Role:         r.role,
-		Reports:      r.reports || v.Selection == registry.LeastBusy,
-		Watched:      v.DetectsOutliers,
-		calls:        x,
-		procedure:    p,
-		called:       p.Key.URI,
-		key:          r.skip.Key,
-		number:       r.number,
-		record:       r.in(stateDelivered),
-	}
+	// A composite literal would be built on the stack and then copied.
+	d.Via = r.via
+	d.Registration = p.ID
+	d.Caller = caller
+	d.Details = r.details
+	d.Payload = r.payload
+	d.Flags = r.flags
+	d.Timeout = r.timeout
+	d.Stamp = stamp
+	d.Tried = r.skip.Tried
+	d.Must = r.must
+	d.Role = r.role
+	d.Reports = r.reports || v.Selection == registry.LeastBusy
+	d.Watched = v.DetectsOutliers
+	d.calls = x
+	d.procedure = p
+	d.called = p.Key.URI
+	d.key = r.skip.Key
+	d.number = r.number
+	d.record = r.callRecord
+	d.record.state = stateDelivered
 	if p.Key.Match != registry.Exact {
 		d.URI = r.uri
 	}

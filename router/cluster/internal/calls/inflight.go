@@ -36,12 +36,16 @@ type openCall struct {
 // followed reports whether the caller has sent further calls behind this one.
 func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.departure) }
 
+// openShards is the number of locks in openCalls. Calls visit the shards in turn, so more of them would only take
+// more of the processor's cache.
+const openShards = 8
+
 // openCalls are the calls of callers here that are on another router, by number. Consecutive numbers
 // are in different shards, so concurrent calls rarely share a lock.
 //
 // Each of them is in stateInFlight, names the router that has it, and is in no queue.
 type openCalls struct {
-	shards [registry.ShardCount]struct {
+	shards [openShards]struct {
 		sync.Mutex
 		calls ring.Ring[uint64, openCall]
 	}
@@ -49,16 +53,16 @@ type openCalls struct {
 
 // set adds a call with a new number.
 func (o *openCalls) set(call uint64, c openCall) {
-	s := &o.shards[call%registry.ShardCount]
+	s := &o.shards[call%openShards]
 	s.Lock()
-	s.calls.Put(call/registry.ShardCount+1, c)
+	s.calls.Put(call/openShards+1, c)
 	s.Unlock()
 }
 
 func (o *openCalls) get(call uint64) (c openCall, ok bool) {
-	s := &o.shards[call%registry.ShardCount]
+	s := &o.shards[call%openShards]
 	s.Lock()
-	found := s.calls.Get(call/registry.ShardCount + 1)
+	found := s.calls.Get(call/openShards + 1)
 	if found != nil {
 		c = *found
 		ok = true
@@ -69,10 +73,10 @@ func (o *openCalls) get(call uint64) (c openCall, ok bool) {
 
 // update modifies a call while the lock is held. It reports false if there is no such call.
 func (o *openCalls) update(call uint64, change func(*openCall)) bool {
-	s := &o.shards[call%registry.ShardCount]
+	s := &o.shards[call%openShards]
 	s.Lock()
 	defer s.Unlock()
-	found := s.calls.Get(call/registry.ShardCount + 1)
+	found := s.calls.Get(call/openShards + 1)
 	if found != nil {
 		change(found)
 	}
@@ -88,9 +92,9 @@ func (o *openCalls) take(call uint64) (openCall, bool) {
 
 // remove is take for a call that still counts on its path.
 func (o *openCalls) remove(call uint64) (openCall, bool) {
-	s := &o.shards[call%registry.ShardCount]
+	s := &o.shards[call%openShards]
 	s.Lock()
-	c, ok := s.calls.Take(call/registry.ShardCount + 1)
+	c, ok := s.calls.Take(call/openShards + 1)
 	s.Unlock()
 	return c, ok
 }
@@ -107,7 +111,7 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 		}
 		content := map[uint64]openCall{}
 		for id, c := range s.calls.All() {
-			content[(id-1)*registry.ShardCount+uint64(i)] = c
+			content[(id-1)*openShards+uint64(i)] = c
 		}
 		s.Unlock()
 		for _, call := range slices.Sorted(maps.Keys(content)) {
@@ -188,15 +192,13 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 		return
 	}
 	a := answers.Get().(*Answer)
-	*a = Answer{
-		Via:      via,
-		Progress: answer.Progress,
-		Error:    answer.Error,
-		Lost:     answer.Lost,
-		Served:   answer.Served,
-		Details:  answer.Details,
-		Payload:  answer.Payload,
-	}
+	a.Via = via
+	a.Progress = answer.Progress
+	a.Error = answer.Error
+	a.Lost = answer.Lost
+	a.Served = answer.Served
+	a.Details = answer.Details
+	a.Payload = answer.Payload
 	c.caller.Answer(a)
 	*a = Answer{}
 	answers.Put(a)

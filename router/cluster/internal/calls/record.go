@@ -118,14 +118,19 @@ func (r *routing) rebuildCall() *Call {
 	}
 }
 
-// ForRetry returns the fields that a call needs to be sent again. The result refers to the memory of c.
+// CopyForRetry sets the fields of an empty Call that a call needs to be sent again. They refer to the memory of c.
 //
 // A retry gets a new record from this copy alone, so it must have every field that routes or orders a call.
-func (c *Call) ForRetry() Call {
-	return Call{
-		URI: c.URI, Caller: c.Caller, Details: c.Details, Payload: c.Payload, Flags: c.Flags, Timeout: c.Timeout,
-		Describe: c.Describe, Order: c.Order, Key: c.Key,
-	}
+func (c *Call) CopyForRetry(to *Call) {
+	to.URI = c.URI
+	to.Caller = c.Caller
+	to.Details = c.Details
+	to.Payload = c.Payload
+	to.Flags = c.Flags
+	to.Timeout = c.Timeout
+	to.Describe = c.Describe
+	to.Order = c.Order
+	to.Key = c.Key
 }
 
 // in returns the record for its next holder.

@@ -3,6 +3,7 @@ package calls
 import (
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
@@ -62,7 +63,7 @@ func (c *remoteCaller) Room() Waiter {
 
 // Answer implements Caller.
 func (c *remoteCaller) Answer(a *Answer) {
-	f := wire.Answer{
+	answer := wire.Answer{
 		Number:   c.call,
 		Progress: a.Progress,
 		Error:    a.Error,
@@ -70,17 +71,22 @@ func (c *remoteCaller) Answer(a *Answer) {
 		Served:   a.Served,
 		Details:  a.Details,
 		Payload:  a.Payload,
-	}.Frame()
+	}
 	if !a.Progress {
 		c.forget()
 	} else if c.stream != nil {
 		c.stream.count(c, a)
 	}
 	if c.stream != nil {
+		f := answer.Frame()
 		c.stream.send(c, a.Via, &f)
 		return
 	}
-	c.x.reply(c.to, a.Via, f)
+	f := peer.NewFrame()
+	answer.Fill(f)
+	if !peer.SendFrame(c.to, a.Via, f) {
+		c.x.replyLater(c.to, answer.Frame())
+	}
 }
 
 // forget removes what this router stores about a call that has left its callee.

@@ -26,9 +26,13 @@ type unsentReply struct {
 // although it has not lost the call, if an owner forwarded the call after they broke. Then the
 // frame is sent when they are up again.
 func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
-	if peer.Send(to, via, f) {
-		return
+	if !peer.Send(to, via, f) {
+		x.replyLater(to, f)
 	}
+}
+
+// replyLater keeps a reply that could not be sent until the links are up again.
+func (x *Router) replyLater(to *registry.Member, f wire.Frame) {
 	unsent := unsentReply{frame: x.copyFrame(&f), since: x.clock.Now()}
 	s := &x.unsent
 	s.mu.Lock()

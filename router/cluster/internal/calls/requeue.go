@@ -60,7 +60,8 @@ func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire
 
 // takeRefused requeues a call from the frame in which it was returned. It does not wait for the room.
 func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
-	r := x.routingOf(via, &refused.Request, refused.Key)
+	var r routing
+	r.fromRequest(x, via, &refused.Request, refused.Key)
 	r.callRecord = c.in(stateRouted)
 	r.uri = cmp.Or(r.uri, c.name)
 	r.must = true
@@ -139,7 +140,8 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 
 // Retry implements cluster.Realm.Retry, which has the contract.
 func (x *Router) Retry(realm string, c *Call) {
-	route := x.newRouting(realm, c)
+	var route routing
+	route.fromCall(x, realm, c)
 	route.must = true
 	route.owned = true
 	route.original = nil

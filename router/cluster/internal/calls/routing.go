@@ -55,67 +55,65 @@ type routing struct {
 	asks bool
 }
 
-// newRouting returns a new call of a caller here.
-func (x *Router) newRouting(realm string, c *Call) routing {
-	return routing{
-		callRecord: newRecord(realm, c),
-		callMemory: callMemory{must: c.Must},
-		procedure:  x.table.LikelyID(registry.ProcedureKey{Realm: realm, Match: registry.Exact, URI: c.URI}),
-		uri:        c.URI,
-		flags:      c.Flags,
-		timeout:    c.Timeout,
-		details:    c.Details,
-		payload:    c.Payload,
-		skip:       registry.Skip{Random: x.Random, Key: c.Key},
-		original:   c,
-		via:        c.Via,
-	}
+// The methods below fill a value instead of returning one, since a copy of these structs on the path of every call
+// takes a measurable part of the time.
+
+// fromCall makes an empty routing that of a new call of a caller here.
+func (r *routing) fromCall(x *Router, realm string, c *Call) {
+	r.callRecord = newRecord(realm, c)
+	r.must = c.Must
+	r.uri = c.URI
+	r.procedure = x.table.LikelyID(r.called())
+	r.flags = c.Flags
+	r.timeout = c.Timeout
+	r.details = c.Details
+	r.payload = c.Payload
+	r.skip.Random = x.Random
+	r.skip.Key = c.Key
+	r.original = c
+	r.via = c.Via
 }
 
-// request returns a call as it is sent to another router. p is nil if this router knows no callee.
-func (r *routing) request(p *registry.Procedure) wire.Request {
-	request := wire.Request{
-		Procedure: wire.Procedure{ID: r.procedure},
-		Flags:     uint8(r.flags),
-		Timeout:   r.timeout,
-		Details:   r.details,
-		Payload:   r.payload,
-		Skips:     wire.SkipsOf(&r.skip),
-		Behind:    r.behind,
-		Role:      r.role,
-	}
+// fromRequest makes an empty routing that of a call that has arrived, without a record.
+func (r *routing) fromRequest(x *Router, via *backlog.Via, request *wire.Request, key uint64) {
+	r.via = via
+	r.procedure = request.Procedure.ID
+	r.uri = request.URI
+	r.pattern = request.URI != ""
+	r.details = request.Details
+	r.payload = request.Payload
+	r.flags = CallFlags(request.Flags)
+	r.timeout = request.Timeout
+	r.skip.Random = x.Random
+	r.skip.Key = key
+	r.role = request.Role
+	r.behind = request.Behind
+	r.number = request.Number
+	request.Skips.AddTo(&r.skip)
+}
+
+// toRequest fills an empty request with the call, to be sent to another router. p is nil if this router knows no
+// callee.
+func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
+	request.Procedure.ID = r.procedure
+	request.Flags = uint8(r.flags)
+	request.Timeout = r.timeout
+	request.Details = r.details
+	request.Payload = r.payload
+	request.Skips = wire.SkipsOf(&r.skip)
+	request.Behind = r.behind
+	request.Role = r.role
 	if r.caller != nil {
 		request.Role = r.caller.Role()
 	}
 	if p == nil {
 		request.Procedure.Name = r.called()
-		return request
+		return
 	}
 	request.Procedure.Name = p.Key
 	if p.Key.Match != registry.Exact {
 		request.URI = r.uri
 	}
-	return request
-}
-
-// routingOf returns a call that has arrived, without a record.
-func (x *Router) routingOf(via *backlog.Via, request *wire.Request, key uint64) routing {
-	r := routing{
-		via:       via,
-		procedure: request.Procedure.ID,
-		uri:       request.URI,
-		pattern:   request.URI != "",
-		details:   request.Details,
-		payload:   request.Payload,
-		flags:     CallFlags(request.Flags),
-		timeout:   request.Timeout,
-		skip:      registry.Skip{Random: x.Random, Key: key},
-		role:      request.Role,
-		behind:    request.Behind,
-		number:    request.Number,
-	}
-	request.Skips.AddTo(&r.skip)
-	return r
 }
 
 // describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what

@@ -16,7 +16,8 @@ func (x *Router) onTurn(f *wire.Frame) {
 	case x.self:
 		x.onOwnTurn(f, &turn)
 	default:
-		r := x.routingOf(f.Via, &turn.Request, 0)
+		var r routing
+		r.fromRequest(x, f.Via, &turn.Request, 0)
 		why := x.deliverTurn(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
 		if why != 0 {
 			x.refuse(origin, f, why)
@@ -36,7 +37,8 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 
 	// The call is delivered like one of another router: its marks came with the frame, and the link's reader
 	// cannot wait for memory.
-	r := x.routingOf(f.Via, &turn.Request, 0)
+	var r routing
+	r.fromRequest(x, f.Via, &turn.Request, 0)
 	r.callRecord = c.callRecord
 	r.caller = nil
 	why := x.deliverTurn(turn, &r, x.self, c.caller)

@@ -33,20 +33,35 @@ var frames = sync.Pool{New: func() any { return new(wire.Frame) }}
 //
 // The type parameter keeps the message off the heap.
 func Send[M wire.Message](to *registry.Member, via *backlog.Via, message M) bool {
-	link := to.Link.Load()
-	if link == nil {
-		return false
-	}
-	return SendOn((*link).(Link), via, message)
+	f := NewFrame()
+	*f = message.Frame()
+	return SendFrame(to, via, f)
 }
 
 // SendOn is Send for a certain link.
 func SendOn[M wire.Message](link Link, via *backlog.Via, message M) bool {
-	f := frames.Get().(*wire.Frame)
+	f := NewFrame()
 	*f = message.Frame()
 	f.Via = via
 	sent := link.Send(f)
+	recycle(f)
+	return sent
+}
+
+// NewFrame returns an empty frame, to be filled and passed to SendFrame. The two replace Send for the frames that
+// every call needs, where its copies of the message take a measurable part of the time.
+func NewFrame() *wire.Frame { return frames.Get().(*wire.Frame) }
+
+// SendFrame is Send for a frame from NewFrame, which must not be used afterwards.
+func SendFrame(to *registry.Member, via *backlog.Via, f *wire.Frame) bool {
+	f.Via = via
+	link := to.Link.Load()
+	sent := link != nil && (*link).(Link).Send(f)
+	recycle(f)
+	return sent
+}
+
+func recycle(f *wire.Frame) {
 	*f = wire.Frame{}
 	frames.Put(f)
-	return sent
 }

@@ -29,35 +29,31 @@ type Request struct {
 	Role []byte
 }
 
-func (r *Request) frame(kind Kind) Frame {
-	return Frame{
-		Kind:      kind,
-		number:    r.Number,
-		procedure: r.Procedure,
-		text:      r.URI,
-		flags:     r.Flags,
-		timeout:   r.Timeout,
-		details:   r.Details,
-		payload:   r.Payload,
-		skips:     r.Skips,
-		realm:     string(r.Behind),
-		options:   wamp.Dict{Raw: r.Role},
-	}
+func (r *Request) fill(f *Frame, kind Kind) {
+	f.Kind = kind
+	f.number = r.Number
+	f.procedure = r.Procedure
+	f.text = r.URI
+	f.flags = r.Flags
+	f.timeout = r.Timeout
+	f.details = r.Details
+	f.payload = r.Payload
+	f.skips = r.Skips
+	f.realm = string(r.Behind)
+	f.options.Raw = r.Role
 }
 
-func (f *Frame) request() Request {
-	return Request{
-		Number:    f.number,
-		Procedure: f.procedure,
-		URI:       f.text,
-		Flags:     f.flags,
-		Timeout:   f.timeout,
-		Details:   f.details,
-		Payload:   f.payload,
-		Skips:     f.skips,
-		Behind:    Marks(f.realm),
-		Role:      f.options.Raw,
-	}
+func (r *Request) read(f *Frame) {
+	r.Number = f.number
+	r.Procedure = f.procedure
+	r.URI = f.text
+	r.Flags = f.flags
+	r.Timeout = f.timeout
+	r.Details = f.details
+	r.Payload = f.payload
+	r.Skips = f.skips
+	r.Behind = Marks(f.realm)
+	r.Role = f.options.Raw
 }
 
 // Call goes from the caller's router to the callee's, if the caller's router has chosen the callee.
@@ -71,17 +67,26 @@ type Call struct {
 }
 
 // Frame implements Message.
-func (c Call) Frame() Frame {
-	f := c.frame(KindCall)
-	f.stamp = c.Callee
-	f.epoch = c.Key
-	f.bits = bit(bitCredited, c.Credited)
+func (c Call) Frame() (f Frame) {
+	c.Fill(&f)
 	return f
 }
 
+// Fill writes the message into an empty frame.
+func (c *Call) Fill(f *Frame) {
+	c.fill(f, KindCall)
+	f.stamp = c.Callee
+	f.epoch = c.Key
+	f.bits = bit(bitCredited, c.Credited)
+}
+
 // Call returns the content of a frame of KindCall.
-func (f *Frame) Call() Call {
-	return Call{Request: f.request(), Callee: f.stamp, Key: f.epoch, Credited: f.has(bitCredited)}
+func (f *Frame) Call() (c Call) {
+	c.read(f)
+	c.Callee = f.stamp
+	c.Key = f.epoch
+	c.Credited = f.has(bitCredited)
+	return c
 }
 
 // Deal goes from the caller's router to the owner of the procedure, which chooses the callee.
@@ -97,17 +102,26 @@ type Deal struct {
 }
 
 // Frame implements Message.
-func (d Deal) Frame() Frame {
-	f := d.frame(KindDeal)
-	f.epoch = d.Key
-	f.origin = uint64(d.Position)
-	f.bits = bit(bitCredited, d.Listed)
+func (d Deal) Frame() (f Frame) {
+	d.Fill(&f)
 	return f
 }
 
+// Fill writes the message into an empty frame.
+func (d *Deal) Fill(f *Frame) {
+	d.fill(f, KindDeal)
+	f.epoch = d.Key
+	f.origin = uint64(d.Position)
+	f.bits = bit(bitCredited, d.Listed)
+}
+
 // Deal returns the content of a frame of KindDeal.
-func (f *Frame) Deal() Deal {
-	return Deal{Request: f.request(), Key: f.epoch, Position: uint16(f.origin), Listed: f.has(bitCredited)}
+func (f *Frame) Deal() (d Deal) {
+	d.read(f)
+	d.Key = f.epoch
+	d.Position = uint16(f.origin)
+	d.Listed = f.has(bitCredited)
+	return d
 }
 
 // Turn goes from the owner to the callee's router, with a call whose callee the owner has chosen.
@@ -122,19 +136,28 @@ type Turn struct {
 }
 
 // Frame implements Message.
-func (t Turn) Frame() Frame {
-	f := t.frame(KindTurn)
+func (t Turn) Frame() (f Frame) {
+	t.Fill(&f)
+	return f
+}
+
+// Fill writes the message into an empty frame.
+func (t *Turn) Fill(f *Frame) {
+	t.fill(f, KindTurn)
 	f.origin = t.Origin
 	f.epoch = t.Turn.Epoch
 	f.seq = t.Turn.Seq
 	f.stamp = t.Turn.Stamp
 	f.bits = bit(bitProgress, t.WantsLoad)
-	return f
 }
 
 // Turn returns the content of a frame of KindTurn.
-func (f *Frame) Turn() Turn {
-	return Turn{Request: f.request(), Origin: f.origin, Turn: f.turn(), WantsLoad: f.has(bitProgress)}
+func (f *Frame) Turn() (t Turn) {
+	t.read(f)
+	t.Origin = f.origin
+	t.Turn = f.turn()
+	t.WantsLoad = f.has(bitProgress)
+	return t
 }
 
 func (f *Frame) turn() registry.Turn {
@@ -153,8 +176,8 @@ type Refused struct {
 }
 
 // Frame implements Message.
-func (r Refused) Frame() Frame {
-	f := r.frame(KindRefused)
+func (r Refused) Frame() (f Frame) {
+	r.fill(&f, KindRefused)
 	f.reason = r.Reason
 	f.stamp = r.Callee
 	f.epoch = r.Key
@@ -171,7 +194,8 @@ func (f *Frame) Refusal(why waiting.Reason) Frame {
 
 // Refused returns the content of a frame of KindRefused.
 func (f *Frame) Refused() Refused {
-	r := Refused{Request: f.request(), Reason: f.reason, Callee: f.stamp}
+	r := Refused{Reason: f.reason, Callee: f.stamp}
+	r.read(f)
 	if f.seq == 0 { // a Turn has its epoch in the slot of the key
 		r.Key = f.epoch
 	}
@@ -213,16 +237,20 @@ type Answer struct {
 }
 
 // Frame implements Message.
-func (a Answer) Frame() Frame {
-	return Frame{
-		Kind:    KindAnswer,
-		number:  a.Number,
-		text:    a.Error,
-		seq:     uint64(a.Served),
-		details: a.Details,
-		payload: a.Payload,
-		bits:    bit(bitProgress, a.Progress) | bit(bitLost, a.Lost),
-	}
+func (a Answer) Frame() (f Frame) {
+	a.Fill(&f)
+	return f
+}
+
+// Fill writes the message into an empty frame.
+func (a *Answer) Fill(f *Frame) {
+	f.Kind = KindAnswer
+	f.number = a.Number
+	f.text = a.Error
+	f.seq = uint64(a.Served)
+	f.details = a.Details
+	f.payload = a.Payload
+	f.bits = bit(bitProgress, a.Progress) | bit(bitLost, a.Lost)
 }
 
 // Answer returns the content of a frame of KindAnswer.

@@ -9,6 +9,8 @@
 //	case wire.KindFence:
 //		fence := f.Fence()
 //
+// The kinds that every call needs also have a method Fill, which writes into a frame and so avoids copies.
+//
 // # Encoding
 //
 // All kinds have the same layout, which [Append] describes. A kind uses the slots that it needs and leaves the

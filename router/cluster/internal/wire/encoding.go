@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 	"unsafe"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -40,11 +41,21 @@ func Size(f *Frame) int {
 // length is given as one more.
 func Append(dst []byte, f *Frame) []byte {
 	named := f.procedure.Named()
-	formats := byte(f.details.Format) | byte(f.options.Format)<<4
-	dst = append(dst, byte(f.Kind), byte(f.reason), f.bits|bit(bitNamed, named), byte(f.payload.Format), formats, f.flags)
-	for _, v := range [...]uint64{f.number, f.origin, uint64(f.procedure.ID), f.stamp, f.epoch, f.seq} {
-		dst = binary.BigEndian.AppendUint64(dst, v)
-	}
+	start := len(dst)
+	dst = slices.Grow(dst, headerSize)[:start+headerSize]
+	header := (*[headerSize]byte)(dst[start:])
+	header[0] = byte(f.Kind)
+	header[1] = byte(f.reason)
+	header[2] = f.bits | bit(bitNamed, named)
+	header[3] = byte(f.payload.Format)
+	header[4] = byte(f.details.Format) | byte(f.options.Format)<<4
+	header[5] = f.flags
+	binary.BigEndian.PutUint64(header[6:], f.number)
+	binary.BigEndian.PutUint64(header[14:], f.origin)
+	binary.BigEndian.PutUint64(header[22:], uint64(f.procedure.ID))
+	binary.BigEndian.PutUint64(header[30:], f.stamp)
+	binary.BigEndian.PutUint64(header[38:], f.epoch)
+	binary.BigEndian.PutUint64(header[46:], f.seq)
 	dst = appendString(dst, f.realm)
 	dst = appendString(dst, f.text)
 	if named {
@@ -61,6 +72,9 @@ func Append(dst []byte, f *Frame) []byte {
 }
 
 func appendString(dst []byte, s string) []byte {
+	if s == "" {
+		return append(dst, 0)
+	}
 	dst = binary.AppendUvarint(dst, uint64(len(s)))
 	return append(dst, s...)
 }
@@ -92,21 +106,21 @@ func Parse(b []byte, f *Frame) error {
 	f.epoch = binary.BigEndian.Uint64(b[38:])
 	f.seq = binary.BigEndian.Uint64(b[46:])
 
-	r := reader{rest: b[headerSize:]}
-	f.realm = string(r.bytes())
-	f.text = string(r.bytes())
+	r := reader{frame: b, at: headerSize}
+	f.realm = r.string()
+	f.text = r.string()
 	if b[2]&bitNamed != 0 {
-		f.procedure.Name.Match = registry.Match(r.varint(uint64(registry.Wildcard)))
+		f.procedure.Name.Match = registry.Match(r.atMost(uint64(registry.Wildcard)))
 		f.procedure.Name.Realm = r.view()
 		f.procedure.Name.URI = r.view()
 	}
-	f.timeout = uint32(r.varint(math.MaxUint32))
+	f.timeout = uint32(r.atMost(math.MaxUint32))
 	f.details.Raw = r.optional()
 	f.options.Raw = r.optional()
 	f.skips = r.optional()
 	f.payload.Args = r.optional()
 	f.payload.Kwargs = r.optional()
-	if r.failed || len(r.rest) != 0 {
+	if r.failed || r.at != len(b) {
 		return errMalformed
 	}
 	return nil
@@ -114,41 +128,59 @@ func Parse(b []byte, f *Frame) error {
 
 // reader reads the part of a frame that has a variable length. After an error its results mean nothing.
 type reader struct {
-	rest   []byte
+	frame  []byte
+	at     int // the offset of the next byte
 	failed bool
 }
 
-// varint reads a number that must not exceed limit.
-func (r *reader) varint(limit uint64) uint64 {
-	n, size := binary.Uvarint(r.rest)
-	if size <= 0 || n > limit {
+func (r *reader) varint() uint64 {
+	// Most lengths fit into one byte.
+	if r.at < len(r.frame) && r.frame[r.at] < 0x80 {
+		r.at++
+		return uint64(r.frame[r.at-1])
+	}
+	n, size := binary.Uvarint(r.frame[r.at:])
+	if size <= 0 {
 		r.failed = true
 		return 0
 	}
-	r.rest = r.rest[size:]
+	r.at += size
+	return n
+}
+
+// atMost reads a number that must not exceed limit.
+func (r *reader) atMost(limit uint64) uint64 {
+	n := r.varint()
+	r.failed = r.failed || n > limit
 	return n
 }
 
 func (r *reader) take(n uint64) []byte {
-	if n > uint64(len(r.rest)) {
+	if n > uint64(len(r.frame)-r.at) {
 		r.failed = true
 		return nil
 	}
-	taken := r.rest[:n:n]
-	r.rest = r.rest[n:]
-	return taken
+	start := r.at
+	r.at += int(n)
+	return r.frame[start:r.at:r.at]
 }
-
-func (r *reader) bytes() []byte { return r.take(r.varint(math.MaxUint64)) }
 
 // view reads a string without copying it.
 func (r *reader) view() string {
-	b := r.bytes()
+	b := r.take(r.varint())
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
+func (r *reader) string() string {
+	n := r.varint()
+	if n == 0 {
+		return ""
+	}
+	return string(r.take(n))
+}
+
 func (r *reader) optional() []byte {
-	n := r.varint(math.MaxUint64)
+	n := r.varint()
 	if n == 0 {
 		return nil
 	}

@@ -65,6 +65,7 @@ func (f Frame) Frame() Frame { return f }
 func (f *Frame) Copy() *Frame {
 	c := *f
 	c.Via = nil
+	c.procedure.found = nil
 	c.procedure.Name.Realm = strings.Clone(f.procedure.Name.Realm)
 	c.procedure.Name.URI = strings.Clone(f.procedure.Name.URI)
 	c.details = f.details.Clone()

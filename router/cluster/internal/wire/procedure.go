@@ -15,6 +15,9 @@ type Procedure struct {
 	ID wamp.ID
 	// Name is the zero value if it is not known.
 	Name registry.ProcedureKey
+
+	// found is what UseLocalID has found in the table of the receiver, or nil. It saves Find a second look-up.
+	found *registry.Procedure
 }
 
 // Named reports whether the name is known.
@@ -22,6 +25,9 @@ func (p *Procedure) Named() bool { return p.Name != registry.ProcedureKey{} }
 
 // Find returns the procedure in the table of this router.
 func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
+	if p.found != nil {
+		return p.found, true
+	}
 	found, ok := table.Procedures.Get(p.ID)
 	if !ok || p.Named() && found.Key != p.Name {
 		return nil, false
@@ -41,7 +47,16 @@ func (f *Frame) SetNameFor(table *registry.Table, version int) {
 
 // UseLocalID replaces the sender's id of the procedure in a frame that has arrived.
 func (f *Frame) UseLocalID(table *registry.Table) {
-	if f.procedure.Named() {
-		f.procedure.ID = table.IDOf(f.procedure.Name)
+	p := &f.procedure
+	p.found = nil
+	if !p.Named() {
+		return
 	}
+	// Unless two names have the same hash, all routers have the same id for a name.
+	found, ok := table.Procedures.Get(p.ID)
+	if ok && found.Key == p.Name {
+		p.found = found
+		return
+	}
+	p.ID = table.IDOf(p.Name)
 }

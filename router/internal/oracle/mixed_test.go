@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 var (
@@ -80,8 +79,12 @@ func TestMixedReleases(t *testing.T) {
 // mixedAttempts is how often a seed runs at most.
 const mixedAttempts = 3
 
-// runMixed runs one seed, and reports whether it has to run again. The judge relies on bounds of time, so its findings
-// prove nothing if the machine kept the test itself waiting. They fail the test all the same unless mayRepeat is set.
+// untimedRules are decided by the messages of one connection alone, so no delay can break them.
+var untimedRules = []string{"answers", "closed", "concurrency", "details", "pieces", "result", "unregistered"}
+
+// runMixed runs one seed, and reports whether it has to run again. Most rules rely on bounds of time: the judge allows
+// transit for a few trips, and routers give up on one that is silent for half a second. Their findings prove nothing if
+// a process was seen to wait for a large part of transit. They fail the test all the same unless mayRepeat is set.
 func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
 	p.raiseMemory()
@@ -96,42 +99,23 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 		cluster.setProgram(i, r.other().program())
 	}
 	r := newRun(p)
-	stall := longestStall(func() { r.executeOn(t, cluster, faults) })
-	found := r.report(strings.Trim(fmt.Sprint(releases), "[]"))
+	stall := cluster.longestStall(func() { r.executeOn(t, cluster, faults) })
+	var found string
+	var certain bool
+	r.do(func() {
+		found = r.report(strings.Trim(fmt.Sprint(releases), "[]"))
+		certain = slices.ContainsFunc(untimedRules, func(rule string) bool { return len(r.findings[rule]) > 0 })
+	})
 	switch {
 	case found == "":
-	case stall > transit && mayRepeat:
-		t.Logf("repeating the seed, because the test got no processor for %v:\n%s", stall, found)
+		t.Logf("longest stall: %v", stall)
+	case stall > transit/2 && mayRepeat && !certain:
+		t.Logf("repeating the seed, because the test or a router stalled for %v:\n%s", stall, found)
 		return true
 	default:
-		t.Errorf("make test-mixed FIRST=%d MIXED_SEEDS=1 (longest stall of the test: %v)\n%s%v", seed, stall, found, p)
+		t.Errorf("make test-mixed FIRST=%d MIXED_SEEDS=1 (longest stall: %v)\n%s%v", seed, stall, found, p)
 	}
 	return false
-}
-
-// longestStall returns the longest time that a timer of this process was late while f ran.
-func longestStall(f func()) time.Duration {
-	const interval = 20 * ms
-	done := make(chan struct{})
-	longest := make(chan time.Duration, 1)
-	go func() {
-		var stall time.Duration
-		for {
-			began := time.Now()
-			select {
-			case <-time.After(interval):
-				stall = max(stall, time.Since(began)-interval)
-			case <-done:
-				longest <- max(stall, time.Since(began)-interval)
-				return
-			}
-		}
-	}()
-	func() {
-		defer close(done) // f may end the test
-		f()
-	}()
-	return <-longest
 }
 
 // raiseMemory raises a limit of memory to the least one that the program accepts, and the calls that are to

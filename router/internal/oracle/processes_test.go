@@ -7,11 +7,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -39,7 +41,8 @@ type processCluster struct {
 type routerProcess struct {
 	address, adminAddress string
 	configuration, log    string // paths
-	paused                atomic.Bool
+	// pauses counts each pause when it begins and when it has ended, so it is odd while the router is paused.
+	pauses atomic.Int32
 
 	mu sync.Mutex
 	// program is what the next start runs.
@@ -59,9 +62,10 @@ func startProcesses(t *testing.T, programs []string, documents string, configure
 		}
 		return path
 	}
+	host := privateHost()
 	addresses := func() (free []string) {
 		for _, port := range suite.FreePorts(t, len(programs)) {
-			free = append(free, fmt.Sprint("127.0.0.1:", port))
+			free = append(free, fmt.Sprintf("%s:%d", host, port))
 		}
 		return free
 	}
@@ -72,7 +76,7 @@ func startProcesses(t *testing.T, programs []string, documents string, configure
 	gossip := addresses()
 	links := addresses()
 
-	c := &processCluster{t: t, admin: &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}}
+	c := &processCluster{t: t, admin: &http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}}
 	t.Cleanup(c.stop)
 	for i, program := range programs {
 		name := fmt.Sprint("r", i)
@@ -81,7 +85,7 @@ func startProcesses(t *testing.T, programs []string, documents string, configure
 			Listen:   clients[i], Admin: v1alpha1.RouterAdmin{Listen: admins[i]}, Documents: []string{documentsFile},
 			Cluster: &v1alpha1.RouterClusterConfiguration{
 				Name: wamptest.Cluster(t), Replica: name, KeyFile: keyFile,
-				Advertise: "127.0.0.1", Gossip: gossip[i], Links: links[i], Join: gossip,
+				Advertise: host, Gossip: gossip[i], Links: links[i], Join: gossip,
 			},
 		}
 		if configure != nil {
@@ -97,8 +101,21 @@ func startProcesses(t *testing.T, programs []string, documents string, configure
 		})
 		c.spawn(i)
 	}
+	for i := range c.routers {
+		c.awaitReady(i)
+	}
 	c.Settle()
 	return c
+}
+
+// privateHost returns a loopback address for one cluster. A port is unbound between the test that found it free and the
+// start of its router, and again during a restart. On an address of its own, no other test can take it meanwhile.
+// Only Linux answers on all of 127.0.0.0/8.
+func privateHost() string {
+	if runtime.GOOS != "linux" {
+		return "127.0.0.1"
+	}
+	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
 }
 
 func (c *processCluster) spawn(i int) {
@@ -160,7 +177,7 @@ func (r *routerProcess) running() bool {
 	case <-r.signal(0):
 		return false
 	default:
-		return !r.paused.Load()
+		return r.pauses.Load()%2 == 0
 	}
 }
 
@@ -271,20 +288,30 @@ func (c *processCluster) LinkBytes() int { return 0 }
 
 func (c *processCluster) Start(i int) {
 	c.spawn(i)
-	c.eventually("the router is ready", func() bool { return c.state(i).Router.Ready })
+	c.awaitReady(i)
+}
+
+// awaitReady waits until a router that was started is ready. If it exits instead, its log has the cause.
+func (c *processCluster) awaitReady(i int) {
+	c.eventually("the router is ready", func() bool {
+		if !c.routers[i].running() {
+			c.t.Fatalf("r%d has exited during its start", i)
+		}
+		return c.state(i).Router.Ready
+	})
 }
 
 func (c *processCluster) Drain(i int) <-chan struct{} { return c.routers[i].signal(syscall.SIGTERM) }
 func (c *processCluster) Kill(i int)                  { <-c.routers[i].signal(syscall.SIGKILL) }
 
 func (c *processCluster) Pause(i int) {
-	c.routers[i].paused.Store(true)
+	c.routers[i].pauses.Add(1)
 	c.routers[i].signal(syscall.SIGSTOP)
 }
 
 func (c *processCluster) Resume(i int) {
 	c.routers[i].signal(syscall.SIGCONT)
-	c.routers[i].paused.Store(false)
+	c.routers[i].pauses.Add(1)
 }
 
 // Split fails the test. It would need network namespaces, as in test/chaos.

@@ -31,8 +31,8 @@ const (
 	drainTime = 18 * time.Second
 	// stuckAfter ends a run in which nothing happens any more.
 	stuckAfter = 12 * time.Second
-	// joinEvery separates the programs at the start, which fixes the order of callees.
-	joinEvery = 25 * ms
+	// setupTime bounds how long a program may need to join before the start.
+	setupTime = time.Minute
 )
 
 // run is one execution of a plan. Clients and checks hold mu, so they act one at a time.
@@ -40,10 +40,13 @@ type run struct {
 	*plan
 	t       *testing.T
 	cluster routers
-	start   time.Time
+	// start is the time 0 of the plan. It is far in the future until started is closed.
+	start   atomic.Pointer[time.Time]
+	started chan struct{}
 	over    atomic.Bool
 
 	mu            sync.Mutex
+	joining       map[*program]chan struct{} // see join
 	current       map[*program]*session
 	unsent        map[*program][]*job // until the program has a session
 	sessions      []*session
@@ -69,7 +72,7 @@ func newRun(p *plan) *run {
 	r := &run{
 		plan: p, current: map[*program]*session{}, unsent: map[*program][]*job{},
 		registrations: map[*procedure][]*registration{}, ejected: map[*procedure]bool{}, findings: map[string][]string{},
-		records: map[*procedure]*judge.Procedure{},
+		records: map[*procedure]*judge.Procedure{}, joining: map[*program]chan struct{}{},
 	}
 	r.rules = r.newJudge()
 	return r
@@ -98,9 +101,10 @@ func (p *plan) configure(_ int, c *v1alpha1.RouterConfiguration) {
 func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 	r.t = t
 	r.cluster = cluster
-	r.start = time.Now().Add(time.Duration(len(r.programs)+2) * joinEvery)
 	defer r.over.Store(true)
+	r.setUp()
 	r.play(faults)
+	r.checkEjections() // the judge must know of those since the last observation
 	r.do(r.judge)
 	r.checkGauges(callGauges...)
 	r.over.Store(true)
@@ -112,15 +116,39 @@ func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 	r.checkGauges(slices.Concat(callGauges, sessionGauges)...)
 }
 
-func (r *run) play(faults []fault) {
-	for i, p := range r.programs {
-		wait := time.Duration(i) * joinEvery
-		if p.joins > 0 {
-			wait = p.joins - r.now()
+// setUp connects the programs that join before the start, and then starts the time of the plan. Each program begins
+// when the previous one has its confirmations. So the order of the callees is known, and all of them are registered
+// before the first call, however long that takes.
+func (r *run) setUp() {
+	r.started = make(chan struct{})
+	defer close(r.started)
+	r.start.Store(new(time.Now().Add(time.Duration(len(r.programs)+1) * setupTime)))
+	for _, p := range r.programs {
+		if p.joins == 0 {
+			r.join(p)
 		}
-		time.AfterFunc(wait, func() { r.connect(p) })
 	}
-	time.Sleep(-r.now())
+	r.start.Store(new(time.Now()))
+}
+
+// join connects a program, and waits until all of its first requests are answered.
+func (r *run) join(p *program) {
+	joined := make(chan struct{})
+	r.do(func() { r.joining[p] = joined })
+	go r.connect(p)
+	select {
+	case <-joined:
+	case <-time.After(setupTime):
+		r.do(func() { r.failf("join", "p%d has not joined and registered within %v", p.number, setupTime) })
+	}
+}
+
+func (r *run) play(faults []fault) {
+	for _, p := range r.programs {
+		if p.joins > 0 {
+			time.AfterFunc(p.joins-r.now(), func() { r.connect(p) })
+		}
+	}
 	var busy atomic.Int32
 	for _, part := range []func(){r.sendJobs, func() { r.inject(faults) }} {
 		busy.Add(1)
@@ -187,7 +215,7 @@ func (r *run) finished() bool {
 		!slices.ContainsFunc(r.invocations, func(inv *invocation) bool { return inv.life.to == forever })
 }
 
-func (r *run) now() time.Duration { return time.Since(r.start).Truncate(time.Microsecond) }
+func (r *run) now() time.Duration { return time.Since(*r.start.Load()).Truncate(time.Microsecond) }
 
 func (r *run) do(f func()) {
 	r.mu.Lock()
@@ -201,6 +229,14 @@ func (r *run) after(d time.Duration, f func()) {
 			r.do(f)
 		}
 	})
+}
+
+// at calls f with the lock at a time of the plan.
+func (r *run) at(when time.Duration, f func()) {
+	go func() {
+		<-r.started
+		r.after(when-r.now(), f)
+	}()
 }
 
 func (r *run) failf(rule, format string, args ...any) {

@@ -36,6 +36,7 @@ type session struct {
 	invocations   map[wamp.ID]*invocation
 	topics        map[wamp.ID]string
 	roster        map[wamp.ID]string // the last meta event about each session
+	rosterSince   time.Duration      // when its subscription to on_join was confirmed, or forever
 	pings         []span
 	pongs         int
 }
@@ -60,7 +61,7 @@ func (r *run) connect(p *program) {
 		if conn, err := r.cluster.NetDial(r.t.Context(), "tcp", r.cluster.Address(replica)); err == nil {
 			if socket, err := openSocket(conn, p.format); err == nil {
 				(&session{
-					program: p, run: r, socket: socket, at: replica, life: span{r.now(), forever},
+					program: p, run: r, socket: socket, at: replica, life: span{r.now(), forever}, rosterSince: forever,
 					replies: map[wamp.ID]func(*wamp.Message, []any){}, registrations: map[wamp.ID]*registration{},
 					invocations: map[wamp.ID]*invocation{}, topics: map[wamp.ID]string{}, roster: map[wamp.ID]string{},
 				}).serve()
@@ -114,8 +115,18 @@ func (s *session) receive(kind uint32, frame []byte) bool {
 		return false
 	case s.open():
 		s.handle(&m, args)
+		s.noteJoined()
 	}
 	return true
+}
+
+// noteJoined ends the wait of run.join when the session has no open request.
+func (s *session) noteJoined() {
+	joined := s.run.joining[s.program]
+	if joined != nil && s.id != 0 && len(s.replies) == 0 {
+		close(joined)
+		delete(s.run.joining, s.program)
+	}
 }
 
 func (s *session) handle(m *wamp.Message, args []any) {
@@ -172,18 +183,23 @@ func (s *session) welcome(id wamp.ID) {
 	r.sessions = append(r.sessions, s)
 	if r.roster && len(s.offers) > 0 {
 		for _, topic := range []string{onJoin, onLeave, lastWords} {
-			s.ask(&wamp.Message{Type: wamp.Subscribe, URI: topic}, func(m *wamp.Message, _ []any) { s.topics[m.ID] = topic })
+			s.ask(&wamp.Message{Type: wamp.Subscribe, URI: topic}, func(m *wamp.Message, _ []any) {
+				s.topics[m.ID] = topic
+				if topic == onJoin {
+					s.rosterSince = r.now()
+				}
+			})
 		}
 	}
 	for _, o := range s.offers {
 		if o.from == 0 {
 			s.register(o)
 		} else {
-			r.after(o.from-r.now(), func() { s.register(o) })
+			r.at(o.from, func() { s.register(o) })
 		}
 	}
 	if s.leaves > 0 {
-		r.after(s.leaves-r.now(), s.leave)
+		r.at(s.leaves, s.leave)
 	}
 	for _, j := range r.unsent[s.program] {
 		s.call(j, nil)
@@ -218,7 +234,7 @@ func (s *session) register(o offer) {
 		s.registrations[id], r.registrations[p] = reg, append(r.registrations[p], reg)
 		reg.confirm()
 		if o.until > 0 {
-			r.after(o.until-r.now(), func() {
+			r.at(o.until, func() {
 				reg.end()
 				s.ask(&wamp.Message{Type: wamp.Unregister, ID: id}, func(*wamp.Message, []any) { delete(s.registrations, id) })
 			})
@@ -267,7 +283,7 @@ func (s *session) checkRoster(sender *session, what string) {
 	}
 	if last := s.roster[sender.id]; last == onLeave {
 		r.failf("roster", "%v got %s of %v after its on_leave", s, what, sender)
-	} else if last == "" && sender.life.from > s.life.from+slack && !r.delayed(span{s.life.from, sender.life.from}, s) {
+	} else if last == "" && sender.life.from > s.rosterSince && !r.delayed(span{s.life.from, sender.life.from}, s) {
 		r.failf("roster", "%v got %s of %v before its on_join", s, what, sender)
 	}
 }

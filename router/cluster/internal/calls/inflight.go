@@ -138,6 +138,9 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 
 // endSend completes beginSend. It reports false if the call was not sent, and must be routed elsewhere.
 func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
+	if r.order != nil {
+		r.order.paths.Sent()
+	}
 	if !sent {
 		// If the call is no longer stored, it was answered when the links broke.
 		_, stored := x.open.take(number)

@@ -1,6 +1,7 @@
 package ordering
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -57,4 +58,36 @@ func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 	arrives(other, 4, 11)
 	arrives(paused, 5, 12, 13)
 	arrives(paused, 9, 14)
+}
+
+// countingLink counts the frames that are sent on it.
+type countingLink struct{ frames int }
+
+func (*countingLink) Version() int { return wire.Protocol }
+
+func (*countingLink) Full() bool { return false }
+
+func (*countingLink) WaitRoom(context.Context) error { return nil }
+
+func (l *countingLink) Send(*wire.Frame) bool {
+	l.frames++
+	return true
+}
+
+// A queue can send a call of a session while the session's reader is between Depart and its frame.
+func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
+	k := NewKeeper(&registry.Member{Hash: 1}, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
+	marks := &countingLink{}
+	var link registry.Link = marks
+	owner := &registry.Member{Hash: 2}
+	owner.Link.Store(&link)
+	var s Session
+	k.Depart(&s, owner, true)
+	k.DepartHere(&s)
+	s.Sent()
+	k.DepartHere(&s)
+	k.DepartHere(&s)
+	if marks.frames != 2 {
+		t.Errorf("%d marks were sent, want one ahead of the call and one behind it", marks.frames)
+	}
 }

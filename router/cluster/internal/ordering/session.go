@@ -14,6 +14,8 @@ import (
 type Session struct {
 	// remote reports that the session has ever sent a call to another router. Before that it needs no marks.
 	remote atomic.Bool
+	// unsent is the number of calls between Depart and Sent. The reader of the session and a queue can send at once.
+	unsent atomic.Int32
 
 	mu sync.Mutex
 	// paths has each path with a call in flight, once. It may also have others.
@@ -31,7 +33,7 @@ type path struct {
 	dealt bool
 	// inFlight is the number of Departures that have not ended.
 	inFlight atomic.Int32
-	// unmarked reports that a call was sent after the last mark. Session.mu guards it.
+	// unmarked reports that a call may have been sent after the last mark. Session.mu guards it.
 	unmarked bool
 }
 
@@ -74,7 +76,7 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 }
 
 // Depart records a call that is about to be sent to a member, which chooses the callee if dealt is true. It returns
-// the marks that the call must arrive behind.
+// the marks that the call must arrive behind. Session.Sent must follow.
 func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (Departure, wire.Marks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,8 +85,12 @@ func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (Departure,
 	p := s.pathTo(to, dealt)
 	p.inFlight.Add(1)
 	p.unmarked = true
+	s.unsent.Add(1)
 	return Departure{path: p, number: s.departures}, behind
 }
+
+// Sent records that the frame of a call was passed to its link, or could not be.
+func (s *Session) Sent() { s.unsent.Add(-1) }
 
 // DepartHere is Depart for a call to a callee of this router.
 func (k *Keeper) DepartHere(s *Session) wire.Marks {
@@ -109,7 +115,7 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 		inFlight = true
 		// Earlier calls to the same member arrive first anyway. Two direct paths lead to different callees.
 		if p.unmarked && p.to != to && (p.dealt || dealt) {
-			p.unmarked = false
+			p.unmarked = s.unsent.Load() > 0 // this mark may get ahead of that call
 			k.sendMark(s, p)
 		}
 	}

@@ -10,7 +10,7 @@ type Reason uint8
 const (
 	Gone        Reason = 1  // the callee has left
 	Busy        Reason = 2  // its connection, or the link to its router, is full
-	Stale       Reason = 3  // the owner that dealt the turn was replaced
+	Stale       Reason = 3  // the owner that dealt the turn was replaced, or the call was sent by an outdated list
 	NotOwner    Reason = 4  // the receiver is not the owner
 	NoCallee    Reason = 5  // the procedure has no callee
 	Limit       Reason = 6  // the callee is at its concurrency

@@ -149,9 +149,12 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	deal := f.Deal()
 	way := waiting.Way{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
 	why := x.bars.Check(way, deal.Number)
-	// A call that is not listed fails if it is returned for lack of a callee, so no bar may be the cause of that.
-	if why == 0 || why == waiting.NoCallee && !deal.Listed {
+	switch {
+	case why == 0:
 		why = x.dealFor(f.Via, from, &deal)
+	case why == waiting.NoCallee && !deal.Listed:
+		// A call that is not listed fails if it is returned for lack of a callee. With this reason it is sent again.
+		why = waiting.Stale
 	}
 	if why == 0 {
 		return

@@ -50,6 +50,12 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	return nil
 }
 
+// ownerDiffers reports whether a procedure has an owner other than a member.
+func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
+	owner := x.table.Slots[registry.SlotOf(procedure)].Owner.Load()
+	return owner != nil && owner != from
+}
+
 // TakeFormerOwner implements waiting.Router.
 func (w *waitingRoom) TakeFormerOwner(p *registry.Procedure) *registry.Member {
 	owner := w.x.formerOwner(p)

@@ -24,7 +24,7 @@ func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	// After a split, an owner that has just met this router may not have every list yet.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
 	// A call that was made before this router knew a callee does not go to one that later calls may have reached.
-	overtaken := r.asks && refusal.Followed && x.resolve(r) != nil
+	overtaken := r.asks && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
 		x.failNoProcedure(r)
@@ -70,7 +70,7 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 	case waiting.AllDeclined:
 		x.failNoneAvailable(&r)
 		return
-	case waiting.NoCallee, waiting.NotOwner:
+	case waiting.NoCallee, waiting.NotOwner, waiting.Stale:
 		if refused.Reason == waiting.NoCallee && x.resolve(&r) == nil && x.holdTime(&r) == 0 {
 			x.failNoProcedure(&r)
 			return

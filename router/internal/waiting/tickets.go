@@ -25,6 +25,10 @@ type ticket struct {
 	sent time.Time
 	// credit is how many calls may be sent.
 	credit int
+	// since is when the first call began to wait, as of the last ticket that settled a credit or was the first.
+	since time.Time
+	// declined reports that the last credit was returned unused; see Queue.isOutdated.
+	declined bool
 	// due reports that the ticket is in ticketSet.due.
 	due bool
 	// callbacks has the first call of each caller that passCallback did not send.
@@ -305,16 +309,36 @@ func (q *Queue) useTicket(t *ticket) {
 		}
 		return
 	}
+	if t.credit > 0 {
+		// Only one credit in a row is returned. Otherwise calls that time out one after the other could keep the callee idle.
+		t.declined = !t.declined && q.isOutdated(t)
+	}
+	if t.declined {
+		t.credit = 0
+	}
 	q.spend(t)
 	_, ask := q.firstFor(t)
 	if fresh && ask.Calls == 0 { // its calls went to others, and further ones skip it until it has room
 		ask = Ticket{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
+	if settles {
+		t.since = q.m.now.Add(-ask.Waited)
+	}
 	q.applyCredit(t, q.m.router.Ask(q.ID, t.callee.Member, t.callee.Stamp, ask))
 	if ask.Calls == 0 && t.reason != Gone {
 		q.dropTicket(t)
 	}
+}
+
+// isOutdated reports whether a credit was granted for a call that has ended in the queue, and would go to a much newer
+// one. Other routers may have older calls, so the arbiter has to decide again.
+func (q *Queue) isOutdated(t *ticket) bool {
+	if len(q.shared) > 0 && len(q.tickets) > 1 {
+		return false // the first call is expected to have gone to another callee
+	}
+	first, _ := q.firstFor(t)
+	return first != nil && first.Since.Sub(t.since) > PollInterval
 }
 
 // spend sends calls for the credit of a ticket. What the step leaves unused is settled, and granted anew.

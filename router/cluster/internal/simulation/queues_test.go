@@ -77,6 +77,30 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 	}
 }
 
+func TestCreditOfACanceledCallGoesToTheOldestCall(t *testing.T) {
+	t.Parallel()
+	s, a, callee := slotPair()
+	c := s.start("c")
+	s.run(s.now.Add(2 * time.Second))
+	call := func(from *simNode, n byte) *holdCaller {
+		made := slotCall(n)
+		from.realm.Call(made)
+		s.run(s.now.Add(100 * time.Millisecond))
+		return made.Caller.(*holdCaller)
+	}
+	call(a, 1)
+	canceled := call(a, 2)
+	call(c, 3)
+	call(a, 4)
+	canceled.closed = true
+	a.realm.Cancel(canceled.number, &cluster.Interruption{Caller: canceled})
+	callee.node.pending = nil
+	s.run(s.now.Add(200 * time.Millisecond))
+	if !slices.Equal(callee.got, []byte{1, 3}) {
+		t.Errorf("the callee got %v", callee.got)
+	}
+}
+
 func TestRecallDoesNotUseTheHold(t *testing.T) {
 	t.Parallel()
 	const hold = 2 * time.Second

@@ -253,22 +253,7 @@ func (w *simWorld) judgeFairness(inv *simInvocation) {
 	if c.newest.begun.Sub(call.begun) <= unfair || w.tight || w.calleesChanged(c.uri, call.begun) {
 		return
 	}
-	if !w.inheritedCredit(c.newest, call) {
-		w.net.fail("P5 (fairness): %v; was overtaken by %v", call, c.newest)
-	}
-	c.newest = call
-}
-
-// inheritedCredit reports whether heir may have used a credit that was due to its router before overtaken. The call that
-// the credit was meant for has ended in the queue since the last ticket.
-func (w *simWorld) inheritedCredit(heir, overtaken *simCall) bool {
-	return slices.ContainsFunc(w.calls, func(c *simCall) bool {
-		if c.node != heir.node || c.procedure != heir.procedure || len(c.record.Invocations) > 0 || !c.waited {
-			return false
-		}
-		ended := c.record.Ended()
-		return ended != judge.Forever && w.elapsed()-ended < waiting.Renewal && c.begun.Sub(overtaken.begun) <= unfair
-	})
+	w.net.fail("P5 (fairness): %v; was overtaken by %v", call, c.newest)
 }
 
 // judgeAnswer checks a call when it is answered.

@@ -121,6 +121,17 @@ var brokenHistories = []struct {
 		s.callee()
 		s.serve(s.call(), first)
 	}, unreachable},
+	{"a call that was declined and then lost passes over the first callee", "P3 policy", func(s *scene) {
+		s.p.Invoke = "first"
+		s.p.Idempotent = true
+		s.InvocationLost = always
+		first := s.callee()
+		second := s.callee()
+		c := s.call()
+		s.invoke(c, first).End(s.tick(), Declined)
+		s.invoke(c, second).End(s.tick(), "")
+		s.serve(c, second)
+	}, unreachable},
 	{"two callees are single", "P3 single", func(s *scene) {
 		s.p.Invoke = "single"
 		s.callee()

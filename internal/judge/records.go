@@ -168,6 +168,11 @@ func (inv *Invocation) End(now time.Duration, answer string) bool {
 	return true
 }
 
+// isRerouted reports whether the previous callee declined the call. A call that is lost after that starts anew.
+func (inv *Invocation) isRerouted() bool {
+	return len(inv.earlier) > 0 && inv.earlier[len(inv.earlier)-1].Answer == Declined
+}
+
 // followsDecline reports whether another callee declined the call before this delivery.
 func (inv *Invocation) followsDecline() bool {
 	return slices.ContainsFunc(inv.earlier, func(earlier *Invocation) bool { return earlier.Answer == Declined })

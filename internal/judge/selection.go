@@ -4,7 +4,7 @@ package judge
 func (j *Judge) CheckPolicy(inv *Invocation) {
 	c := inv.Call
 	p := c.Procedure
-	if p.Invoke != "first" && p.Invoke != "last" || inv.followsDecline() {
+	if p.Invoke != "first" && p.Invoke != "last" || inv.isRerouted() {
 		return
 	}
 	chosen := inv.Registration.Position

@@ -3,7 +3,6 @@ package simulation
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"reflect"
 	"runtime"
 	"slices"
@@ -20,6 +19,7 @@ var (
 	simTrace   = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
 	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
 	simCalm    = flag.Bool("sim.calm", false, "play the load without faults, so that almost no exception applies")
+	simFocus   = flag.Bool("sim.focus", false, "put the whole load on a few procedures with few callees, so that rare races are frequent")
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 
@@ -31,12 +31,15 @@ func TestSimulation(t *testing.T) {
 		if *simCalm {
 			options = append(options, available(simTrouble{}))
 		}
+		if *simFocus {
+			options = append(options, focused)
+		}
 		w := newSimWorld(seed, options...)
 		w.play(t)
 		return w
 	})
 	t.Logf("%v", &total)
-	if !failed && *simSeeds >= 200 && !*simCalm {
+	if !failed && *simSeeds >= 200 && !*simCalm && !*simFocus {
 		total.check(t)
 	}
 }
@@ -45,7 +48,7 @@ func TestSimulation(t *testing.T) {
 // failed, and shows the trace of the first.
 func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
 	var mu sync.Mutex
-	failures := map[uint64]string{}
+	var failed []uint64
 	var next atomic.Uint64
 	next.Store(*simFirst)
 	end := *simFirst + uint64(seeds)
@@ -57,7 +60,8 @@ func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...sim
 				mu.Lock()
 				total.add(w.stats)
 				if w.net.failed != nil {
-					failures[seed] = w.failure()
+					failed = append(failed, seed)
+					t.Errorf("%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), seed)
 					if !*simGoOn {
 						next.Store(end)
 					}
@@ -67,14 +71,11 @@ func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...sim
 		})
 	}
 	workers.Wait()
-	for i, seed := range slices.Sorted(maps.Keys(failures)) {
-		t.Errorf("%s\nreplay it: make sim SEEDS=1 FIRST=%d", failures[seed], seed)
-		if i == 0 && *simTrace > 0 {
-			trace := play(seed, traced).net.trace
-			t.Log(strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"))
-		}
+	if len(failed) > 0 && *simTrace > 0 {
+		trace := play(slices.Min(failed), traced).net.trace
+		t.Log(strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"))
 	}
-	return len(failures) > 0
+	return len(failed) > 0
 }
 
 // traced is a simOption.

@@ -104,13 +104,25 @@ func simDeclarations() map[registry.ProcedureKey]registry.Declaration {
 
 func oneOf[T any](s *simNet, from []T) T { return from[s.random.IntN(len(from))] }
 
+// focused is a simOption that puts the load on four procedures, whose callees leave about as fast as they come.
+func focused(w *simWorld) {
+	s := w.net
+	w.policies = []*simProcedure{oneOf(s, simPolicies), oneOf(s, simPolicies)}
+	w.features = []*simProcedure{oneOf(s, simFeatures), oneOf(s, simFeatures)}
+	w.endEvery = s.between(20*time.Millisecond, 45*time.Millisecond)
+	w.backlog = w.backlog && slices.Contains(w.features, simQueued)
+	if s.chance(2) {
+		w.trouble.slow = 700 * time.Millisecond // a slow router makes each race last a hundred times as long
+	}
+}
+
 // startLoad makes clients register, call and leave until the end of the trouble.
 func (w *simWorld) startLoad() {
-	w.every(8*time.Millisecond, w.end, func() { w.someCalls(simPolicies) })
+	w.every(8*time.Millisecond, w.end, func() { w.someCalls(w.policies) })
 	w.every(60*time.Millisecond, w.end, w.someBurst)
-	w.every(40*time.Millisecond, w.end, func() { w.someRegistration(simPolicies) })
-	w.every(80*time.Millisecond, w.end, func() { w.someRegistration(simFeatures) })
-	w.every(55*time.Millisecond, w.end, w.someEnd)
+	w.every(40*time.Millisecond, w.end, func() { w.someRegistration(w.policies) })
+	w.every(80*time.Millisecond, w.end, func() { w.someRegistration(w.features) })
+	w.every(w.endEvery, w.end, w.someEnd)
 	w.every(500*time.Millisecond, w.end, w.someCallerLeaves)
 	if w.backlog {
 		w.net.after(w.net.between(time.Second, 5*time.Second), w.flood)
@@ -215,7 +227,7 @@ func (w *simWorld) someBurst() {
 	if n == nil {
 		return
 	}
-	targets := []*simProcedure{oneOf(w.net, simFeatures)}
+	targets := []*simProcedure{oneOf(w.net, w.features)}
 	if len(w.callees) > 0 && w.net.chance(2) {
 		targets = nil
 		for _, c := range oneOf(w.net, w.callees).client.callees {

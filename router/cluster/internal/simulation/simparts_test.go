@@ -42,8 +42,8 @@ func (s *simNet) abandoned(n *simNode) {
 	}
 }
 
-// isolated notes that nobody has had links with a member for so long that it counts as gone. What one that is
-// paused has, nobody can ask it for. A broken link that a busy member has not yet taken out of use carries nothing.
+// isolated records that a member counts as gone because no other member reaches it. Two kinds of links do not count:
+// those of a paused member, which answers no query, and broken ones that a busy member has not removed yet.
 func (s *simNet) isolated(n *simNode) {
 	if n.dead {
 		return

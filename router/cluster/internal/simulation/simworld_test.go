@@ -45,6 +45,11 @@ type simWorld struct {
 	dealers  map[*simNode]*dealer.Dealer
 	sessions map[*simNode][]*simSession // those that are open
 	byCaller map[cluster.Caller]*simCall
+	// policies and features are the procedures of simPolicies and simFeatures that get load.
+	policies []*simProcedure
+	features []*simProcedure
+	// endEvery is the mean time between two callees that leave.
+	endEvery time.Duration
 	// tight reports that routers have memory for only a few waiting calls.
 	tight bool
 	// backlog reports that simQueued is flooded once.
@@ -74,6 +79,7 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 		records: map[*simProcedure]*judge.Procedure{}, dealers: map[*simNode]*dealer.Dealer{},
 		sessions: map[*simNode][]*simSession{}, byCaller: map[cluster.Caller]*simCall{},
 		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
+		policies: simPolicies, features: simFeatures, endEvery: 55 * time.Millisecond,
 	}
 	w.judge = w.newJudge()
 	for _, p := range simProcedures {

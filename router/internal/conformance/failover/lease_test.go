@@ -3,8 +3,10 @@ package failover_test
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -242,6 +244,36 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		}
 		if term := activeTerm(); term <= leased {
 			t.Errorf("the term is %d after the term %d was lost", term, leased)
+		}
+	})
+}
+
+// Autobahn|Python takes a RESULT after GOODBYE for a protocol error, and a standby always has an open request for the lease.
+func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
+	withService(t, "first", "", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		standby := s.c.DialFrom(s.c.ClientHost("10.9.0.1"), "ws://"+s.c.Address(1)+"/ws?instance=b", wamp.MessagePack)
+		defer standby.Close()
+		welcome := suite.Request(t, standby, wamptest.Hello(routertest.Realm, wamp.MessagePack))
+		first := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": "first"})
+		registered := suite.Request(t, standby, &wamp.Message{Type: wamp.Register, Request: 1, URI: "svc.a", Dict: first})
+		if registered.Type != wamp.Registered {
+			t.Fatalf("the answer to REGISTER is %v", registered.Type)
+		}
+		wait := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(standby.Send(&wamp.Message{Type: wamp.Call, Request: 2, URI: "wamp.service.lease", Payload: wait}))
+		synctest.Wait()
+
+		_, err := active.Call("wamp.session.kill", welcome.ID)
+		s.must(err)
+		farewell := wamptest.Read(t, standby)
+		if farewell.Type != wamp.Goodbye {
+			t.Fatalf("the standby got %v instead of GOODBYE", farewell.Type)
+		}
+		// The standby does not answer, so the router closes the connection after a while.
+		message, err := standby.ReadMessage()
+		if err == nil {
+			t.Errorf("the standby got %x after GOODBYE", message)
 		}
 	})
 }

@@ -8,5 +8,6 @@
 {{- end }}
 ## Nested types
 
-{{ range .SortedTypes }}{{ if not (or .GVK (has (trimSuffix "Spec" .Name) $.Kinds)) }}{{ template "type" . }}{{ end }}{{ end }}
+{{/* HTTPTarget is embedded, so its fields are in the tables of the types that have it. */ -}}
+{{ range .SortedTypes }}{{ if not (or .GVK (eq .Name "HTTPTarget") (has (trimSuffix "Spec" .Name) $.Kinds)) }}{{ template "type" . }}{{ end }}{{ end }}
 {{- end -}}

@@ -6,7 +6,7 @@
 {{ $type.Doc }}
 
 {{ $in := list -}}
-{{ range $r := $type.SortedReferences }}{{ if not (hasPrefix "Router" $r.Name) }}{{ $in = append $in (markdownRenderTypeLink $r) }}{{ end }}{{ end -}}
+{{ range $r := $type.SortedReferences }}{{ if not (or (hasPrefix "Router" $r.Name) (eq $r.Name "HTTPTarget")) }}{{ $in = append $in (markdownRenderTypeLink $r) }}{{ end }}{{ end -}}
 {{ if $in -}}
 In {{ join ", " $in }}.
 

@@ -72,7 +72,7 @@ type Call struct {
 }
 
 // compare is the order in which waiting calls are sent: redeliveries first, since they are the oldest, and
-// then by number. Lanes, chains and callbacks all use it, and these rules depend on it:
+// then by number. Lanes and chains use it, and these rules depend on it:
 //
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of

@@ -46,6 +46,7 @@ type Queue struct {
 	routes
 	ticketSet
 	returns
+	retries
 }
 
 // Len returns the number of calls in a state.

@@ -31,8 +31,6 @@ type ticket struct {
 	declined bool
 	// due reports that the ticket is in ticketSet.due.
 	due bool
-	// callbacks has the first call of each caller that passCallback did not send.
-	callbacks map[*Caller]*Call
 }
 
 // ticketSet has the tickets of a queue.
@@ -51,8 +49,6 @@ type ticketSet struct {
 	paused []*ticket
 	// covered is a class for which cover has succeeded since the tickets last changed, or nil.
 	covered *Class
-	// retryAt is when calls that could not pass a pause are tried again. It is zero if there are none.
-	retryAt time.Time
 }
 
 // Blocked returns why the queue waits for a callee, or 0 if calls may be sent to it without a credit.

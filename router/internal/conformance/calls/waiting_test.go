@@ -173,6 +173,23 @@ func TestSessionCallsItselfBeyondItsConcurrency(t *testing.T) {
 	})
 }
 
+// A drain pauses the callee for other sessions. Its own calls pass the pause, but not one another.
+func TestSessionCallsItselfInOrderDuringADrain(t *testing.T) {
+	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		w := newLineWorker(t, c, 0, 15*time.Millisecond, suite.URI)
+		answers := []<-chan *wamptest.Message{w.StartCall(suite.URI, 0)}
+		time.Sleep(time.Millisecond)
+		drained := c.Drain(0)
+		for i := 1; i < 120; i++ {
+			answers = append(answers, w.StartCall(suite.URI, i))
+			time.Sleep(11 * time.Millisecond)
+		}
+		allEndIn(t, "", answers...)
+		w.gotInOrder(t, 120)
+		<-drained
+	})
+}
+
 func TestNoCallWaitsWhileACalleeIsIdle(t *testing.T) {
 	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		newLineWorker(t, c, 0, neverAnswers, suite.URI)

@@ -68,6 +68,8 @@ func (f *Frame) Copy() *Frame {
 	c.procedure.found = nil
 	c.procedure.Name.Realm = strings.Clone(f.procedure.Name.Realm)
 	c.procedure.Name.URI = strings.Clone(f.procedure.Name.URI)
+	c.realm = strings.Clone(f.realm)
+	c.text = strings.Clone(f.text)
 	c.details = f.details.Clone()
 	c.options = f.options.Clone()
 	c.skips = bytes.Clone(f.skips)

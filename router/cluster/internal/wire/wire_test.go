@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
@@ -189,6 +190,24 @@ func TestOlderLinksGetNoName(t *testing.T) {
 	f.SetNameFor(registry.New(), OldestProtocol)
 	if got, want := Append(nil, &f), golden(t, OldestProtocol)["call"]; !bytes.Equal(got, want) {
 		t.Errorf("encoded as\n%x, want\n%x", got, want)
+	}
+}
+
+// The URI of an ERROR refers to the read buffer of the callee's connection, like its payload.
+func TestCopyOutlivesTheMessageOfAClient(t *testing.T) {
+	buffer := []byte("com.example.error{}[]")
+	answer := Answer{
+		Error:   unsafe.String(&buffer[0], 17),
+		Details: wamp.Dict{Raw: buffer[17:19]},
+		Payload: wamp.Payload{Args: buffer[19:]},
+	}
+	want := encode(answer)
+	f := answer.Frame()
+	copied := f.Copy()
+	clear(buffer)
+	got := Append(nil, copied)
+	if !bytes.Equal(got, want) {
+		t.Errorf("the copy is encoded as\n%x, want\n%x", got, want)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 const (
 	// CopyOverhead is the size that a copy of a call counts in addition to its payload and details.
 	CopyOverhead = 256
-	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond copyOverhead.
+	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond CopyOverhead.
 	waitOverhead = 768
 	// queueOverhead is the size of a waiting.Queue with one lane and its entries in maps, without its URI.
 	queueOverhead = 1280

@@ -69,7 +69,8 @@ const (
 )
 
 // callRecord is what the caller's router knows about a call from CALL to the answer. It has everything that
-// must survive when the call is returned, apart from the content, which comes back with it.
+// must survive when the call is returned, apart from the content, which comes back with it. A call that is lost with
+// its callee has had its answer here. If the dealer sends it again, it gets a new record: see Call.CopyForRetry.
 //
 // It is a value that moves from one holder to the next, so that a call that does not wait costs no
 // allocation. At any time one holder may pass it on: whoever has taken it out of openCalls, out of its queue,
@@ -88,9 +89,11 @@ type callRecord struct {
 	progress *progressiveCall
 	// wait is nil until the call has waited.
 	wait *waitState
+	// key is Call.Key. A wire.Turn has no key, so a call that is returned from there does not bring it back.
+	key uint64
 	// lost is how often the call was lost with a callee.
 	lost int32
-	// position is registry.Skip.Position. It is drawn once, so the call keeps its group of spec.traffic.
+	// position is registry.Skip.Position. It is drawn once, so a call that is returned keeps its group of spec.traffic.
 	position uint16
 	// described are the flags of callees that describe has been called for.
 	described registry.RegistrationFlags
@@ -105,6 +108,7 @@ func newRecord(realm string, c *Call) callRecord {
 		order:     c.Order,
 		describe:  c.Describe,
 		described: c.described,
+		key:       c.Key,
 		lost:      int32(c.Lost),
 	}
 }

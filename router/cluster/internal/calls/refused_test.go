@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -164,3 +165,38 @@ func (freeCaller) Memory() *budget.Budget { return nil }
 func (freeCaller) Role() []byte { return nil }
 
 func (freeCaller) Refusal(string) *registry.Error { return nil }
+
+func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(0)
+	r.calls.Call("realm1", &Call{URI: "com.x", Caller: &outcome{}, Key: 7})
+	turn := wire.Turn{Request: r.queue[0].Deal().Request, Turn: registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}}.Frame()
+	r.queue = nil
+	p := r.calls.table.FindOrAdd(registry.ProcedureKey{Realm: "realm1", URI: "com.x"})
+	r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: 2, Invoke: registry.First, Member: r.member}, nil)
+	refusal := turn.Refusal(waiting.Unavailable)
+	r.calls.Receive(r.member, &refusal)
+	r.settle()
+	last := r.queue[len(r.queue)-1]
+	if last.Kind != wire.KindCall || last.Call().Key != 7 {
+		t.Errorf("the call was sent again as %v with the key %d", last.Kind, last.Call().Key)
+	}
+}
+
+// settle answers recalls until the router sends something else.
+func (r *refusing) settle() {
+	for len(r.queue) > 0 && r.queue[0].Kind == wire.KindRecall {
+		recall := r.queue[0].Recall()
+		recalled := wire.Recalled{Procedure: recall.Procedure, Last: recall.Last, Through: r.member.Hash, To: recall.To}.Frame()
+		r.queue = r.queue[1:]
+		r.calls.Receive(r.member, &recalled)
+	}
+}
+
+func TestWaitOverheadCoversItsStructs(t *testing.T) {
+	t.Parallel()
+	size := unsafe.Sizeof(routing{}) + unsafe.Sizeof(waitState{})
+	if size > waitOverhead {
+		t.Errorf("a waiting call has %d bytes of structs, and counts %d", size, waitOverhead)
+	}
+}

@@ -18,6 +18,7 @@ import (
 // the call. The room must be locked.
 func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	x := w.x
+	r.skip.Key = cmp.Or(r.key, r.skip.Key)
 	if x.Returned != nil {
 		x.Returned(r.caller, refusal)
 	}

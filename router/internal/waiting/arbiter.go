@@ -29,7 +29,7 @@ const (
 // previous one.
 type Ticket struct {
 	Calls, Bytes int
-	// Waited is how long the first call has waited. It is no time of day, since clocks may differ.
+	// Waited is how long the oldest call has waited. It is no time of day, since clocks may differ.
 	Waited time.Duration
 	// Reason is why they wait, as far as the router knows.
 	Reason Reason
@@ -61,7 +61,7 @@ type Arbiter[R comparable] struct {
 type claim[R comparable] struct {
 	Ticket
 	from    R
-	since   time.Time // when its first call began to wait
+	since   time.Time // when its oldest call began to wait
 	expires time.Time
 	// credited reports that a credit was sent and is not settled. reserved is how many calls of that
 	// credit have not arrived. No other call may use their room.

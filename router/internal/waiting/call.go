@@ -71,22 +71,23 @@ type Call struct {
 	needsCredit bool
 }
 
-// compare is the order in which waiting calls are sent: redeliveries first, since they are the oldest, and
+// compare is the order in which waiting calls are sent: redeliveries first, since they were made first, and
 // then by number. Lanes and chains use it, and these rules depend on it:
 //
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
 //     them. That is WAMP's guarantee of order.
-//   - Only the first call of a lane is checked for the end of its hold (Queue.awaitCallee), so it must be the one
-//     that has waited longest. Calls that are sorted by anything but age need lanes of their own: see Call.class.
-//   - An Arbiter serves the router whose first call has waited longest (Ticket.Waited). It knows no other
-//     order between the calls of different routers. If a newer call could come first, it would make the ticket
-//     younger and put its router behind the others. Queue.firstFor in tickets.go would then need the oldest age.
+//   - The first call of a lane must be the one that has waited longest. Only that one is checked for the end of its
+//     hold (Queue.awaitCallee), and its age is what an Arbiter compares between routers (Ticket.Waited). Calls that
+//     are sorted by anything but age need lanes of their own: see Call.class.
+//   - It applies to the calls of one router. Between routers, an Arbiter serves the one with the oldest call.
 //   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
 //     search. So Number breaks all ties, and no rule can depend on whether two calls have the same caller.
-//   - Calls usually join a chain at its end. Any other position costs time in proportion to its length.
-//   - Classes must be few, and not up to clients: a queue visits every lane to find its first call, and only one
-//     lane follows a new active callee as a whole (follow.go).
+//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go).
+//     Calls usually join such a chain at its end. Any other position costs time in proportion to its length.
+//   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every lane to
+//     find its first call. The first call of a new lane costs O(callees) (Queue.cover), and only one lane follows a new
+//     active callee as a whole (Queue.follow).
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery == b.Redelivery:

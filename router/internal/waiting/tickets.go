@@ -25,7 +25,7 @@ type ticket struct {
 	sent time.Time
 	// credit is how many calls may be sent.
 	credit int
-	// since is when the first call began to wait, as of the last ticket that settled a credit or was the first.
+	// since is when the oldest call began to wait, as of the last ticket that settled a credit or was the first.
 	since time.Time
 	// declined reports that the last credit was returned unused; see Queue.isOutdated.
 	declined bool
@@ -240,6 +240,8 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	add := func(l *lane) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
+		// The first call of all may be a redelivery that has just begun to wait.
+		ask.Waited = max(ask.Waited, q.m.now.Sub(l.first().Since))
 		if first == nil || compare(l.first(), first) < 0 {
 			first = l.first()
 		}
@@ -255,7 +257,6 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	if first == nil {
 		return nil, Ticket{}
 	}
-	ask.Waited = q.m.now.Sub(first.Since)
 	return first, ask
 }
 
@@ -333,8 +334,8 @@ func (q *Queue) isOutdated(t *ticket) bool {
 	if len(q.shared) > 0 && len(q.tickets) > 1 {
 		return false // the first call is expected to have gone to another callee
 	}
-	first, _ := q.firstFor(t)
-	return first != nil && first.Since.Sub(t.since) > PollInterval
+	first, ask := q.firstFor(t)
+	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.since) > PollInterval
 }
 
 // spend sends calls for the credit of a ticket. What the step leaves unused is settled, and granted anew.

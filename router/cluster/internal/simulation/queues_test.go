@@ -77,6 +77,26 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 	}
 }
 
+func TestLostCallDoesNotPutItsRouterBehindOthers(t *testing.T) {
+	t.Parallel()
+	s, a, callee := slotPair()
+	c := s.start("c")
+	s.run(s.now.Add(2 * time.Second))
+	for n, from := range []*simNode{a, a, c} {
+		from.realm.Call(slotCall(byte(n)))
+		s.run(s.now.Add(time.Second))
+	}
+	lost := slotCall(3)
+	lost.Lost = 1
+	a.realm.Retry(lost)
+	s.run(s.now.Add(2 * time.Second)) // the tickets are repeated
+	callee.limit = 2
+	s.run(s.now.Add(time.Second))
+	if !slices.Equal(callee.got, []byte{0, 3}) {
+		t.Errorf("the callee got %v", callee.got)
+	}
+}
+
 func TestCreditOfACanceledCallGoesToTheOldestCall(t *testing.T) {
 	t.Parallel()
 	s, a, callee := slotPair()

@@ -12,6 +12,7 @@
 //   - founding: when routers that start may begin to serve;
 //   - membership: finding the routers with memberlist;
 //   - link: connections between routers, which transport opaque frames;
+//   - internal/standing: the part of a registration that says whether its callee is active;
 //   - registry: the table of procedures, callees, topics and sessions that calls and events read;
 //   - control: the protocol that writes that table, as steps without I/O;
 //   - internal/wire: the frames of calls and events;
@@ -23,6 +24,9 @@
 //
 // The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Callbacks and meta
 // events leave a step through queues with goroutines of their own, so a slow receiver delays no step.
+//
+// One small protocol is here, because it joins control, calls, events and those queues: barriers keep a session's
+// on_join before its calls and events, and its on_leave behind them (barrier.go).
 //
 // # Locks
 //

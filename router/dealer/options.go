@@ -42,7 +42,7 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 			if !value.IsNull() {
 				cl.logIgnoredOption(key, m.URI)
 			}
-		default:
+		default: // options that begin with _ reach the callee; a case for one of them must set custom to keep that
 			custom = custom || isCustom(key)
 		}
 		if err != nil {

@@ -13,4 +13,8 @@
 //     promised to refuse lower epochs (claim.go).
 //   - The position of a rotation is the stamp of the last callee. So it survives changes of the list
 //     and the loss of the owner (rotations.go).
+//   - With failover, a callee gets calls only after the other members have voted for it, in a term that is larger
+//     than all earlier ones. A member votes for one callee at a time, so two never have a majority (votes.go).
+//   - A lease of an exclusive callee is granted when a majority knows it. Each later claim needs a vote from one
+//     of those members, learns of the lease from it, and waits for its end (leases.go).
 package control

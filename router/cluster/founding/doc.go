@@ -1,4 +1,8 @@
 // Package founding decides when a replica that starts may begin to serve. The replica joins an
 // existing dealer. If there is none, enough replicas must have started to found one together. The
 // decision depends only on what is known about the others, and does no I/O.
+//
+// The aim is one dealer, whatever DNS answers. A group that founds one has more than half of the expected replicas,
+// or half of them including number 0. Any two such groups share a replica, and so learn of each other through its
+// links. [Candidate.MayServe] has the rules, and those for a cluster whose size is not known.
 package founding

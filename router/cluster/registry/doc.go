@@ -1,4 +1,9 @@
 // Package registry holds the procedures, callees, topics and sessions of the whole cluster, as this
 // replica knows them. Package control writes it. Calls, events and lookups read it without a shared
 // lock. It also decides whether this replica may act as the owner of a slot.
+//
+// A [CalleeList] never changes: control builds a new one and replaces it atomically. So a call chooses among the
+// callees of one moment, in the order of their stamps, and replicas with the same list choose the same callee. A list
+// may be outdated, so the callee's own replica checks each call again before it is delivered. What changes more
+// often than a list, such as whether a [Member] can be reached, is an atomic value beside it.
 package registry

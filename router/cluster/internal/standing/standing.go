@@ -1,6 +1,9 @@
 // Package standing defines the part of a registration that changes while it lasts: whether the callee is
 // active, reachable or away. The callee's replica is its only writer. It includes what that replica has
 // derived from the WampProcedure, so replicas with different documents still choose the same callee.
+//
+// It has only the data and its encoding. Package control moves a callee through the phases (control/tenure.go), and
+// package registry derives from them which callee gets the calls (registry/active.go).
 package standing
 
 import "github.com/fxamacker/cbor/v2"

@@ -19,6 +19,7 @@ type file struct {
 	name    string // for the hash
 	path    string // for messages
 	content []byte
+	info    os.FileInfo // nil unless it was read from a file system
 	// operator is set when an operator wrote the file. It may be of a later version than this
 	// router.
 	operator bool
@@ -62,7 +63,7 @@ func readFiles(paths []string) ([]file, error) {
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, file{path: name, content: content})
+			files = append(files, file{path: name, content: content, info: info})
 		}
 	}
 	nameFiles(files)

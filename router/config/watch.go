@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -16,16 +17,19 @@ const (
 	settle = 20 * time.Millisecond
 	// pollInterval is how often the files are checked on file systems without notifications.
 	pollInterval = 10 * time.Second
+	// emptyWait is how long a file that was emptied in place must stay empty before its documents end.
+	emptyWait = 10 * time.Second
 )
 
 // Watch loads the documents and calls apply with them, again after each change, until ctx ends.
 // When the documents are invalid, apply gets the error, and the previous ones remain valid. Apply
-// is called at least once, and only when the content has changed.
+// is called at least once, and only when the content has changed. A file that is emptied in place counts
+// as changed only after 10 to 20 seconds, since it is usually about to be written.
 //
 // It watches folders instead of files. So it detects files that are replaced by a rename, and the
 // changed symbolic link with which Kubernetes updates a mounted ConfigMap.
 func Watch(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
-	w := &watcher{paths: paths, apply: apply}
+	w := &watcher{log: log, paths: paths, apply: apply}
 	follow(ctx, log, paths, w.load)
 }
 
@@ -89,13 +93,49 @@ func follow(ctx context.Context, log *slog.Logger, paths []string, load func()) 
 }
 
 type watcher struct {
+	log   *slog.Logger
 	paths []string
 	apply func(*Documents, error)
 	last  string // what apply was called for
+	// filled has the files that had content when they were last applied, by path.
+	filled map[string]os.FileInfo
+	// emptySince is when one of those was first found empty. It is zero while none is.
+	emptySince time.Time
+}
+
+// awaitsContent reports whether a file was emptied in place a moment ago. A shell does that for "command > file" before
+// the command has written anything. Applying the empty file would end all sessions of its realms.
+func (w *watcher) awaitsContent(files []file) bool {
+	i := slices.IndexFunc(files, func(f file) bool { return len(f.content) == 0 && os.SameFile(f.info, w.filled[f.path]) })
+	if i < 0 {
+		w.emptySince = time.Time{}
+		return false
+	}
+	if w.emptySince.IsZero() {
+		w.emptySince = time.Now()
+		w.log.Info("file is empty, its previous documents stay in use while it may be rewritten", "file", files[i].path, "wait", emptyWait)
+	}
+	return time.Since(w.emptySince) < emptyWait
+}
+
+func (w *watcher) noteFilled(files []file) {
+	w.filled = map[string]os.FileInfo{}
+	for _, f := range files {
+		if len(f.content) > 0 {
+			w.filled[f.path] = f.info
+		}
+	}
+	w.emptySince = time.Time{}
 }
 
 func (w *watcher) load() {
 	files, err := readDocuments(w.paths)
+	if err == nil {
+		if w.awaitsContent(files) {
+			return
+		}
+		w.noteFilled(files)
+	}
 	seen := ""
 	if err != nil {
 		seen = "error " + err.Error()

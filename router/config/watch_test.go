@@ -5,8 +5,10 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -59,14 +61,9 @@ func TestWatchFollowsAFileThatIsReplaced(t *testing.T) {
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 1 {
 		t.Fatalf("after the rename: %+v", a)
 	}
-	// One that is written in place may be read while it is still empty.
 	rewritten := func(content string) applied {
 		write(t, dir, "docs.yaml", content)
-		a := next(t, got)
-		if a.err == nil && len(a.docs.Realms) == 0 {
-			a = next(t, got)
-		}
-		return a
+		return next(t, got)
 	}
 	if a := rewritten("kind: [\n"); a.err == nil || !strings.Contains(a.err.Error(), "docs.yaml:") {
 		t.Fatalf("broken file: %+v", a)
@@ -74,6 +71,50 @@ func TestWatchFollowsAFileThatIsReplaced(t *testing.T) {
 	if a := rewritten(goodRealm); a.err != nil {
 		t.Fatalf("mended file: %v", a.err)
 	}
+}
+
+func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		path := write(t, dir, "docs.yaml", goodRealm)
+		var realms []int
+		w := &watcher{log: slog.New(slog.DiscardHandler), paths: []string{path}, apply: func(d *Documents, err error) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			realms = append(realms, len(d.Realms))
+		}}
+		w.load()
+		for range 3 {
+			write(t, dir, "docs.yaml", "")
+			w.load()
+			time.Sleep(emptyWait / 2)
+			w.load()
+			write(t, dir, "docs.yaml", goodRealm)
+			w.load()
+		}
+		if !slices.Equal(realms, []int{1}) {
+			t.Fatalf("while the file was rewritten, the numbers of realms were %v", realms)
+		}
+
+		write(t, dir, "docs.yaml", "")
+		w.load()
+		time.Sleep(emptyWait)
+		w.load()
+		if !slices.Equal(realms, []int{1, 0}) {
+			t.Fatalf("after the file stayed empty, the numbers of realms were %v", realms)
+		}
+
+		write(t, dir, "docs.yaml", goodRealm)
+		w.load()
+		if err := os.Rename(write(t, dir, "docs.yaml~", ""), path); err != nil {
+			t.Fatal(err)
+		}
+		w.load()
+		if !slices.Equal(realms, []int{1, 0, 1, 0}) {
+			t.Errorf("after the file was replaced by an empty one, the numbers of realms were %v", realms)
+		}
+	})
 }
 
 // The kubelet updates a mounted ConfigMap by swapping the symbolic link ..data.

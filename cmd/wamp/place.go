@@ -76,7 +76,11 @@ func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*cli
 		return nil, err
 	}
 	change(&cfg)
-	return place.Dial(cmd, cfg)
+	c, err := place.Dial(cmd, cfg)
+	if err != nil && len(p.flagged.Admin) > 0 && len(p.flagged.Addresses) == 0 {
+		return nil, fmt.Errorf("%w; this command connects as a client, so it needs --address and not --admin", err)
+	}
+	return c, err
 }
 
 // ask returns a function that asks the terminal for a secret, once.

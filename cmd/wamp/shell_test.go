@@ -173,3 +173,14 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 		t.Errorf("code %d: %q", code, stderr)
 	}
 }
+
+func TestAdminInPlaceOfAddressIsExplained(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	start(t)
+	t.Setenv("WAMP_ADDRESS", server.URL)
+	code, _, stderr := execute(t, "", "switchover", "com.example.greet", "--admin", server.Listener.Addr().String())
+	if code != 3 || !strings.Contains(stderr, "needs --address and not --admin") {
+		t.Errorf("code %d: %q", code, stderr)
+	}
+}

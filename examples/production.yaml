@@ -47,3 +47,4 @@ spec:
   - {uri: com.example.greet, idempotent: true}
   failover:
     unresponsiveAfter: 5s # replaces a frozen instance; longer than any handler blocks
+    leaseDuration: 5s     # if the active instance holds a lease and is lost, the standby waits this long

@@ -348,7 +348,9 @@ func (q *Queue) spend(t *ticket) {
 			return
 		}
 		// A call with a choice of callees is in no chain. In Behind, later calls of its own queue would overtake it.
-		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !c.Request.Keyed(q.callees)
+		// In a shared lane, a call with a key has that choice too.
+		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
+		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
 		if !hasChoice && q.staysBehind(c, t.callee) {
 			continue
 		}

@@ -79,3 +79,68 @@ func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
 		t.Errorf("the callee got %v", callee.got)
 	}
 }
+
+// meteredCallee takes as many calls as it has room for, and adds their first bytes to a list that it shares with others.
+type meteredCallee struct {
+	fullCallee
+	room int
+	got  *[]byte
+}
+
+func (c *meteredCallee) Load(wamp.ID) (open, limit int) { return 1, 1 + c.room }
+
+func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
+	if c.room == 0 {
+		return cluster.ErrLimit
+	}
+	c.room--
+	*c.got = append(*c.got, d.Payload.Args[0])
+	return nil
+}
+
+// A key waits for any of three callees. The first one with room has another procedure, for which an earlier call waits.
+func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
+	t.Parallel()
+	s := newOrderScene()
+	key := registry.ProcedureKey{Realm: "realm1", URI: sceneURI}
+	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.RoundRobin, Selection: registry.ByKey}}
+	for _, n := range s.nodes {
+		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+	}
+	register := func(uri string, invoke registry.Policy, session int, callee cluster.Callee) {
+		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: wamp.ID(1 + session)}
+		s.from.step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
+		s.pass(100 * time.Millisecond)
+	}
+	call := func(uri string, n byte) {
+		c := slotCall(n)
+		c.URI = uri
+		c.Order = &s.order
+		c.Key = 7
+		s.from.realm.Call(c)
+		s.pass(100 * time.Millisecond)
+	}
+	var got []byte
+	callees := []*meteredCallee{{room: 1, got: &got}, {room: 1, got: &got}, {room: 1, got: &got}}
+	for session, callee := range callees {
+		register(sceneURI, registry.RoundRobin, session, callee)
+	}
+	call(sceneURI, 1)
+	home := slices.IndexFunc(callees, func(c *meteredCallee) bool { return c.room == 0 })
+	second := (home + 1) % 3
+	third := (home + 2) % 3
+	callees[second].room = 0
+	callees[third].room = 0
+	register("x.other", registry.First, second, &echo{fail: cluster.ErrBusy})
+
+	call("x.other", 0)
+	call(sceneURI, 2)
+	callees[second].room = 1
+	s.pass(100 * time.Millisecond)
+	call(sceneURI, 3)
+	callees[third].room = 1
+	s.pass(100 * time.Millisecond)
+	if !slices.Equal(got, []byte{1, 2, 3}) {
+		t.Errorf("the callees got %v", got)
+	}
+}

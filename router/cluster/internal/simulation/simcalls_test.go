@@ -154,7 +154,8 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 			return true
 		}
 		if back.Callee == inv.callee.stamp {
-			return false
+			// Calls avoid an ejected callee, except those that the others have declined and that are sent again.
+			return later.record.WasDeclined() && inv.callee.ejectedBetween(call.begun, w.net.now)
 		}
 		switch back.Reason {
 		case 0, waiting.Gone, waiting.Limit: // 0 is a callee of its own router that has left
@@ -170,6 +171,10 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 // orderGivenUp reports whether routers no longer had to keep a call before later ones.
 func (w *simWorld) orderGivenUp(call *simCall) bool {
 	if call.givenUp() || w.linkedOnTheWay(call) {
+		return true
+	}
+	// A recall does not wait for a router that seems paused, even if that returns the call a moment later.
+	if len(call.returns) > 0 && call.node.foundSilent.After(call.begun) && call.node.foundSilent.Before(call.returns[len(call.returns)-1].at) {
 		return true
 	}
 	// A router on its way may have been silent.

@@ -93,6 +93,7 @@ func (b *simBubble) sync() {
 	b.shown = time.Now()
 	b.flush()
 	b.carryOut(&b.resends)
+	b.flush() // clients get what the resends have written before the event goes on
 }
 
 // afterEvent carries out what the dealers have asked for.

@@ -239,7 +239,7 @@ func (w *simWorld) mask(l *simLink) {
 		if l.from.links[l.to.id] != l || l.masked || l.from.slow+l.to.slow == 0 {
 			return
 		}
-		l.from.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, true) })
+		l.reportSilence()
 		l.from.later(w.net.between(0, 100*time.Millisecond), func() {
 			if l.from.links[l.to.id] == l && !l.masked {
 				l.good, l.rev.good = w.net.now, w.net.now

@@ -187,7 +187,7 @@ func (l *simLink) listen() {
 	}
 	check(link.SilentAfter, func() {
 		l.masked = true
-		n.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, true) })
+		l.reportSilence()
 	})
 	check(member.BreakAfter, func() {
 		s.note("%s gives up the link to %s: silent", n.id, l.to.id)
@@ -196,6 +196,14 @@ func (l *simLink) listen() {
 		}
 		l.giveUp()
 	})
+}
+
+// reportSilence tells the member of a link that the other side is silent.
+func (l *simLink) reportSilence() {
+	n := l.from
+	n.net.note("%s finds %s silent", n.id, l.to.id)
+	n.foundSilent = n.net.now
+	n.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, true) })
 }
 
 func maxTime(a, b time.Time) time.Time {

@@ -55,6 +55,8 @@ type simNode struct {
 	died        time.Time
 	served      time.Time // when it was first seen ready
 	restartedAs *simNode
+	// foundSilent is when it last began to treat another member as paused.
+	foundSilent time.Time
 
 	// pending are the calls that callees here have not answered.
 	pending []simPending

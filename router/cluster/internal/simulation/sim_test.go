@@ -58,6 +58,9 @@ func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...sim
 			for seed := next.Add(1) - 1; seed < end; seed = next.Add(1) - 1 {
 				w := play(seed)
 				mu.Lock()
+				if seed%100 == 0 && testing.Verbose() {
+					t.Logf("played seed %d", seed)
+				}
 				total.add(w.stats)
 				if w.net.failed != nil {
 					failed = append(failed, seed)

@@ -177,7 +177,7 @@ func (c *simCallee) accept(call *simCall, m *wamp.Message) *simInvocation {
 	w.judgeDelivery(inv)
 	switch {
 	case c.client.caller: // the dealer would hold its next call back
-	case s.chance(1500):
+	case s.chance(w.stallOnceIn):
 		c.client.fill(1500 * time.Millisecond)
 	case s.chance(w.fillOnceIn):
 		c.client.fill(s.between(time.Millisecond, 60*time.Millisecond))

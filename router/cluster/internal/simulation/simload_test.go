@@ -111,7 +111,11 @@ func focused(w *simWorld) {
 	w.features = []*simProcedure{oneOf(s, simFeatures), oneOf(s, simFeatures)}
 	w.endEvery = s.between(20*time.Millisecond, 45*time.Millisecond)
 	w.backlog = w.backlog && slices.Contains(w.features, simQueued)
-	if s.chance(2) {
+	w.stallOnceIn = 300
+	switch s.random.IntN(4) {
+	case 0:
+		w.trouble = simTrouble{} // almost no exception applies
+	case 1, 2:
 		w.trouble.slow = 700 * time.Millisecond // a slow router makes each race last a hundred times as long
 	}
 }

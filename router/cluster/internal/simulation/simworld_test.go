@@ -56,6 +56,8 @@ type simWorld struct {
 	backlog bool
 	// fillOnceIn is after how many invocations, on average, the connection of a callee is full.
 	fillOnceIn int
+	// stallOnceIn is the same for a connection that stays full for longer than routers keep the order.
+	stallOnceIn int
 }
 
 // simStats counts what a world went through.
@@ -79,7 +81,7 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 		records: map[*simProcedure]*judge.Procedure{}, dealers: map[*simNode]*dealer.Dealer{},
 		sessions: map[*simNode][]*simSession{}, byCaller: map[cluster.Caller]*simCall{},
 		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
-		policies: simPolicies, features: simFeatures, endEvery: 55 * time.Millisecond,
+		policies: simPolicies, features: simFeatures, endEvery: 55 * time.Millisecond, stallOnceIn: 1500,
 	}
 	w.judge = w.newJudge()
 	for _, p := range simProcedures {

@@ -125,15 +125,17 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	return x.askOwner(r)
 }
 
-// describeIdempotent informs the caller's dealer that the procedure is declared idempotent. That is
-// necessary if the call goes to the owner because this router knows no callee. It returns what the
+// describeForUnknownCallee prepares a call that goes to the owner because this router knows no callee. The owner may
+// know one that asks for the identity of callers, which only this router can add; the dealer of any other callee
+// removes it. The caller's dealer also has to learn that the procedure is declared idempotent. It returns what the
 // call must wait for before it can be sent.
-func (x *Router) describeIdempotent(r *routing) Waiter {
+func (x *Router) describeForUnknownCallee(r *routing) Waiter {
+	flags := registry.DiscloseCaller
 	d := x.table.Declaration(r.called())
-	if d == nil || !d.Idempotent {
-		return nil
+	if d != nil && d.Idempotent {
+		flags |= registry.Idempotent
 	}
-	return r.describeFor(registry.Idempotent)
+	return r.describeFor(flags)
 }
 
 // sendToOwner sends a call to the owner of the slot, which chooses the callee.
@@ -184,7 +186,7 @@ func (x *Router) askOwner(r *routing) waiting.Reason {
 		if r.name == "" {
 			r.name = strings.Clone(r.uri)
 		}
-		r.lacks = x.describeIdempotent(r)
+		r.lacks = x.describeForUnknownCallee(r)
 		if r.lacks != nil {
 			return waiting.NoMemory
 		}

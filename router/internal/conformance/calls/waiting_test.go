@@ -272,6 +272,37 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 	}
 }
 
+// The owner of a procedure can know its first callee before the router of a caller does.
+func TestFirstCalleeGetsTheCallerOnlyIfItAsks(t *testing.T) {
+	withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+		caller := c.Join(0)
+		callee := c.Join(1)
+		for i, uri := range spreadURIs {
+			asks := i%3 != 0
+			var calls sync.WaitGroup
+			calls.Go(func() {
+				for range 50 {
+					answer := caller.StartCall(uri)
+					calls.Go(func() { <-answer })
+					time.Sleep(200 * time.Microsecond)
+				}
+			})
+			_, err := callee.Register(uri, map[string]any{"disclose_caller": asks}, func(m *wamptest.Message) {
+				_, named := m.Dict.Uint("caller")
+				if named != asks {
+					t.Errorf("an invocation of %s names the caller: %v, want %v", uri, named, asks)
+				}
+				callee.Yield(m)
+			})
+			if err != nil {
+				t.Error(err)
+			}
+			calls.Wait()
+			allEndIn(t, "", caller.StartCall(uri))
+		}
+	})
+}
+
 func TestUnregisterStaysBehindOwnCall(t *testing.T) {
 	withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		s := c.Join(0)

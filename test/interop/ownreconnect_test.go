@@ -155,8 +155,18 @@ func (p *reconnectProbe) check(when string) {
 			}
 		}
 	}
-	time.Sleep(500 * time.Millisecond) // for an event that is handled twice
 	handled := map[string]int{}
+	for _, program := range reconnectingPrograms {
+		for handled[fmt.Sprint([]any{program, p.number})] == 0 {
+			select {
+			case record := <-p.recorded:
+				handled[record]++
+			case <-p.ctx.Done():
+				p.t.Fatalf("%s: %s has not handled the event", when, program)
+			}
+		}
+	}
+	time.Sleep(500 * time.Millisecond) // for an event that is handled twice
 	for len(p.recorded) > 0 {
 		handled[<-p.recorded]++
 	}

@@ -9,12 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
 )
 
-// routers is the cluster that a plan runs on. The methods are those of routertest.Cluster.
+// routers is the cluster that a plan runs on. Most methods are those of routertest.Cluster.
 type routers interface {
 	Size() int
 	Running() []int
 	Ready() []int
 	Settle()
+	// Previous reports whether a router runs the previous release.
+	Previous(i int) bool
 
 	Address(i int) string
 	NetDial(ctx context.Context, network, address string) (net.Conn, error)
@@ -34,6 +36,8 @@ type routers interface {
 
 // virtualCluster is routers in this process, in virtual time.
 type virtualCluster struct{ *routertest.Cluster }
+
+func (virtualCluster) Previous(int) bool { return false }
 
 // Procedures returns the procedures that a replica lists.
 func (c virtualCluster) Procedures(i int) []v1alpha1.RouterProcedureState {

@@ -99,6 +99,7 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 		cluster.setProgram(i, r.other().program())
 	}
 	r := newRun(p)
+	r.mixed = true
 	stall := cluster.longestStall(func() { r.executeOn(t, cluster, faults) })
 	var found string
 	var certain bool

@@ -47,6 +47,8 @@ type routerProcess struct {
 	mu sync.Mutex
 	// program is what the next start runs.
 	program string
+	// started is the program of the latest start.
+	started string
 	process *os.Process
 	exited  chan struct{}
 }
@@ -133,6 +135,7 @@ func (c *processCluster) spawn(i int) {
 		c.t.Fatal(err)
 	}
 	exited := make(chan struct{})
+	r.started = r.program
 	r.process = cmd.Process
 	r.exited = exited
 	go func() {
@@ -187,6 +190,13 @@ func (c *processCluster) setProgram(i int, program string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.program = program
+}
+
+func (c *processCluster) Previous(i int) bool {
+	r := c.routers[i]
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.started == previous.program()
 }
 
 func (c *processCluster) get(i int, path string) ([]byte, error) {

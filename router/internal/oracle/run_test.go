@@ -44,6 +44,8 @@ type run struct {
 	start   atomic.Pointer[time.Time]
 	started chan struct{}
 	over    atomic.Bool
+	// mixed reports that a router runs the previous release, at the start or after a restart.
+	mixed bool
 
 	mu            sync.Mutex
 	joining       map[*program]chan struct{} // see join
@@ -66,6 +68,8 @@ type run struct {
 type outage struct {
 	fault
 	span
+	// settled is when the routers were seen to be one cluster again, or forever.
+	settled time.Duration
 }
 
 func newRun(p *plan) *run {
@@ -181,7 +185,7 @@ func (r *run) inject(faults []fault) {
 	c := r.cluster
 	for _, f := range faults {
 		time.Sleep(f.after)
-		o := &outage{f, span{r.now(), forever}}
+		o := &outage{f, span{r.now(), forever}, forever}
 		r.do(func() { r.outages = append(r.outages, o) })
 		switch f.kind {
 		case drain:
@@ -204,6 +208,7 @@ func (r *run) inject(faults []fault) {
 		}
 		r.do(func() { o.to = min(o.to, r.now()+recovery) })
 		c.Settle()
+		r.do(func() { o.settled = r.now() })
 	}
 }
 

@@ -21,14 +21,16 @@ const (
 // session is one session of a program.
 type session struct {
 	*program
-	run     *run
-	record  judge.Session
-	socket  *socket
-	at      int // the replica
-	id      wamp.ID
-	life    span
-	left    bool // the program ended it
-	expired bool // a drain ran out of time and ended it
+	run    *run
+	record judge.Session
+	socket *socket
+	at     int // the replica
+	// previous reports that its router runs the previous release.
+	previous bool
+	id       wamp.ID
+	life     span
+	left     bool // the program ended it
+	expired  bool // a drain ran out of time and ended it
 
 	request       wamp.ID
 	replies       map[wamp.ID]func(*wamp.Message, []any)
@@ -46,6 +48,7 @@ type registration struct {
 	record    *judge.Registration
 	callee    *session
 	procedure *procedure
+	requested time.Duration // when REGISTER was sent
 	life      span
 	open      int
 	roomSince time.Duration // forever while it is at its concurrency
@@ -62,7 +65,8 @@ func (r *run) connect(p *program) {
 			if socket, err := openSocket(conn, p.format); err == nil {
 				(&session{
 					program: p, run: r, socket: socket, at: replica, life: span{r.now(), forever}, rosterSince: forever,
-					replies: map[wamp.ID]func(*wamp.Message, []any){}, registrations: map[wamp.ID]*registration{},
+					previous: r.cluster.Previous(replica),
+					replies:  map[wamp.ID]func(*wamp.Message, []any){}, registrations: map[wamp.ID]*registration{},
 					invocations: map[wamp.ID]*invocation{}, topics: map[wamp.ID]string{}, roster: map[wamp.ID]string{},
 				}).serve()
 			}
@@ -222,6 +226,7 @@ func (s *session) register(o offer) {
 	if p.calleeLimits && p.concurrency > 0 {
 		options["concurrency"] = p.concurrency
 	}
+	requested := r.now()
 	s.ask(&wamp.Message{Type: wamp.Register, URI: p.uri, Dict: s.dict(options)}, func(m *wamp.Message, args []any) {
 		if m.Type == wamp.Error {
 			if !r.during(around(r.now(), 0), drain, kill, pause, split) {
@@ -230,7 +235,7 @@ func (s *session) register(o offer) {
 			r.after(50*ms, func() { s.register(o) })
 			return
 		}
-		id, reg := m.ID, &registration{callee: s, procedure: p, life: span{r.now(), forever}, roomSince: r.now()}
+		id, reg := m.ID, &registration{callee: s, procedure: p, requested: requested, life: span{r.now(), forever}, roomSince: r.now()}
 		s.registrations[id], r.registrations[p] = reg, append(r.registrations[p], reg)
 		reg.confirm()
 		if o.until > 0 {

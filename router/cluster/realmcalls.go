@@ -45,7 +45,7 @@ func (r *Realm) Return(d *Delivery) {
 	r.node.calls.Return(r.name, d)
 }
 
-// Retry routes a call of an idempotent procedure again, after an answer that was marked as Lost. It
+// Retry routes a call of an idempotent procedure again, after an answer with Lost. It
 // never blocks and may be called from any goroutine. c and what it points to must not change until
 // the call has ended. The lost callee has used its turn of a rotation, so the call gets the next
 // one. If no callee takes the call within 10 s, the answer is wamp.error.canceled, since the lost

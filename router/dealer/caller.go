@@ -185,7 +185,7 @@ func (c *call) Room() cluster.Waiter {
 	return nil
 }
 
-// end marks the call as ended. It returns false when the call had ended before. If it returns true,
+// end records that the call has ended. It returns false when the call had ended before. If it returns true,
 // Client.callEnded must be called after the answer was sent: a session that leaves waits for that.
 func (c *call) end() bool {
 	if c.over.Swap(true) {

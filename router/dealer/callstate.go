@@ -11,7 +11,7 @@ import (
 )
 
 // callState is whether a call by a caller on this replica is open, and where it is. Code that ends
-// a call marks it as ended before it reads the location. Code that delivers a call stores the
+// a call sets over before it reads the location. Code that delivers a call stores the
 // location before it checks whether the call has ended. So a call that has ended is interrupted
 // wherever it is.
 type callState struct {

@@ -20,7 +20,7 @@ const (
 	pacePoll = 10 * time.Millisecond
 	// activeFor is how long a callee is expected to send more requests after one during a stream.
 	activeFor = 10 * time.Second
-	// stalled, as invocation.ahead, marks a caller that was awaited in vain.
+	// stalled, as invocation.ahead, stands for a caller that was awaited in vain.
 	stalled = 1 << 30
 )
 

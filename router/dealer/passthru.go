@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Payload passthru mode (WAMP advanced profile, "Payload Passthru Mode") marks a payload that only
+// Payload passthru mode (WAMP advanced profile, "Payload Passthru Mode") is for a payload that only
 // the clients understand. It is a single binary argument. The router forwards its attributes, and
 // sends such payloads only to clients that announced the feature.
 

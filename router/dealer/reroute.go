@@ -12,7 +12,7 @@ import (
 // copyDelivery copies what may be needed after a call was delivered. Progressive calls stay with
 // their first callee, since no other one has the earlier pieces; only their details are copied. The
 // error is a cluster.NoRoom. A call from another replica would be sent back there and lose its
-// place in the order of its caller. So it is delivered without a copy when there is no memory, and
+// position in the order of its caller. So it is delivered without a copy when there is no memory, and
 // an unavailable callee is then the answer.
 func (cl *Client) copyDelivery(reg *registration, d *cluster.Delivery, payload wamp.Payload) (*deliveryCopy, error) {
 	reroute := cl.session.Has(session.CalleeReroute) && d.Flags&cluster.Progress == 0

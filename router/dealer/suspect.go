@@ -21,9 +21,9 @@ import (
 type suspicion string
 
 const (
-	// suspectSize marks the largest open call, if it is large and was delivered recently.
+	// suspectSize applies to the largest open call, if it is large and was delivered recently.
 	suspectSize suspicion = "size"
-	// suspectCrash marks the oldest open call, if it was delivered just before the end.
+	// suspectCrash applies to the oldest open call, if it was delivered just before the end.
 	suspectCrash suspicion = "crash"
 
 	suspectDetail = "_suspect"

@@ -77,7 +77,8 @@ func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
 	if at >= 0 {
 		if a.claims[at].credited && !t.Settles && t.Calls > 0 {
-			return // it has crossed the credit
+			// The router sent this ticket before it received the credit. The ticket that settles the credit follows.
+			return
 		}
 		a.claims = slices.Delete(a.claims, at, at+1)
 	}
@@ -147,7 +148,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	switch {
 	case passes || a.Empty():
 		return 0
-	case a.claims[0].Reason == Limit && room != Unlimited: // a ticket may only assume its reason
+	case a.claims[0].Reason == Limit && room != Unlimited: // the reason of a ticket may be its sender's guess
 		return Limit
 	}
 	return Busy

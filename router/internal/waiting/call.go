@@ -40,8 +40,8 @@ type Call struct {
 	Caller *Caller
 	// Number is unique at this router, and larger for later calls of a caller. It never changes.
 	Number uint64
-	// Redelivery reports that a callee had the call before it first waited, and that Number does not tell its position.
-	// It never changes.
+	// Redelivery puts the call before all others. It is set if the call was lost with a callee, or declined by a callee
+	// here, before it ever waited, so that it has no earlier Number to be sorted by. It never changes.
 	Redelivery bool
 	// Since is when it first waited.
 	Since time.Time
@@ -55,8 +55,9 @@ type Call struct {
 
 	entered time.Time     // when it entered its lane
 	absent  time.Duration // how long it was in ForCallee before that
-	// routing is the part of absent during which a callee could be reached. The call waited for a recall or an owner.
-	routing time.Duration
+	// reachable is the part of absent during which a callee could be reached, so that the call waited only for a recall
+	// or an owner. HoldUsed subtracts it.
+	reachable time.Duration
 
 	// chain is the zero value unless the call waits and is in that chain of the machine.
 	chain chainKey
@@ -66,8 +67,8 @@ type Call struct {
 	stalledIn uint64
 	// returns is how often it was refused by a router.
 	returns int
-	// needsCredit reports that it has waited for room, or was held with many others. Such a call is sent
-	// only for a credit. Otherwise a whole backlog would travel to each new callee and back.
+	// needsCredit is set once the call has been in ForRoom, or was held with more than CreditBytes of other calls. From
+	// then on it is sent only for a credit. Otherwise a whole backlog would travel to each new callee and back.
 	needsCredit bool
 }
 
@@ -122,7 +123,7 @@ func (c *Call) Absent() time.Duration {
 
 // HoldUsed returns how much of its hold the call has used. That is Absent without earlier waits during which a
 // callee could be reached.
-func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.routing }
+func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
 
 // AddAbsent counts time without a callee that the call spent outside of the machine.
 func (c *Call) AddAbsent(d time.Duration) { c.absent += d }

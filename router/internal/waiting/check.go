@@ -129,7 +129,7 @@ func (q *Queue) checkTickets() error {
 		switch {
 		case t.index != i || q.byStamp[stamp] != t || q.callees.FindAt(t.callee.Member, stamp) != t.callee:
 			return fmt.Errorf("the ticket for %d is misplaced", stamp)
-		case t.due != slices.Contains(q.due, t), !t.due && (t.sent.IsZero() || t.credit > 0):
+		case t.due != slices.Contains(q.due, t), !t.due && (t.sent.IsZero() || t.granted > 0):
 			return fmt.Errorf("the ticket for %d is not scheduled", stamp)
 		case slices.Contains(q.paused, t) != (t.reason == Paused && t.callee.Handle != nil):
 			return fmt.Errorf("the pause of %d is not noted", stamp)

@@ -61,7 +61,7 @@ func (q *Queue) unlink(c *Call) {
 	l := c.lane
 	c.absent = c.Absent()
 	if l.state == ForCallee {
-		c.routing += q.servedFor(c)
+		c.reachable += q.servedFor(c)
 	}
 	c.queue = nil
 	c.lane = nil
@@ -82,7 +82,8 @@ func (q *Queue) take(c *Call) {
 	q.payer = nil
 	if len(q.unrouted) > 0 {
 		calls := q.unrouted[0].calls
-		q.charge(calls[len(calls)-1]) // a leaf of the heap, which leaves late
+		// The last call of the heap tends to leave late, so the payer changes rarely.
+		q.charge(calls[len(calls)-1])
 	}
 }
 

@@ -22,8 +22,8 @@ const (
 	OrderWait = time.Second
 )
 
-// Machine has the waiting calls of one realm at one router. An input only changes the state and marks
-// queues as dirty. Step does the work that follows. It is not safe for concurrent use.
+// Machine has the waiting calls of one realm at one router. An input only changes the state and makes
+// queues dirty. Step does the work that follows. It is not safe for concurrent use.
 type Machine struct {
 	// MaxStep is how many calls a step routes or sends at most.
 	MaxStep int
@@ -139,7 +139,7 @@ func (m *Machine) Step() {
 }
 
 // resumeFirst makes the next step begin with a queue that has used up this one. Queue.gather relies on
-// that: no queue passes one that was marked before it.
+// that: no queue passes one that became dirty before it.
 func (m *Machine) resumeFirst(q *Queue) {
 	if q.dirty {
 		m.dirty = slices.DeleteFunc(m.dirty, func(other *Queue) bool { return other == q })
@@ -148,7 +148,7 @@ func (m *Machine) resumeFirst(q *Queue) {
 	m.dirty = slices.Insert(m.dirty, 0, q)
 }
 
-// expireOne marks the queue with the earliest deadline, if that has passed.
+// expireOne makes the queue with the earliest deadline dirty, if that has passed.
 func (m *Machine) expireOne() {
 	if len(m.deadlines) == 0 {
 		return

@@ -81,7 +81,7 @@ func fixedStart(key registry.ProcedureKey) string {
 	return start
 }
 
-// touchUnserved marks the queues of the URIs that have no callee and match a pattern. It returns the paths on
+// touchUnserved schedules the queues of the URIs that have no callee and match a pattern. It returns the paths on
 // which these queues wait for the answer to a recall.
 func (m *Machine) touchUnserved(key registry.ProcedureKey) (recalling []Path) {
 	start := fixedStart(key)

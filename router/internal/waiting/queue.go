@@ -32,8 +32,8 @@ type Queue struct {
 	shared laneSet
 	// calls is the number of calls in each state.
 	calls [states]int
-	// payer is the call that counts the memory of a queue without callees, or nil. Clients can create such
-	// a queue with each call.
+	// payer is the call whose session is charged for the memory of the queue, or nil. Only a queue without callees has
+	// one, since a client can open such a queue by calling any URI.
 	payer *Call
 	// pass identifies the current pass over the unrouted calls, which can take several steps. It is 0
 	// between passes.
@@ -107,9 +107,9 @@ func (q *Queue) advance() bool {
 	return true
 }
 
-// gather reports whether the queue of a pattern has to advance behind other queues, and schedules that.
-// Without callees, each URI of a pattern has its own queue. All of them must hand over their calls before
-// the first one is sent.
+// gather schedules other queues ahead of that of a pattern, and reports whether this one must yield to them. When a
+// pattern gets its first callee, its calls are still in the queues of their URIs. All of those must move their calls
+// here before the first one is sent.
 func (q *Queue) gather() bool {
 	m := q.m
 	done := q.gathered == q.procedure || m.gathered == q.procedure
@@ -120,7 +120,8 @@ func (q *Queue) gather() bool {
 	m.gathered = q.procedure
 	recalling := m.touchUnserved(q.Key)
 	if len(recalling) > 0 {
-		// Those queues hand over when their recalls are answered. This recall is answered behind theirs.
+		// Those queues move their calls only when their recalls are answered. A recall on the same paths is answered
+		// after theirs, so it makes this queue wait long enough.
 		q.recallOn(recalling)
 	}
 	q.touch()

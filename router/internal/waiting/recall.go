@@ -131,7 +131,7 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
 		return
 	}
-	q.setReason(t, Busy) // it may have been assumed
+	q.setReason(t, Busy) // the earlier reason may have been a guess
 	c.boundTo = stamp
 	q.boundUntil = q.m.now.Add(OrderWait)
 }
@@ -165,7 +165,8 @@ func (q *Queue) recallFrom(from *registry.Member) {
 		paths = q.recall.pending
 	}
 	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
-		return // its answer comes behind the calls that it returns
+		// A recall to that member is under way. Its answer arrives after every call that the member returns.
+		return
 	}
 	q.recallOn(q.appendPaths(paths, from))
 }

@@ -42,8 +42,8 @@ type Router interface {
 // pass no input to the machine. They may read the call's Queue.
 type Request interface {
 	Selector
-	// Send makes one attempt to send the call. credit is the callee that has reserved room for it, or nil.
-	Send(credit *registry.Entry) Verdict
+	// Send makes one attempt to send the call. creditFrom is the callee that has reserved room for it, or nil.
+	Send(creditFrom *registry.Entry) Verdict
 	// SendToOwnSession delivers the call to a paused callee if that is the session of its caller. It
 	// reports whether it is, and whether the call was delivered.
 	SendToOwnSession(callee *registry.Entry) (own, sent bool)

@@ -17,14 +17,15 @@ type ticket struct {
 	// index is the position in ticketSet.tickets, or -1 after the ticket has ended.
 	index  int
 	reason Reason
-	// backlog reports that reason is Paused, and that the calls waited for concurrency before; see follow.go.
+	// backlog reports that the callee is paused, and that the calls waited for its concurrency before the pause. They are
+	// in no chain, so their lanes can move to the next callee as a whole; see follow.go.
 	backlog bool
 	// lanes has the calls in ForRoom that wait for this callee and no other.
 	lanes laneSet
 	// sent is when the ticket was last sent to the arbiter. It is zero before that.
 	sent time.Time
-	// credit is how many calls may be sent.
-	credit int
+	// granted is how many calls may be sent for the last credit.
+	granted int
 	// since is when the oldest call began to wait, as of the last ticket that settled a credit or was the first.
 	since time.Time
 	// declined reports that the last credit was returned unused; see Queue.isOutdated.
@@ -47,7 +48,8 @@ type ticketSet struct {
 	renewAt time.Time
 	// paused has the tickets with reason Paused whose callees are connected here.
 	paused []*ticket
-	// covered is a class for which cover has succeeded since the tickets last changed, or nil.
+	// covered is the last class for which every eligible callee got a ticket, so that cover need not visit the callees
+	// again. It becomes nil when a ticket ends or the callees change.
 	covered *Class
 }
 
@@ -105,7 +107,7 @@ func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit)
 func (q *Queue) applyCredit(t *ticket, credit Credit) {
 	switch {
 	case credit.Calls > 0:
-		t.credit = credit.Calls
+		t.granted = credit.Calls
 		q.schedule(t)
 	case credit.Reason != 0:
 		q.setReason(t, credit.Reason)
@@ -296,26 +298,28 @@ func (q *Queue) scheduleRenewals() {
 
 func (q *Queue) useTicket(t *ticket) {
 	fresh := t.sent.IsZero()
-	settles := fresh || t.credit > 0
+	settles := fresh || t.granted > 0
 	t.sent = q.m.now
 	if t.reason == Gone {
-		t.credit = 0
+		t.granted = 0
 		if !fresh && !settles { // the callee is still listed, so it is tried again
 			q.dropTicket(t)
 			q.revalidate()
 		}
 		return
 	}
-	if t.credit > 0 {
+	if t.granted > 0 {
 		// Only one credit in a row is returned. Otherwise calls that time out one after the other could keep the callee idle.
 		t.declined = !t.declined && q.isOutdated(t)
 	}
 	if t.declined {
-		t.credit = 0
+		t.granted = 0
 	}
 	q.spend(t)
 	_, ask := q.firstFor(t)
-	if fresh && ask.Calls == 0 { // its calls went to others, and further ones skip it until it has room
+	if fresh && ask.Calls == 0 {
+		// No call waits for this callee, but it was full. Asking for one call keeps the ticket, so new calls skip the
+		// callee until its arbiter reports room.
 		ask = Ticket{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
@@ -340,14 +344,15 @@ func (q *Queue) isOutdated(t *ticket) bool {
 
 // spend sends calls for the credit of a ticket. What the step leaves unused is settled, and granted anew.
 func (q *Queue) spend(t *ticket) {
-	left := t.credit
-	t.credit = 0
+	left := t.granted
+	t.granted = 0
 	for bytes := 0; left > 0 && (bytes == 0 || q.m.work > 0); q.m.work-- {
 		c, _ := q.firstFor(t)
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
-		// A call with a choice of callees is in no chain. In Behind, later calls of its own queue would overtake it.
+		// The chain matters only if this is the call's only callee. A call that may go to several must not move to
+		// Behind, where later calls of its own queue would overtake it.
 		// In a shared lane, a call with a key has that choice too.
 		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey

@@ -213,7 +213,7 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 		return
 	}
 	name, ok := x.table.KeyOf(key.procedure)
-	if !ok { // a queue would hold the name
+	if !ok { // an open queue keeps its id in the table, so there is none
 		x.sendTicket(via, from, key, waiting.Ticket{})
 		return
 	}

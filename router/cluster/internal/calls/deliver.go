@@ -98,7 +98,9 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	behind := r.behind
 	if r.caller != nil && r.order != nil && r.order.paths.Remote() {
 		behind = x.ordering.DepartHere(&r.order.paths)
-		if len(v.Entries) > 1 { // another callee may get it, while an earlier call is returned
+		if len(v.Entries) > 1 {
+			// This callee may return the call. With a number, it then sorts behind earlier calls of the session that are
+			// still in flight and may be returned too.
 			d.number = x.last.Add(1)
 		}
 	}

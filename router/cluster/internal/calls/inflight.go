@@ -173,7 +173,8 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 		return
 	}
 	if to == nil || to != owner && mayHaveLost(to, routed.Number, owner) {
-		if c, ok := x.open.take(routed.Number); ok {
+		c, taken := x.open.take(routed.Number)
+		if taken {
 			x.answerUnreachable(c.caller, int(c.lost))
 		}
 	}

@@ -124,8 +124,9 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 		if !which(call, &c) {
 			return
 		}
-		if c, ok := x.open.take(call); ok {
-			answerLost(c.caller, fmt.Sprintf(
+		taken, open := x.open.take(call)
+		if open {
+			answerLost(taken.caller, fmt.Sprintf(
 				"the call was lost: router %s, which had it, cannot be reached", m.Replica))
 		}
 	})

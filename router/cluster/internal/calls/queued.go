@@ -22,15 +22,15 @@ func (r *routing) queue() *waiting.Queue {
 }
 
 // Send implements waiting.Request.
-func (r *routing) Send(credit *registry.Entry) waiting.Verdict {
+func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 	w := r.wait.room
 	if !r.caller.Open() || r.must && w.x.refuseForbidden(r) {
 		return waiting.Verdict{}
 	}
 	r.skip = registry.Skip{Random: w.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
 	r.via = w.via
-	r.creditFrom = credit
-	r.credited = credit != nil
+	r.creditFrom = creditFrom
+	r.credited = creditFrom != nil
 	r.asks = false
 	if r.timeout > 0 {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)

@@ -58,7 +58,7 @@ func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.R
 func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
-		return // a queue would hold the name
+		return // an open queue keeps its id in the table, so there is none
 	}
 	owns := answer.Reason == 0
 	w := x.room(key.Realm)

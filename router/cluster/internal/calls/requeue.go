@@ -24,7 +24,8 @@ func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 	}
 	// After a split, an owner that has just met this router may not have every list yet.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
-	// A call that was made before this router knew a callee does not go to one that later calls may have reached.
+	// The call went to the owner because this router knew no callee. Now there is one, which later calls of the session
+	// may have reached. Unless the call has hold left, it fails instead of arriving out of order.
 	overtaken := r.asks && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
@@ -49,7 +50,8 @@ func (x *Router) requeue(r *routing) {
 
 // onRefused handles a call that a member has returned.
 func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
-	if c, ok := x.open.take(refused.Number); ok {
+	c, open := x.open.take(refused.Number)
+	if open {
 		x.takeRefused(via, from, &refused, &c)
 		return
 	}

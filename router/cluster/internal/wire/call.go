@@ -77,7 +77,7 @@ func (c *Call) Fill(f *Frame) {
 	c.fill(f, KindCall)
 	f.stamp = c.Callee
 	f.epoch = c.Key
-	f.bits = bit(bitCredited, c.Credited)
+	f.bits = bit(bitThird, c.Credited)
 }
 
 // Call returns the content of a frame of KindCall.
@@ -85,7 +85,7 @@ func (f *Frame) Call() (c Call) {
 	c.read(f)
 	c.Callee = f.stamp
 	c.Key = f.epoch
-	c.Credited = f.has(bitCredited)
+	c.Credited = f.has(bitThird)
 	return c
 }
 
@@ -112,7 +112,7 @@ func (d *Deal) Fill(f *Frame) {
 	d.fill(f, KindDeal)
 	f.epoch = d.Key
 	f.origin = uint64(d.Position)
-	f.bits = bit(bitCredited, d.Listed)
+	f.bits = bit(bitThird, d.Listed)
 }
 
 // Deal returns the content of a frame of KindDeal.
@@ -120,7 +120,7 @@ func (f *Frame) Deal() (d Deal) {
 	d.read(f)
 	d.Key = f.epoch
 	d.Position = uint16(f.origin)
-	d.Listed = f.has(bitCredited)
+	d.Listed = f.has(bitThird)
 	return d
 }
 
@@ -148,7 +148,7 @@ func (t *Turn) Fill(f *Frame) {
 	f.epoch = t.Turn.Epoch
 	f.seq = t.Turn.Seq
 	f.stamp = t.Turn.Stamp
-	f.bits = bit(bitProgress, t.WantsLoad)
+	f.bits = bit(bitFirst, t.WantsLoad)
 }
 
 // Turn returns the content of a frame of KindTurn.
@@ -156,7 +156,7 @@ func (f *Frame) Turn() (t Turn) {
 	t.read(f)
 	t.Origin = f.origin
 	t.Turn = f.turn()
-	t.WantsLoad = f.has(bitProgress)
+	t.WantsLoad = f.has(bitFirst)
 	return t
 }
 
@@ -250,16 +250,16 @@ func (a *Answer) Fill(f *Frame) {
 	f.seq = uint64(a.Served)
 	f.details = a.Details
 	f.payload = a.Payload
-	f.bits = bit(bitProgress, a.Progress) | bit(bitLost, a.Lost)
+	f.bits = bit(bitFirst, a.Progress) | bit(bitSecond, a.Lost)
 }
 
 // Answer returns the content of a frame of KindAnswer.
 func (f *Frame) Answer() Answer {
 	return Answer{
 		Number:   f.number,
-		Progress: f.has(bitProgress),
+		Progress: f.has(bitFirst),
 		Error:    f.text,
-		Lost:     f.has(bitLost),
+		Lost:     f.has(bitSecond),
 		Served:   time.Duration(f.seq),
 		Details:  f.details,
 		Payload:  f.payload,

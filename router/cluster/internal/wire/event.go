@@ -59,11 +59,11 @@ func (f *Frame) Event() Event {
 }
 
 func headerBits(h fanout.Header) uint8 {
-	return bit(bitProgress, h.Queued) | bit(bitCredited, h.Confirm)
+	return bit(bitFirst, h.Queued) | bit(bitThird, h.Confirm)
 }
 
 func (f *Frame) header() fanout.Header {
-	return fanout.Header{Position: f.seq, Queued: f.has(bitProgress), Confirm: f.has(bitCredited)}
+	return fanout.Header{Position: f.seq, Queued: f.has(bitFirst), Confirm: f.has(bitThird)}
 }
 
 // Fragment goes ahead of a large Event or Keep of its realm, with the next part of the payload.
@@ -132,12 +132,12 @@ type Slow struct {
 
 // Frame implements Message.
 func (s Slow) Frame() Frame {
-	return Frame{Kind: KindSlow, realm: s.Realm, text: s.Topic, bits: bit(bitProgress, s.OthersKeepUp)}
+	return Frame{Kind: KindSlow, realm: s.Realm, text: s.Topic, bits: bit(bitFirst, s.OthersKeepUp)}
 }
 
 // Slow returns the content of a frame of KindSlow.
 func (f *Frame) Slow() Slow {
-	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitProgress)}
+	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitFirst)}
 }
 
 // SlowOver ends a Slow.

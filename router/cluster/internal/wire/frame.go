@@ -40,11 +40,11 @@ type Frame struct {
 	payload   wamp.Payload
 }
 
-// The values of Frame.bits.
+// The values of Frame.bits. Each kind of frame gives the first three its own meaning.
 const (
-	bitProgress = 1 << iota
-	bitLost
-	bitCredited
+	bitFirst = 1 << iota
+	bitSecond
+	bitThird
 	bitNamed
 )
 

@@ -23,7 +23,7 @@ func (t Ticket) Frame() Frame {
 		seq:       uint64(t.Ticket.Bytes),
 		epoch:     uint64(t.Ticket.Waited),
 		reason:    t.Ticket.Reason,
-		bits:      bit(bitCredited, t.Ticket.Settles),
+		bits:      bit(bitThird, t.Ticket.Settles),
 	}
 }
 
@@ -37,7 +37,7 @@ func (f *Frame) Ticket() Ticket {
 			Bytes:   int(f.seq),
 			Waited:  time.Duration(f.epoch),
 			Reason:  f.reason,
-			Settles: f.has(bitCredited),
+			Settles: f.has(bitThird),
 		},
 	}
 }

@@ -44,7 +44,7 @@ func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 
 // relinking reports whether the holder may be out of reach only because this process was paused.
 func (m *Machine) relinking(v *registry.CalleeList) bool {
-	return m.Now.Sub(m.failover.resumedAt) < goneAlone && v.Find(func(e *registry.Entry) bool {
+	return m.Now.Sub(m.failover.resumedAt) < goneAlone && v.FindTenured(func(e *registry.Entry) bool {
 		return e.Standing().Phase.Holds() && m.lossUnconfirmed(e.Member)
 	}) != nil
 }

@@ -10,8 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// maxStandbysPerRound bounds how many standbys of a procedure one reconciliation derives. The next one continues.
-const maxStandbysPerRound = 32
+// maxChangesPerRound bounds how many standbys of a procedure change in one reconciliation, since each change copies the
+// list. The next reconciliation continues. Standbys that stay as they are do not count: deriving one costs the same
+// however long the list is, whereas each further reconciliation reads the whole list.
+const maxChangesPerRound = 32
 
 // dueState finds the callees of a procedure whose standing may change, without reading the whole list.
 type dueState struct {
@@ -27,6 +29,19 @@ type dueState struct {
 	named map[string][]uint64
 	// resumeAt is the stamp of the first standby that the last reconciliation had to leave for later.
 	resumeAt uint64
+	// next is the result of CalleeList.Next for nextIn. That also depends on the members, so nextIn is nil outside of
+	// a reconciliation.
+	next   *registry.Entry
+	nextIn *registry.CalleeList
+}
+
+// nextOf returns v.Next, without a search for each standby.
+func (d *dueState) nextOf(v *registry.CalleeList) *registry.Entry {
+	if d.nextIn != v {
+		d.next = v.Next()
+		d.nextIn = v
+	}
+	return d.next
 }
 
 func (d *dueState) addPending(stamp uint64) {
@@ -104,21 +119,23 @@ func (w *watch) takePending(v *registry.CalleeList, seated bool) []uint64 {
 	return slices.Concat(stamps[start:], stamps[:start])
 }
 
-// dueCallees returns the stamps of the callees here whose standing may change.
-func (m *Machine) dueCallees(w *watch, v *registry.CalleeList) (stamps []uint64) {
+// dueCallee is a callee here whose standing may change.
+type dueCallee struct {
+	stamp uint64
+	// urgent reports that it has a tenure or is the next to claim one, so it is never left for later.
+	urgent bool
+}
+
+// dueCallees returns the callees here whose standing may change.
+func (m *Machine) dueCallees(w *watch, v *registry.CalleeList) (due []dueCallee) {
 	d := m.Table.Declaration(w.key)
 	seated := v.Held || m.declaredFailover(w.key) != nil || d != nil && d.Traffic != nil && !v.Open()
 	var next *registry.Entry
 	if v.Held && v.Holder() == nil {
-		next = v.Next()
+		next = w.nextOf(v)
 	}
 	if next != nil && next.Handle != nil {
 		w.addPending(next.Stamp)
-	}
-	standbys := 0
-	postpone := func(stamp uint64) {
-		w.addPending(stamp)
-		m.failover.timed[w.id] = struct{}{}
 	}
 	for _, stamp := range w.takePending(v, seated) {
 		e := v.FindLocal(stamp)
@@ -127,25 +144,49 @@ func (m *Machine) dueCallees(w *watch, v *registry.CalleeList) (stamps []uint64)
 		case e == nil, s == nil && !seated:
 		case e == next || e.Standing().Phase != standing.Standby:
 			w.addPending(stamp)
-			stamps = append(stamps, stamp)
-		case s != nil && !w.isDue(s, m.Now):
-			if !s.wakeAt.IsZero() {
-				postpone(stamp)
-			}
-		case standbys < maxStandbysPerRound:
-			standbys++
-			stamps = append(stamps, stamp)
-		default:
-			if s != nil {
-				s.due = true
-			}
-			w.resumeAt = cmp.Or(w.resumeAt, stamp)
-			postpone(stamp)
+			due = append(due, dueCallee{stamp: stamp, urgent: true})
+		case s == nil || w.isDue(s, m.Now):
+			due = append(due, dueCallee{stamp: stamp})
+		case !s.wakeAt.IsZero():
+			m.postpone(w, stamp)
 		}
 	}
 	w.allDue = false
 	w.renamed = nil
-	return stamps
+	return due
+}
+
+// reconcileDue derives the standings of the callees here that are due.
+func (m *Machine) reconcileDue(w *watch, p *registry.Procedure, working workCache) {
+	changes := 0
+	for _, due := range m.dueCallees(w, p.Callees()) {
+		before := p.Callees()
+		e := before.FindLocal(due.stamp)
+		switch {
+		case e == nil:
+		case due.urgent:
+			m.reconcileCallee(m.callee(w, p, e), working)
+		case changes < maxChangesPerRound:
+			m.reconcileCallee(m.callee(w, p, e), working)
+			if p.Callees() != before {
+				changes++
+			}
+		default:
+			if s := w.seats[due.stamp]; s != nil {
+				s.due = true
+			}
+			w.resumeAt = cmp.Or(w.resumeAt, due.stamp)
+			m.postpone(w, due.stamp)
+		}
+	}
+	w.next = nil
+	w.nextIn = nil
+}
+
+// postpone looks at a callee again at the next tick.
+func (m *Machine) postpone(w *watch, stamp uint64) {
+	w.addPending(stamp)
+	m.failover.timed[w.id] = struct{}{}
 }
 
 func (w *watch) isDue(s *seat, now time.Time) bool {

@@ -49,7 +49,7 @@ type failoverState struct {
 	closing map[wamp.ID]struct{}
 	leases  leaseTable
 	probes  probeState
-	// derivations counts the calls of reconcileCallee, each of which may read a whole callee list.
+	// derivations counts the calls of reconcileCallee.
 	derivations int
 }
 
@@ -265,11 +265,7 @@ func (m *Machine) reconcile(w *watch, working workCache) {
 		m.compareStandbys(w, p)
 		v = p.Callees()
 		w.publicID = p.PublicID()
-		for _, stamp := range m.dueCallees(w, v) {
-			if e := p.Callees().FindLocal(stamp); e != nil {
-				m.reconcileCallee(m.callee(w, p, e), working)
-			}
-		}
+		m.reconcileDue(w, p, working)
 	}
 	if _, changed := m.failover.dirty[w.id]; changed {
 		return
@@ -389,7 +385,7 @@ func (m *Machine) ownCallees(session wamp.ID) func(yield func(*registry.Procedur
 }
 
 func entryOf(p *registry.Procedure, who *registry.Member, session wamp.ID) *registry.Entry {
-	return p.Callees().Find(func(e *registry.Entry) bool { return e.Member == who && e.Session == session })
+	return p.Callees().FindSession(who, session)
 }
 
 // SetUnreachable marks all registrations of a session here as unreachable, or removes the mark.

@@ -93,12 +93,11 @@ func (m *Machine) registrationOf(who *registry.Member, k registry.RecordKey) (re
 	if !ok {
 		return registry.Record{}, false
 	}
-	for _, e := range p.Callees().Entries {
-		if e.Member == who && e.Session == k.Session {
-			return p.Record(&e), true
-		}
+	e := entryOf(p, who, k.Session)
+	if e == nil {
+		return registry.Record{}, false
 	}
-	return registry.Record{}, false
+	return p.Record(e), true
 }
 
 // OwnRecord returns the record of the own list with this key.

@@ -107,11 +107,23 @@ func (g *grant) publicID() wamp.ID {
 	return wamp.ID(id)
 }
 
-// updateCallees changes the list of a procedure because of a record. If the procedure has another public id
-// after that, it is reported as deleted and created, so that observers never see an id change.
+// updateCallees adds a callee to the list of a procedure, or removes some, because of a record.
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
 	m.Table.UpdateCallees(p, add, drop)
+	m.noteListChange(p, e, before)
+}
+
+// replaceCallee changes a callee in the list of a procedure because of a record.
+func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, changed *registry.Entry) {
+	before := p.PublicID()
+	m.Table.ReplaceCallee(p, changed)
+	m.noteListChange(p, e, before)
+}
+
+// noteListChange handles that a record has changed the list of a procedure. If the procedure has another public id
+// than before, it is reported as deleted and created, so that observers never see an id change.
+func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, before wamp.ID) {
 	m.noteMoving(p)
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return

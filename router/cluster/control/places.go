@@ -123,9 +123,8 @@ func (m *Machine) healthySince(session wamp.ID) time.Time {
 func (m *Machine) deriveName(c *callee) {
 	twin := false
 	name := standing.Standing{Instance: c.instance, Identity: c.identity, Principal: c.principal}
-	for i := range c.list.Entries {
-		e := &c.list.Entries[i]
-		if o := e.Standing(); o.Instance == c.instance && o.Identity != 0 && e.Place() < c.entry.Place() {
+	for _, e := range c.list.Named(c.instance) {
+		if o := e.Standing(); o.Identity != 0 && e.Place() < c.entry.Place() {
 			twin = twin || o.SameInstance(&name) && !o.Left
 			c.nameTaken = c.nameTaken || !o.SameInstance(&name) && o.Rank > 0
 		}
@@ -168,9 +167,13 @@ func (m *Machine) inheritPlace(c *callee) {
 
 // heir returns the new registration of a callee that is away, or nil.
 func (c *callee) heir() *registry.Entry {
-	return c.list.Best(func(e *registry.Entry) bool {
-		return e.Standing().SameInstance(&c.next) && e.Place() <= c.entry.Place() && !e.Standing().Returning
-	})
+	var best *registry.Entry
+	for _, e := range c.list.Named(c.next.Instance) {
+		if e.Standing().SameInstance(&c.next) && e.Place() <= c.entry.Place() && !e.Standing().Returning {
+			best = c.list.Better(best, e)
+		}
+	}
+	return best
 }
 
 // keepsPlace reports whether a callee is away and may still return.

@@ -122,7 +122,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 		}
 	}
 	m.noteTerms(old.Standing().Term, next.Standing().Term)
-	m.updateCallees(p, e, &next, func(o *registry.Entry) bool { return o == old })
+	m.replaceCallee(p, e, &next)
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)

@@ -20,7 +20,7 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 	case holder != nil:
 		s.Tenure = standing.Tenure{}
 	case s.Phase == standing.Released:
-		successor := c.list.Best(func(e *registry.Entry) bool { return e.Stamp == s.Successor })
+		successor := c.list.Successor(c.entry)
 		// The successor may have held the procedure too briefly for this replica to see it.
 		if successor == nil || c.list.LastReleased() != c.entry || m.Now.Sub(c.phaseSince) > OwnerTimeout {
 			s.Tenure = standing.Tenure{}
@@ -29,7 +29,7 @@ func (m *Machine) deriveTenure(c *callee, working workCache) {
 	case m.claimsOutOfTurn(c):
 		s.Tenure = standing.Tenure{Cause: standing.Recovered, Horizon: max(c.watch.newest, c.entry.Place())}
 		m.claimTerm(c)
-	case c.list.Next() != c.entry:
+	case c.watch.nextOf(c.list) != c.entry:
 		s.Tenure = standing.Tenure{}
 	case s.Phase == standing.Standby:
 		m.beginTenure(c)

@@ -146,7 +146,7 @@ func (m *Machine) contested(v *registry.CalleeList, e *registry.Entry) bool {
 		return false
 	}
 	strict := m.needsMajority(v)
-	return v.Find(func(o *registry.Entry) bool {
+	return v.FindTenured(func(o *registry.Entry) bool {
 		phase := o.Standing().Phase
 		return o != e && (phase == standing.Claiming || phase.Holds()) && (strict || o.Member.Up.Load())
 	}) != nil

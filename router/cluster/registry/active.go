@@ -113,8 +113,10 @@ func (v *CalleeList) Holder() *Entry {
 	}
 	var best *Entry
 	if index := v.index.Load(); index != nil {
-		for _, e := range index.holders {
-			best = v.stayingHolder(best, e)
+		for _, e := range index.tenured {
+			if e.state.Phase.Holds() {
+				best = v.stayingHolder(best, e)
+			}
 		}
 		return best
 	}
@@ -179,9 +181,27 @@ func (v *CalleeList) compareCandidates(a, b *Entry) int {
 func (v *CalleeList) Best(which func(*Entry) bool) *Entry {
 	var best *Entry
 	for i := range v.Entries {
-		if e := &v.Entries[i]; which(e) && e.Eligible() && (best == nil || v.compareCandidates(e, best) < 0) {
-			best = e
+		if e := &v.Entries[i]; which(e) {
+			best = v.Better(best, e)
 		}
+	}
+	return best
+}
+
+// Better returns e if it is eligible and should be active rather than best, and else best, which may be nil.
+func (v *CalleeList) Better(best, e *Entry) *Entry {
+	if e.Eligible() && (best == nil || v.compareCandidates(e, best) < 0) {
+		return e
+	}
+	return best
+}
+
+// Successor returns the callee to which old has released the procedure, or nil if that is not eligible.
+func (v *CalleeList) Successor(old *Entry) *Entry {
+	var best *Entry
+	named := v.withStamp(old.Standing().Successor)
+	for i := range named {
+		best = v.Better(best, &named[i])
 	}
 	return best
 }
@@ -189,11 +209,11 @@ func (v *CalleeList) Best(which func(*Entry) bool) *Entry {
 // LastReleased returns the callee with the largest term among those in phase Released, or nil.
 func (v *CalleeList) LastReleased() *Entry {
 	var last *Entry
-	for i := range v.Entries {
-		if e := &v.Entries[i]; e.Standing().Phase == standing.Released && (last == nil || e.Standing().Term > last.Standing().Term) {
+	v.eachTenured(func(e *Entry) {
+		if e.state.Phase == standing.Released && (last == nil || e.state.Term > last.state.Term) {
 			last = e
 		}
-	}
+	})
 	return last
 }
 
@@ -212,14 +232,18 @@ func (v *CalleeList) Next() *Entry {
 		return v.SameSession(v.service.list.Load().Next())
 	}
 	if old := v.LastReleased(); old != nil {
-		if e := v.Best(func(e *Entry) bool { return e.Stamp == old.Standing().Successor }); e != nil {
+		if e := v.Successor(old); e != nil {
 			return e
 		}
 	}
-	if e := v.Best(func(e *Entry) bool {
-		return e.Standing().Cause == standing.Recovered && e.Standing().Phase == standing.Claiming
-	}); e != nil {
-		return e
+	var recovering *Entry
+	v.eachTenured(func(e *Entry) {
+		if e.state.Cause == standing.Recovered && e.state.Phase == standing.Claiming {
+			recovering = v.Better(recovering, e)
+		}
+	})
+	if recovering != nil {
+		return recovering
 	}
 	return v.Best(func(*Entry) bool { return true })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -13,9 +14,12 @@ const shortList = 8
 
 // listIndex answers questions about a long callee list without a search.
 type listIndex struct {
-	// holders and away are collected when the list is made, since control asks for them after each change.
-	holders []*Entry // the callees whose phase holds the procedure
+	// tenured and away are collected when the list is made, since control asks for them after each change.
+	tenured []*Entry // the callees that are not standbys
 	away    []*Entry // the callees that are away
+	// ofSession and ofInstance have the callees of all members.
+	ofSession  lookup[wamp.ID]
+	ofInstance lookup[string]
 	// sessions is built when the first call needs it, so a burst of registrations builds none.
 	sessions atomic.Pointer[sessionIndex]
 }
@@ -44,9 +48,81 @@ func (index *listIndex) addStanding(e *Entry) {
 	if e.state.Away {
 		index.away = append(index.away, e)
 	}
-	if e.state.Phase.Holds() {
-		index.holders = append(index.holders, e)
+	if e.state.Phase != standing.Standby {
+		index.tenured = append(index.tenured, e)
 	}
+}
+
+// searchesPerMap is about how many searches of a list cost as much as a map of its callees.
+const searchesPerMap = 32
+
+// lookup is a map of the callees of a list. It is built once searches of that list have cost as much as building
+// it, because most lists are replaced after a few searches.
+type lookup[K comparable] struct {
+	searches atomic.Int32
+	callees  atomic.Pointer[map[K][]*Entry]
+}
+
+// get returns the callees with a key, in the order of the list. It reports false if the caller has to search the list.
+func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, bool) {
+	built := l.callees.Load()
+	if built != nil {
+		return (*built)[key], true
+	}
+	if l.searches.Add(1) <= searchesPerMap {
+		return nil, false
+	}
+	callees := make(map[K][]*Entry, len(v.Entries))
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		callees[keyOf(e)] = append(callees[keyOf(e)], e)
+	}
+	l.callees.Store(&callees)
+	return callees[key], true
+}
+
+// FindSession returns the callee of a member's session, or nil.
+func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
+	if index := v.index.Load(); index != nil {
+		callees, ok := index.ofSession.get(v, session, func(e *Entry) wamp.ID { return e.Session })
+		if ok {
+			return findAmong(callees, func(e *Entry) bool { return e.Member == at })
+		}
+	}
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.Session == session && e.Member == at {
+			return e
+		}
+	}
+	return nil
+}
+
+// Named returns the callees that have an instance name. The result must not be modified.
+func (v *CalleeList) Named(instance string) []*Entry {
+	if index := v.index.Load(); index != nil {
+		callees, ok := index.ofInstance.get(v, instance, func(e *Entry) string { return e.Standing().Instance })
+		if ok {
+			return callees
+		}
+	}
+	var callees []*Entry
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.Standing().Instance == instance {
+			callees = append(callees, e)
+		}
+	}
+	return callees
+}
+
+func findAmong(callees []*Entry, which func(*Entry) bool) *Entry {
+	for _, e := range callees {
+		if which(e) {
+			return e
+		}
+	}
+	return nil
 }
 
 // bySession returns the session index of the list, or nil if the list is short.
@@ -109,12 +185,42 @@ func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
 	if index == nil {
 		return v.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
 	}
-	for _, e := range index.away {
-		if which(e) {
-			return e
+	return findAmong(index.away, which)
+}
+
+// eachTenured calls f for the callees that are not standbys.
+func (v *CalleeList) eachTenured(f func(*Entry)) {
+	if index := v.index.Load(); index != nil {
+		for _, e := range index.tenured {
+			f(e)
+		}
+		return
+	}
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.Standing().Phase != standing.Standby {
+			f(e)
 		}
 	}
-	return nil
+}
+
+// FindTenured is Find among the callees that are not standbys.
+func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
+	index := v.index.Load()
+	if index == nil {
+		return v.Find(func(e *Entry) bool { return e.Standing().Phase != standing.Standby && which(e) })
+	}
+	return findAmong(index.tenured, which)
+}
+
+// withStamp returns the part of the list that has a stamp. The parts of a split cluster can grant equal stamps.
+func (v *CalleeList) withStamp(stamp uint64) []Entry {
+	first, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
+	end := first
+	for end < len(v.Entries) && v.Entries[end].Stamp == stamp {
+		end++
+	}
+	return v.Entries[first:end]
 }
 
 // FindAt returns the callee with a stamp at a member, or nil. The parts of a split cluster can grant

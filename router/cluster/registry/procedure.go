@@ -158,36 +158,61 @@ func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declarat
 	if add != nil {
 		size++
 	}
-	next := &CalleeList{}
-	var entries []Entry
-	if size == 1 { // most procedures have one callee, which this makes a single allocation
-		one := &struct {
-			CalleeList
-			entry [1]Entry
-		}{}
-		next, entries = &one.CalleeList, one.entry[:0]
-	} else {
-		entries = make([]Entry, 0, size)
-	}
-	for i := range v.Entries {
-		if drop == nil || !drop(&v.Entries[i]) {
-			entries = append(entries, v.Entries[i])
+	next := newCalleeList(size)
+	kept := 0 // the start of the callees that stay and are not copied yet
+	for i := 0; drop != nil && i < len(v.Entries); i++ {
+		if drop(&v.Entries[i]) {
+			next.Entries = append(next.Entries, v.Entries[kept:i]...)
+			kept = i + 1
 		}
 	}
+	next.Entries = append(next.Entries, v.Entries[kept:]...)
 	if add != nil {
-		at, _ := slices.BinarySearchFunc(entries, *add, compareEntries)
-		entries = slices.Insert(entries, at, *add)
+		at, _ := slices.BinarySearchFunc(next.Entries, *add, compareEntries)
+		next.Entries = slices.Insert(next.Entries, at, *add)
 	}
 	next.created = len(v.Entries) == 0
-	v = next
-	v.Entries, v.Invoke = entries, effectivePolicy(entries, declared)
-	for i := range entries {
-		v.Flags |= entries[i].Flags
+	next.derive(declared)
+	return next
+}
+
+// replacing returns a list in which changed replaces the callee of the same session. Both have the same stamp.
+func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeList {
+	var next *CalleeList
+	if len(v.Entries) == 1 {
+		next = newCalleeList(1)
+		next.Entries = append(next.Entries, *changed)
+	} else {
+		next = &CalleeList{Entries: slices.Clone(v.Entries)}
+		*next.FindSession(changed.Member, changed.Session) = *changed
+	}
+	next.derive(declared)
+	return next
+}
+
+// newCalleeList returns an empty list with room for some callees.
+func newCalleeList(size int) *CalleeList {
+	if size != 1 {
+		return &CalleeList{Entries: make([]Entry, 0, size)}
+	}
+	// Most procedures have one callee, which this makes a single allocation.
+	one := &struct {
+		CalleeList
+		entry [1]Entry
+	}{}
+	one.Entries = one.entry[:0]
+	return &one.CalleeList
+}
+
+// derive sets the fields of a new list that follow from its callees and from its declaration, which may be nil.
+func (v *CalleeList) derive(declared *Declaration) {
+	v.Invoke = effectivePolicy(v.Entries, declared)
+	for i := range v.Entries {
+		v.Flags |= v.Entries[i].Flags
 	}
 	v.declare(declared)
 	v.countEjected(declared)
 	v.readStandings()
-	return v
 }
 
 // effectivePolicy returns the declared policy if it overrides, else the policy of the oldest

@@ -33,7 +33,7 @@ func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 	return t.Procedures.Get(id)
 }
 
-// indexPublicIDs updates the public ids of a procedure whose list is about to be replaced.
+// indexPublicIDs updates the index of the public ids for a procedure whose list is about to be replaced.
 func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	old := before.publicIDs(make([]wamp.ID, 0, 2))
 	current := after.publicIDs(make([]wamp.ID, 0, 2))
@@ -47,6 +47,10 @@ func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 			t.byPublicID.Delete(id)
 		}
 	}
+}
+
+// updatePublicID sets the id that clients see from the list that the procedure is about to get.
+func (p *Procedure) updatePublicID(after *CalleeList) {
 	if oldest := after.Find(func(e *Entry) bool { return !e.Left() }); oldest != nil {
 		p.publicID.Store(uint64(p.PublicIDOf(oldest)))
 	} else if len(after.Entries) > 0 && p.PublicID() == 0 {

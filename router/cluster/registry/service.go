@@ -89,16 +89,13 @@ func (t *Table) linkService(p *Procedure, next *CalleeList) {
 // followedService returns the id of the service that the records name, or "". While a procedure moves into or out
 // of a service, a callee has a tenure in the procedure's own list. The list follows no service for that time.
 func (v *CalleeList) followedService() (id string) {
-	if !v.Held {
+	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return ""
 	}
 	for i := range v.Entries {
-		s := v.Entries[i].Standing()
-		if s.Phase != standing.Standby {
-			return ""
-		}
-		if id == "" {
-			id = s.Service
+		id = v.Entries[i].Standing().Service
+		if id != "" {
+			break
 		}
 	}
 	return id
@@ -129,12 +126,7 @@ func (v *CalleeList) SameSession(e *Entry) *Entry {
 	if e == nil {
 		return nil
 	}
-	for i := range v.Entries {
-		if o := &v.Entries[i]; o.Session == e.Session && o.Member == e.Member {
-			return o
-		}
-	}
-	return nil
+	return v.FindSession(e.Member, e.Session)
 }
 
 // elected returns the list in which a callee is elected, and its entry there. The entry is nil for a callee of a

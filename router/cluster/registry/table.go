@@ -164,10 +164,21 @@ func (t *Table) MatchPattern(realm, uri string) *Procedure {
 // drop may be nil. A procedure without callees is removed from the table.
 func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) {
 	v := p.Callees().with(add, drop, t.Declaration(p.Key))
+	t.indexPublicIDs(p, p.Callees(), v)
+	t.publish(p, v)
+}
+
+// ReplaceCallee replaces the callee of a session by changed, which has the same stamp and public id.
+func (t *Table) ReplaceCallee(p *Procedure, changed *Entry) {
+	t.publish(p, p.Callees().replacing(changed, t.Declaration(p.Key)))
+}
+
+// publish makes v the list of a procedure.
+func (t *Table) publish(p *Procedure, v *CalleeList) {
 	t.divide(v, p.Callees(), t.Declaration(p.Key))
 	t.linkService(p, v)
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0
-	t.indexPublicIDs(p, p.Callees(), v)
+	p.updatePublicID(v)
 	p.view.Store(v)
 	t.ListChanges.Add(1)
 	if t.OnCalleesChange != nil && len(v.Entries) > 0 {

@@ -14,6 +14,8 @@ var (
 	part  = flag.Int("growth.part", 0, "which of these this process is, from 0")
 )
 
+var near = flag.Float64("growth.near", 0, "log the blocks that use more than this share of their allowance, such as 0.5")
+
 // scale is how much larger the second run of a situation is.
 const scale = 10
 
@@ -48,6 +50,36 @@ type result struct {
 // exceeds reports whether a block exceeds a bound.
 func (r *result) exceeds(b block, limit bound) bool {
 	return r.large.blocks[b] > limit.factor*r.small.blocks[b]+limit.margin(uint64(r.size))
+}
+
+// used returns the share of its allowance that a block uses. The allowance is what the bound permits beyond work
+// that is exactly constant or exactly linear, so a block fails above 1.
+func (r *result) used(b block, limit bound) float64 {
+	ideal := float64(limit.factor * r.small.blocks[b] / 2)
+	return (float64(r.large.blocks[b]) - ideal) / (ideal + float64(limit.margin(uint64(r.size))))
+}
+
+// logNear logs the blocks that are close to their bounds, which may fail by chance.
+func (r *result) logNear(t *testing.T) {
+	for b := range r.large.blocks {
+		if r.used(b, constant) <= *near {
+			continue
+		}
+		used := r.used(b, r.boundOf(t, b))
+		if used > *near {
+			t.Logf("%.2f of the allowance is used: %s", used, r.describe(t, b))
+		}
+	}
+	growing := r.growing()
+	if r.exception.reason != "" && len(growing) > 0 {
+		t.Logf("the exception is needed with %.2f of the allowance", r.used(growing[0], constant))
+	}
+}
+
+// describe returns the location of a block and how often it ran.
+func (r *result) describe(t *testing.T, b block) string {
+	at := r.large.locate(t, b)
+	return fmt.Sprintf("%s at %s ran %d and %d times", at.function, at.position, r.small.blocks[b], r.large.blocks[b])
 }
 
 // growing returns the blocks whose work is not constant, the most frequent one first.
@@ -112,6 +144,9 @@ func measure(t *testing.T, s situation, routers int) []*result {
 		for _, r := range results {
 			r.large = w.measure(r.operation)
 			for attempt := 1; attempt < attempts && !r.last && len(r.violations(w.t)) > 0; attempt++ {
+				if *near > 0 {
+					w.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(w.t, r.violations(w.t)[0]))
+				}
 				r.large.keepLeast(w.measure(r.operation))
 			}
 		}
@@ -124,6 +159,9 @@ func measure(t *testing.T, s situation, routers int) []*result {
 
 func (r *result) check(t *testing.T, s situation) {
 	t.Logf("%d blocks at n = %d, %d at %d", r.small.total(), s.n, r.large.total(), r.size)
+	if *near > 0 {
+		r.logNear(t)
+	}
 	reported := map[string]bool{}
 	for _, b := range r.violations(t) {
 		at := r.large.locate(t, b)

@@ -69,7 +69,8 @@ var (
 		reason:   "a change copies and reads the list of callees, which is immutable so that calls read it without a lock",
 		packages: []string{"registry", "control", "standing"},
 		butNot: []string{
-			"control.Machine.dueCallees", "control.watch.takePending", "registry.CalleeList.Holder", "registry.CalleeList.bySession",
+			"control.Machine.dueCallees", "control.Machine.reconcileDue", "control.watch.takePending",
+			"registry.CalleeList.Holder", "registry.CalleeList.bySession",
 		},
 	}
 	roomIsChecked = exception{reason: "after a change of the list, the ticket and the room of each callee are checked once"}
@@ -112,6 +113,8 @@ var situations = []situation{
 	{"idle callees, LocalFirst", sessions, callees(load{fields: localFirst}, 0), listChanges},
 	{"idle callees, keys", sessions, callees(load{fields: byKey, keys: true}, 0), keyedCallees},
 	{"standbys", sessions, callees(load{fields: standby, failover: true}, 0), changedStandby},
+	{"standbys with names", sessions, callees(load{fields: standby, failover: true, named: true}, 0), changedStandby},
+	{"standbys, service", sessions, callees(load{fields: "invoke: last", service: true, failover: true, named: true}, 0), changedStandby},
 	{"working callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 2), comparedLoads},
 	{"saturated callees", sessions, callees(load{fields: roundRobin + oneAtATime}, 3), saturated},
 	{"saturated callees, LeastBusy", sessions, callees(load{fields: leastBusy + oneAtATime}, 3), saturated},

@@ -39,6 +39,8 @@ type load struct {
 	keys, uris bool
 	// failover reports that one callee is active.
 	failover bool
+	// named reports that each callee is an instance with a name.
+	named bool
 	// service reports that fields are those of a WampService, which selects the procedure.
 	service bool
 	// subscribers have subscribed to the topic, beside the one that always has.
@@ -62,7 +64,7 @@ type world struct {
 	caller, other, provider *wamptest.Client
 	workers                 []*wamptest.Client
 	pending                 []call
-	lastCall                int
+	lastCall, lastWorker    int
 	events                  atomic.Int64
 
 	mu sync.Mutex
@@ -169,7 +171,12 @@ func (w *world) restore() {
 
 // joinWorker adds a session that has not registered yet.
 func (w *world) joinWorker() *wamptest.Client {
-	worker := w.cluster.Join(w.calleeRouter)
+	w.lastWorker++
+	var details map[string]any
+	if w.named {
+		details = map[string]any{"instance": fmt.Sprint("worker-", w.lastWorker)}
+	}
+	worker := w.cluster.JoinWith(w.calleeRouter, details)
 	worker.On(wamp.Interrupt, func(m *wamptest.Message) {
 		w.mu.Lock()
 		defer w.mu.Unlock()

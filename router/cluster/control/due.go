@@ -18,9 +18,11 @@ const maxChangesPerRound = 32
 // dueState finds the callees of a procedure whose standing may change, without reading the whole list.
 type dueState struct {
 	// pending has the stamp of each callee here that is due, has a time to wake, has a seat and is not a standby,
-	// or lacks a seat while seated is set. It may have further stamps, which the next reconciliation removes.
+	// or has registered since the last reconciliation. It may have further stamps, which the next one removes.
 	pending map[uint64]struct{}
-	// seated reports that every callee here needed a seat at the last reconciliation.
+	// seated reports that every callee here has been derived, or is pending. A list that rests in its service begins
+	// so, although it has no seats: its standbys were derived under an earlier watch, and only a declaration or a
+	// change of their own records makes them due.
 	seated bool
 	// allDue makes all callees here due at the next reconciliation, renamed those with one of these instance names.
 	allDue  bool

@@ -141,6 +141,7 @@ func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
 		}
 		w = &watch{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
 		w.start(m.Table, p.Callees())
+		w.seated = len(p.Callees().Entries) > 0 && m.restsInService(p.Key, p.Callees())
 		m.failover.watches[p.ID] = w
 	}
 	m.failover.dirty[p.ID] = struct{}{}

@@ -61,14 +61,20 @@ var operations = []operation{
 }
 
 // prepareCall makes a call and answers the oldest one, so that the load stays the same.
+// The first calls after a change of the callees are not measured, since they build the indexes of the new list.
 func prepareCall(w *world) func() {
-	return func() {
+	const firstCalls = 10
+	callAndAnswer := func() {
 		w.pending = append(w.pending, w.call(w.caller, nil))
 		w.settle()
 		if !w.answerOldest() {
 			w.t.Fatal("no call has reached a callee")
 		}
 	}
+	for range firstCalls {
+		callAndAnswer()
+	}
+	return callAndAnswer
 }
 
 // prepareCancel cancels the call in the middle, which a search from either end has to look for.

@@ -98,6 +98,7 @@ var (
 	keyedCallees   = listChanges.and(keyIsWeighed, calls)
 	comparedLoads  = listChanges.and(loadsAreCompared, calls)
 	changedStandby = listChanges.and(listIsCopied, switchesOver)
+	changedService = changedStandby.and(listIsCopied, procedureRegisters)
 	saturated      = exceptions{}.and(roomIsChecked, calleeJoins, calleeLeaves, oldestLeaves)
 	saturatedKeys  = saturated.and(fullAreSkipped, calls)
 	lostCalls      = forEach("each call that the callee had is answered or sent again", oldestLeaves)
@@ -114,7 +115,7 @@ var situations = []situation{
 	{"idle callees, keys", sessions, callees(load{fields: byKey, keys: true}, 0), keyedCallees},
 	{"standbys", sessions, callees(load{fields: standby, failover: true}, 0), changedStandby},
 	{"standbys with names", sessions, callees(load{fields: standby, failover: true, named: true}, 0), changedStandby},
-	{"standbys, service", sessions, callees(load{fields: "invoke: last", service: true, failover: true, named: true}, 0), changedStandby},
+	{"standbys, service", sessions, callees(load{fields: "invoke: last", service: true, failover: true, named: true}, 0), changedService},
 	{"working callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 2), comparedLoads},
 	{"saturated callees", sessions, callees(load{fields: roundRobin + oneAtATime}, 3), saturated},
 	{"saturated callees, LeastBusy", sessions, callees(load{fields: leastBusy + oneAtATime}, 3), saturated},

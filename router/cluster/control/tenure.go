@@ -151,19 +151,27 @@ func (m *Machine) successor(c *callee, allowed func(*registry.Entry) bool) chang
 	if s.Away && c.heir() != nil {
 		return change{to: c.heir(), cause: standing.Returned}
 	}
-	best := v.Best(func(e *registry.Entry) bool { return e != c.entry && allowed(e) })
-	if s.Left || c.stepsBack || best == nil {
+	isStandby := func(e *registry.Entry) bool { return e != c.entry && e.Eligible() && allowed(e) }
+	if s.Left || c.stepsBack || v.Find(isStandby) == nil {
+		best := v.Best(isStandby)
 		return change{to: best, cause: causeOfLeaving(c.entry), planned: !s.Left && best != nil}
 	}
 	own, cause := c.entry.Handicap()
-	if other, _ := best.Handicap(); other < own || s.Drained && other == own {
-		return change{to: best, cause: cause, planned: !s.Unreachable}
+	if own > 0 || s.Drained {
+		best := v.Best(isStandby)
+		if other, _ := best.Handicap(); other < own || s.Drained && other == own {
+			return change{to: best, cause: cause, planned: !s.Unreachable}
+		}
 	}
-	best = v.Best(func(e *registry.Entry) bool {
-		o, newcomer := e.Standing(), e.Place() > s.Horizon
+	best := v.Best(func(e *registry.Entry) bool {
+		o := e.Standing()
+		if o.Rank <= s.Rank && v.Invoke != registry.Last {
+			return false
+		}
 		if handicap, _ := e.Handicap(); handicap > 0 || !allowed(e) {
 			return false
 		}
+		newcomer := e.Place() > s.Horizon
 		// A holder whose declaration has not arrived, or has just been removed, does not know its own rank.
 		return o.Rank > s.Rank && o.Settled && (newcomer || !s.Pinned) && c.declared != nil ||
 			o.Rank == s.Rank && newcomer && v.Invoke == registry.Last

@@ -183,7 +183,9 @@ func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeLis
 		next = newCalleeList(1)
 		next.Entries = append(next.Entries, *changed)
 	} else {
-		next = &CalleeList{Entries: slices.Clone(v.Entries)}
+		entries := make([]Entry, len(v.Entries))
+		copy(entries, v.Entries) // with make, this needs fewer write barriers than slices.Clone
+		next = &CalleeList{Entries: entries}
 		*next.FindSession(changed.Member, changed.Session) = *changed
 	}
 	next.derive(declared)
@@ -259,9 +261,11 @@ type Skip struct {
 	Key     uint64   // of the call, for ByKey; 0 if it has none
 	// Position decides on the group of a call without a key; see GroupFor. It is 0 until it is drawn.
 	Position uint16
-	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses. Full
-	// is set when a callee was skipped because it is full.
-	Load            func(*Entry) Load
+	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses.
+	Load func(*Entry) Load
+	// Order saves comparing the loads of all callees. It may be nil.
+	Order *LoadOrder
+	// Full is set when a callee was skipped because it is full.
 	Full            bool
 	skipDraining    bool // skip callees on replicas that are leaving
 	skipRemote      bool // skip callees on other replicas

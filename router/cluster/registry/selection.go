@@ -94,6 +94,9 @@ func (v *CalleeList) pickLeastBusy(cursor uint64, s *Skip) *Entry {
 	var least Load
 	start := v.after(cursor)
 	for i := range v.Entries {
+		if i == fewLoads && s.Order != nil { // none of the next callees is idle
+			return s.Order.pick(v, start, s)
+		}
 		e := &v.Entries[(start+i)%len(v.Entries)]
 		if !s.allows(e) {
 			continue
@@ -103,7 +106,7 @@ func (v *CalleeList) pickLeastBusy(cursor uint64, s *Skip) *Entry {
 			s.Full = true
 		case load.Open == 0:
 			return e // no callee is less busy
-		case best == nil || load.less(least):
+		case best == nil || load.compare(least) < 0:
 			best, least = e, load
 		}
 	}
@@ -119,8 +122,8 @@ type Load struct {
 // Full reports whether the callee is at its limit.
 func (l Load) Full() bool { return l.Limit > 0 && l.Open >= l.Limit }
 
-// less reports whether l is a smaller part of its limit than o.
-func (l Load) less(o Load) bool { return l.Open*max(1, o.Limit) < o.Open*max(1, l.Limit) }
+// compare orders loads by the part of their limit that they use.
+func (l Load) compare(o Load) int { return cmp.Compare(l.Open*max(1, o.Limit), o.Open*max(1, l.Limit)) }
 
 // hasLocal reports whether a callee is connected to this replica.
 func (v *CalleeList) hasLocal() bool {

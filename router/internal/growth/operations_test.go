@@ -63,7 +63,7 @@ var operations = []operation{
 // prepareCall makes a call and answers the oldest one, so that the load stays the same.
 // The first calls after a change of the callees are not measured, since they build the indexes of the new list.
 func prepareCall(w *world) func() {
-	const firstCalls = 10
+	const firstCalls = 40
 	callAndAnswer := func() {
 		w.pending = append(w.pending, w.call(w.caller, nil))
 		w.settle()

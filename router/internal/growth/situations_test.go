@@ -78,14 +78,6 @@ var (
 		reason:   "rendezvous hashing weighs a key for each callee, and routers of all releases must agree on the result",
 		packages: []string{"registry"},
 	}
-	fullAreSkipped = exception{
-		reason:   "a key is weighed for each callee, and those that are known to be full are skipped",
-		packages: []string{"registry", "calls", "waiting"},
-	}
-	loadsAreCompared = exception{
-		reason:   "without an idle callee, the least busy one is found by comparing all",
-		packages: []string{"registry", "calls", "dealer"},
-	}
 )
 
 // forEach returns the exception for an event that concerns a share of all calls or subscribers.
@@ -96,11 +88,10 @@ func forEach(reason string, operations ...string) exceptions {
 var (
 	listChanges    = exceptions{}.and(listIsCopied, calleeJoins, calleeLeaves, oldestLeaves)
 	keyedCallees   = listChanges.and(keyIsWeighed, calls)
-	comparedLoads  = listChanges.and(loadsAreCompared, calls)
 	changedStandby = listChanges.and(listIsCopied, switchesOver)
 	changedService = changedStandby.and(listIsCopied, procedureRegisters)
 	saturated      = exceptions{}.and(roomIsChecked, calleeJoins, calleeLeaves, oldestLeaves)
-	saturatedKeys  = saturated.and(fullAreSkipped, calls)
+	saturatedKeys  = saturated.and(keyIsWeighed, calls)
 	lostCalls      = forEach("each call that the callee had is answered or sent again", oldestLeaves)
 	movedKeys      = forEach("a share of the keys moves to or from the callee", calleeJoins, calleeLeaves, oldestLeaves)
 	endedHold      = forEach("each held call is routed when its hold ends", calleeJoins)
@@ -116,7 +107,7 @@ var situations = []situation{
 	{"standbys", sessions, callees(load{fields: standby, failover: true}, 0), changedStandby},
 	{"standbys with names", sessions, callees(load{fields: standby, failover: true, named: true}, 0), changedStandby},
 	{"standbys, service", sessions, callees(load{fields: "invoke: last", service: true, failover: true, named: true}, 0), changedService},
-	{"working callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 2), comparedLoads},
+	{"working callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 2), listChanges},
 	{"saturated callees", sessions, callees(load{fields: roundRobin + oneAtATime}, 3), saturated},
 	{"saturated callees, LeastBusy", sessions, callees(load{fields: leastBusy + oneAtATime}, 3), saturated},
 	{"saturated callees, keys", sessions, callees(load{fields: byKey + oneAtATime, keys: true}, 3), saturatedKeys},

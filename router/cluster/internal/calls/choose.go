@@ -45,8 +45,11 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 		if len(v.Entries) > 1 && takesAny && q.Saturated(&r.wait.Call) {
 			return waiting.Verdict{Reason: waiting.Limit}
 		}
-		for stamp, why := range q.BlockedOf(candidates) {
-			r.passOver(v, stamp, why)
+		skipsNone := r.Keyed(v) && v.KeyWaits && q.OnlyLimited()
+		if !skipsNone {
+			for stamp, why := range q.BlockedOf(candidates) {
+				r.passOver(v, stamp, why)
+			}
 		}
 	}
 	for {

@@ -18,6 +18,8 @@ import (
 type balancer struct {
 	epoch uint64
 	loads map[uint64]*remoteLoad // of callees on other routers, by stamp
+	// order must learn of each load that falls.
+	order registry.LoadOrder
 }
 
 // remoteLoad is the known load of a callee on another router.
@@ -32,12 +34,21 @@ type remoteLoad struct {
 // RotationMu must be held.
 func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
+	r.skip.Order = nil
 	if p.Callees().Selection != registry.LeastBusy {
 		return nil
 	}
 	b := x.balancerOf(p)
 	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
+	if !p.Callees().Divided() { // each group of spec.traffic is a list of its own
+		r.skip.Order = &b.order
+	}
 	return b
+}
+
+// reorder notes that the load of a callee may have fallen.
+func (b *balancer) reorder(p *registry.Procedure, stamp uint64) {
+	b.order.Update(stamp, func(e *registry.Entry) registry.Load { return b.load(p, e) })
 }
 
 // balancerOf returns the state of a procedure for the epoch in which this router owns it. What an
@@ -82,6 +93,10 @@ func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, tu
 
 // reportLoad reports the load of a callee here to the owner. RotationMu must be held.
 func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
+	b, balances := p.Balancer.(*balancer)
+	if balances {
+		b.reorder(p, stamp)
+	}
 	e := p.Callees().FindLocal(stamp)
 	owner := p.Slot.Owner.Load()
 	if e != nil && owner != nil && owner != x.self {
@@ -151,6 +166,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	if load.Turn.Epoch == b.epoch {
 		l.dealt = slices.DeleteFunc(l.dealt, func(turn uint64) bool { return turn <= load.Turn.Seq })
 	}
+	b.reorder(p, load.Turn.Stamp)
 }
 
 // prune removes callees that have left.
@@ -178,6 +194,7 @@ func (x *Router) dropLoads(m *registry.Member) {
 		p.RotationMu.Lock()
 		defer p.RotationMu.Unlock()
 		b := x.balancerOf(p)
+		b.order.Forget()
 		for stamp, l := range b.loads {
 			if l.member == m {
 				delete(b.loads, stamp)

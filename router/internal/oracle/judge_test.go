@@ -98,7 +98,11 @@ func (r *run) callerLost(c *call) bool {
 func (r *run) unreachable(c *call, reg *registration, when span) bool {
 	s := reg.callee
 	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
-	return unaware || s.at != c.from.at && r.during(when, pause, split)
+	// The end of a process reaches the other routers and the callee in any order.
+	killed := slices.ContainsFunc(r.outages, func(o *outage) bool {
+		return o.kind == kill && o.replica == s.at && s.life.from <= o.from && o.from <= when.to
+	})
+	return unaware || killed || s.at != c.from.at && r.during(when, pause, split)
 }
 
 // steady reports whether the routers chose from the same callees of a procedure during the whole run.

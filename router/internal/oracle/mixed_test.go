@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -64,16 +65,25 @@ func TestMixedReleases(t *testing.T) {
 	needReleases(t)
 	slack = 500 * ms
 	transit = 100 * ms
+	// First attempts share the machine. A repetition has it alone, since the other seeds may have caused the stall.
+	var machine sync.RWMutex
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			for attempt := 1; ; attempt++ {
-				if !runMixed(t, seed, attempt < mixedAttempts) {
-					return
-				}
+			repeat := false
+			holding(machine.RLocker(), func() { repeat = runMixed(t, seed, true) })
+			for attempt := 2; repeat; attempt++ {
+				holding(&machine, func() { repeat = runMixed(t, seed, attempt < mixedAttempts) })
 			}
 		})
 	}
+}
+
+// holding calls f with a lock, and releases it even if f ends the test.
+func holding(lock sync.Locker, f func()) {
+	lock.Lock()
+	defer lock.Unlock()
+	f()
 }
 
 // mixedAttempts is how often a seed runs at most.

@@ -26,17 +26,23 @@ func (r *run) previousMayReorder(seen *judge.Invocation) bool {
 }
 
 // previousMayOmitCaller reports whether a router of the previous release may have sent a call to the owner
-// without the identity of its caller, because it knew no callee yet.
+// without the identity of its caller, because it knew no callee.
 func (r *run) previousMayOmitCaller(inv *invocation) bool {
-	return inv.call.from.previous && r.meetsFirstCallee(inv.call, inv.registration)
+	c := inv.call
+	underWay := span{c.life.from, inv.life.from}
+	return c.from.previous && (r.broken(underWay) || !r.hadCallee(c.procedure, underWay))
 }
 
 // meetsFirstCallee reports whether a call was made while the first callee of its procedure registered, so that the owner
 // and the caller's router may have had different lists.
 func (r *run) meetsFirstCallee(c *call, reg *registration) bool {
 	registering := span{reg.requested - transit, reg.life.from}
-	hadCallee := slices.ContainsFunc(r.registrations[c.procedure], func(other *registration) bool {
-		return other.life.from < c.life.from && other.life.to > c.life.from+transit
+	return registering.has(c.life.from) && !r.hadCallee(c.procedure, span{c.life.from, c.life.from + transit})
+}
+
+// hadCallee reports whether one callee of a procedure was registered during all of a span.
+func (r *run) hadCallee(p *procedure, when span) bool {
+	return slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
+		return reg.life.from < when.from && reg.life.to > when.to
 	})
-	return registering.has(c.life.from) && !hadCallee
 }

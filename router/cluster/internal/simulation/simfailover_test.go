@@ -80,6 +80,12 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 		}}
 	}
 	declareServices(s.declare)
+	if s.tracing {
+		s.starting = func(n *simNode) {
+			w.place(n)
+			traceLists(n)
+		}
+	}
 	for range w.size {
 		w.start()
 	}
@@ -94,13 +100,27 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeServices)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
-	if s.flaw != registry.FlawNone { // these show during the faults
+	if s.failed != nil || s.flaw != registry.FlawNone { // flaws show during the faults
 		return w
 	}
 	w.calm()
 	s.run(quiet)
 	w.judgeQuiet()
 	return w
+}
+
+// traceLists adds each change of a callee list at a router to the trace.
+func traceLists(n *simNode) {
+	notify := n.m.Table.OnCalleesChange
+	n.m.Table.OnCalleesChange = func(p *registry.Procedure) {
+		var list strings.Builder
+		for _, e := range p.Callees().Entries {
+			s := e.Standing()
+			fmt.Fprintf(&list, " [session %d, phase %d, term %d, service %q, exclusive %t, left %t]", e.Session, s.Phase, s.Term, s.Service, s.Exclusive, s.Left)
+		}
+		n.net.note("%s lists for %s:%s", n.id, p.Key.URI, &list)
+		notify(p)
+	}
 }
 
 func (w *simFailover) connect(instance string) {

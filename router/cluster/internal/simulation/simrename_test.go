@@ -29,6 +29,7 @@ func (w *simWorld) renameService(from, to string) {
 	w.net.note("the service %s is renamed to %s", from, to)
 	for _, n := range w.net.nodes {
 		n.later(w.net.between(0, 400*time.Millisecond), func() {
+			w.net.note("%s loads the declarations", n.id)
 			n.step(func(m *control.Machine) { m.SetDeclared(w.net.declare) })
 		})
 	}
@@ -52,11 +53,7 @@ func TestSimulationOfRenamedServices(t *testing.T) {
 	if seeds == simDefaultSeeds {
 		seeds = min(seeds, 6)
 	}
-	for seed := *simFirst; seed < *simFirst+uint64(seeds) && (*simGoOn || !t.Failed()); seed++ {
-		w := playFailover(seed, withRenamings)
-		if w.net.failed != nil {
-			trace := playFailover(seed, withRenamings, func(w *simWorld) { w.net.tracing = true }).net.trace
-			t.Errorf("%s\n%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"), seed)
-		}
-	}
+	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
+		return playFailover(seed, append(options, withRenamings)...).simWorld
+	})
 }

@@ -307,11 +307,14 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 	if e == nil || e.Left() {
 		return 0, false
 	}
-	v, e = v.elected(e) // read once, so that phase and term belong together
-	if e == nil || v.Paused(e) {
+	election, candidate := v.elected(e) // read once, so that phase and term belong together
+	if candidate == nil || election.Paused(candidate) {
 		return 0, false
 	}
-	return t.TermOf(v, e, now)
+	if v.Exclusive && !election.Exclusive {
+		return 0, false // the procedure still follows a service that was renamed, and that has no terms any more
+	}
+	return t.TermOf(election, candidate, now)
 }
 
 // TermOf returns the term of a holder here if the procedure is exclusive, and reports whether it is valid.

@@ -43,6 +43,8 @@ type failoverState struct {
 	joinedTerms map[registry.ProcedureKey]uint64
 	// moving has the procedures whose records disagree about their service, and those of a service with a tenure of their own.
 	moving map[*registry.Procedure]struct{}
+	// dissolved has the lists of the services that have candidates and are not declared here.
+	dissolved map[*registry.Procedure]struct{}
 	// endings has the sessions here that are about to end.
 	endings map[wamp.ID]ending
 	// closing has the sessions here that have closed, and whose records are still being removed.
@@ -65,6 +67,7 @@ func newFailoverState() failoverState {
 		leases:      leaseTable{byElection: map[registry.ProcedureKey]*lease{}, displaced: map[registry.ProcedureKey]*lease{}},
 		joinedTerms: map[registry.ProcedureKey]uint64{},
 		moving:      map[*registry.Procedure]struct{}{},
+		dissolved:   map[*registry.Procedure]struct{}{},
 		probes:      newProbeState(),
 	}
 }

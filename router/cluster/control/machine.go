@@ -348,6 +348,7 @@ func (m *Machine) SetDeclared(declared map[registry.ProcedureKey]registry.Declar
 			if p, ok := m.Table.Find(k); ok {
 				m.touch(p, &registry.Record{})
 				m.Table.UpdateCallees(p, nil, nil)
+				m.noteDissolved(p)
 				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
 			}
 		}

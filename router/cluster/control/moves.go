@@ -133,6 +133,7 @@ func (m *Machine) awaitsService(c *callee) bool {
 
 // noteMoving keeps failoverState.moving up to date after the list of a procedure has changed.
 func (m *Machine) noteMoving(p *registry.Procedure) {
+	m.noteDissolved(p)
 	v := p.Callees()
 	if p.Key.IsService() || !v.Held && len(m.failover.moving) == 0 {
 		return
@@ -159,14 +160,12 @@ func (m *Machine) contestedByMove(service registry.ProcedureKey, candidate *regi
 	if s := candidate.Standing(); !service.IsService() || s.Phase != standing.Claiming || s.Cause == standing.Recovered {
 		return false
 	}
-	rival := func(e *registry.Entry) bool {
-		phase := e.Standing().Phase
-		return e.Session != candidate.Session && (phase == standing.Claiming || phase.Holds())
-	}
+	rival := rivalOf(candidate)
+	declaredAs := m.declaredNames(service)
 	for p := range m.failover.moving {
 		v := p.Callees()
 		named := v.Find(func(e *registry.Entry) bool { return e.Standing().Service == service.ServiceID() }) != nil
-		if p.Key.Realm != service.Realm || !named && m.declaredService(p.Key) != service.ServiceID() {
+		if p.Key.Realm != service.Realm || !named && !slices.Contains(declaredAs, m.declaredService(p.Key)) {
 			continue
 		}
 		if own := v.SameSession(candidate); own != nil && own.Standing().Phase.Holds() {
@@ -181,7 +180,15 @@ func (m *Machine) contestedByMove(service registry.ProcedureKey, candidate *regi
 			}
 		}
 	}
-	return contested
+	return contested || m.contestedUnderOtherName(service, declaredAs, rival)
+}
+
+// rivalOf returns a function that reports whether a record of another session claims or holds its election.
+func rivalOf(candidate *registry.Entry) func(*registry.Entry) bool {
+	return func(e *registry.Entry) bool {
+		phase := e.Standing().Phase
+		return e.Session != candidate.Session && (phase == standing.Claiming || phase.Holds())
+	}
 }
 
 // stand adds a candidacy for the session of a callee to the service that the callee names, unless it has one.

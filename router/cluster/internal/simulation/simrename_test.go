@@ -8,12 +8,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// renameService renames the service that has the lease. Each router learns that at a time of its own.
-func (w *simWorld) renameService(from, to string) {
+// renamed returns declarations in which a service has another name.
+func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to string) map[registry.ProcedureKey]registry.Declaration {
 	declared := map[registry.ProcedureKey]registry.Declaration{}
-	for key, d := range w.net.declare {
+	for key, d := range before {
 		if d.Service == from {
 			d.Service = to
 			if key.IsService() {
@@ -25,7 +26,12 @@ func (w *simWorld) renameService(from, to string) {
 		}
 		declared[key] = d
 	}
-	w.net.declare = declared
+	return declared
+}
+
+// renameService renames the service that has the lease. Each router learns that at a time of its own.
+func (w *simWorld) renameService(from, to string) {
+	w.net.declare = renamed(w.net.declare, from, to)
 	w.net.note("the service %s is renamed to %s", from, to)
 	for _, n := range w.net.nodes {
 		n.later(w.net.between(0, 400*time.Millisecond), func() {
@@ -56,4 +62,38 @@ func TestSimulationOfRenamedServices(t *testing.T) {
 	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
 		return playFailover(seed, append(options, withRenamings)...).simWorld
 	})
+}
+
+// Two instances register different procedures, at routers that know their service under different names.
+func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
+	t.Parallel()
+	w := &simFailover{simWorld: newSimWorld(1)}
+	s := w.net
+	s.quorum = 3
+	s.declare = map[registry.ProcedureKey]registry.Declaration{}
+	declareServices(s.declare)
+	late := w.start()
+	s.declare = renamed(s.declare, "billing", "invoices")
+	early := w.start()
+	w.start()
+	s.run(s.now.Add(2 * control.LeaseExpiry))
+	register := func(n *simNode, session wamp.ID, uri string) {
+		callee := &simService{node: n, session: session}
+		n.step(func(m *control.Machine) {
+			m.Register(registry.RecordKey{Realm: "realm1", URI: uri, Session: session}, registry.First, 0, callee, func(wamp.ID, error) {})
+		})
+	}
+	expectOneActive := func(when string) {
+		s.run(s.now.Add(healed))
+		active := append(w.admitted("billing.a"), w.admitted("billing.b")...)
+		if len(active) != 1 {
+			t.Errorf("%s: the active instances are %v", when, active)
+		}
+	}
+	register(early, 1, "billing.a")
+	expectOneActive("with one instance")
+	register(late, 2, "billing.b")
+	expectOneActive("under two names")
+	late.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
+	expectOneActive("under one name")
 }

@@ -311,10 +311,19 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 	if candidate == nil || election.Paused(candidate) {
 		return 0, false
 	}
-	if v.Exclusive && !election.Exclusive {
-		return 0, false // the procedure still follows a service that was renamed, and that has no terms any more
+	if v.followsFormerService(e, election, candidate) {
+		return 0, false
 	}
 	return t.TermOf(election, candidate, now)
+}
+
+// followsFormerService reports whether an exclusive procedure follows a service that was renamed or deleted, and in
+// which a callee has no valid term. The records of other routers can keep naming that service for a while.
+func (v *CalleeList) followsFormerService(e *Entry, election *CalleeList, candidate *Entry) bool {
+	if v.service == nil || !v.Exclusive || candidate.Standing().Exclusive {
+		return false
+	}
+	return !election.Exclusive || e.Standing().Service != v.service.key.ServiceID()
 }
 
 // TermOf returns the term of a holder here if the procedure is exclusive, and reports whether it is valid.

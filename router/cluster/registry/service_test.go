@@ -12,31 +12,46 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// The candidacies of a renamed service lose their declaration before its last procedure has left it.
+// Records at other routers name a renamed service for a while after the router of a callee has left it.
 func TestExclusiveProcedureNeedsATermOfItsService(t *testing.T) {
-	for name, test := range map[string]struct {
+	active := standing.Tenure{Phase: standing.Active, Term: 5}
+	for _, test := range []struct {
+		name      string
 		candidacy standing.Standing
-		admitted  bool
+		// names is the service that the callee's own record names.
+		names string
+		// declaredElsewhere reports that the router of a standby still declares the service.
+		declaredElsewhere bool
+		admitted          bool
 	}{
-		"declared":       {standing.Standing{Declared: true, Exclusive: true, Tenure: standing.Tenure{Phase: standing.Active, Term: 5}}, true},
-		"former holder":  {standing.Standing{Declared: true, Tenure: standing.Tenure{Phase: standing.Active, Term: 5}}, false},
-		"former standby": {standing.Standing{}, false},
+		{"holder", standing.Standing{Declared: true, Exclusive: true, Tenure: active}, "billing", true, true},
+		{"holder whose router has yet to load exclusive", standing.Standing{Declared: true, Tenure: active}, "billing", true, true},
+		{"holder that has left the service", standing.Standing{Declared: true, Tenure: active}, "", true, false},
+		{"holder of a service that no router declares", standing.Standing{Declared: true, Tenure: active}, "billing", false, false},
+		{"standby of a service that no router declares", standing.Standing{}, "billing", false, false},
 	} {
 		table := New()
 		self := NewMember("a.1", "a")
+		other := NewMember("b.1", "b")
 		self.Up.Store(true)
-		add := func(key ProcedureKey, s standing.Standing) *Procedure {
-			e := &Entry{Stamp: 1, Session: 1, Invoke: First, Member: self, Handle: idleCallee{}}
+		other.Up.Store(true)
+		add := func(key ProcedureKey, e Entry, s standing.Standing) *Procedure {
 			e.SetStanding(s.Encode(), nil)
 			p := table.FindOrAdd(key)
-			table.UpdateCallees(p, e, nil)
+			table.UpdateCallees(p, &e, nil)
 			return p
 		}
-		add(ServiceKey("realm1", "billing"), test.candidacy)
-		p := add(ProcedureKey{Realm: "realm1", URI: "billing.a"}, standing.Standing{Declared: true, Exclusive: true, Service: "billing"})
+		callee := Entry{Stamp: 1, Session: 1, Invoke: First, Member: self, Handle: idleCallee{}}
+		standby := Entry{Stamp: 2, Session: 2, Invoke: First, Member: other}
+		service := ServiceKey("realm1", "billing")
+		procedure := ProcedureKey{Realm: "realm1", URI: "billing.a"}
+		add(service, callee, test.candidacy)
+		add(service, standby, standing.Standing{Declared: test.declaredElsewhere, Exclusive: test.declaredElsewhere})
+		add(procedure, callee, standing.Standing{Declared: true, Exclusive: true, Service: test.names})
+		p := add(procedure, standby, standing.Standing{Declared: true, Exclusive: true, Service: "billing"})
 		term, admitted := table.Admits(p, 1, time.Now)
 		if admitted != test.admitted {
-			t.Errorf("%s: admitted is %t, in term %d", name, admitted, term)
+			t.Errorf("%s: admitted is %t, in term %d", test.name, admitted, term)
 		}
 	}
 }

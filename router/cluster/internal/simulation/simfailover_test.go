@@ -24,7 +24,7 @@ import (
 type simFailover struct {
 	*simWorld
 	services    []*simService
-	terms       judge.Terms[*simService]
+	terms       simTerms
 	leases      int
 	switchovers map[*simNode]int // without an answer
 }
@@ -64,7 +64,7 @@ var simStandbys = []struct {
 }
 
 func playFailover(seed uint64, options ...simOption) *simFailover {
-	w := &simFailover{simWorld: newSimWorld(seed), switchovers: map[*simNode]int{}}
+	w := &simFailover{simWorld: newSimWorld(seed), switchovers: map[*simNode]int{}, terms: newSimTerms()}
 	s := w.net
 	w.size, s.quorum = min(w.size, 5), 0
 	if seed%4 != 0 {
@@ -80,9 +80,10 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 		}}
 	}
 	declareServices(s.declare)
-	if s.tracing {
-		s.starting = func(n *simNode) {
-			w.place(n)
+	s.starting = func(n *simNode) {
+		w.place(n)
+		w.terms.watch(n)
+		if s.tracing {
 			traceLists(n)
 		}
 	}
@@ -214,7 +215,7 @@ func (w *simFailover) judgeExclusive() {
 		if !p.exclusive || w.net.quorum == 0 {
 			continue
 		}
-		w.report(w.terms.Observe(p.uri, w.admitted(p.uri)...))
+		w.report(w.terms.observe(p.uri, w.admitted(p.uri)))
 	}
 }
 
@@ -257,7 +258,7 @@ func TestSimulationOfFailover(t *testing.T) {
 	var activations, leases atomic.Int64
 	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
 		w := playFailover(seed, options...)
-		activations.Add(int64(w.terms.Count))
+		activations.Add(int64(w.terms.count))
 		leases.Add(int64(w.leases))
 		return w.simWorld
 	})

@@ -86,7 +86,7 @@ func (w *simFailover) judgeServices() {
 		for _, procedure := range simServiceProcedures {
 			all = append(all, w.admitted(name+procedure)...)
 		}
-		w.report(w.terms.Observe("the service "+name, all...))
+		w.report(w.terms.observe("the service "+name, all))
 		if len(all) == 0 || !strings.HasPrefix(simLeased, name) {
 			continue
 		}

@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// simTerms checks the terms of exclusive procedures and services, with the exception of P8: if all routers that know the
+// latest term are lost or cut off, the next one follows a clock that may be behind.
+type simTerms struct {
+	count int
+	// judges and latest are by the name of the procedure or service.
+	judges map[string]*judge.Terms[*simService]
+	latest map[string]uint64
+	// witnesses has, by term, the routers that have listed it.
+	witnesses map[uint64][]*simNode
+}
+
+func newSimTerms() simTerms {
+	return simTerms{judges: map[string]*judge.Terms[*simService]{}, latest: map[string]uint64{}, witnesses: map[uint64][]*simNode{}}
+}
+
+// watch records the terms that a router lists.
+func (t *simTerms) watch(n *simNode) {
+	notify := n.m.Table.OnCalleesChange
+	n.m.Table.OnCalleesChange = func(p *registry.Procedure) {
+		entries := p.Callees().Entries
+		for i := range entries {
+			term := entries[i].Standing().Term
+			if term != 0 && !slices.Contains(t.witnesses[term], n) {
+				t.witnesses[term] = append(t.witnesses[term], n)
+			}
+		}
+		notify(p)
+	}
+}
+
+// observe checks the callees that get the calls of a procedure or service now.
+func (t *simTerms) observe(name string, active []simActivation) error {
+	if len(active) == 0 {
+		return nil
+	}
+	now := active[0]
+	latest := t.latest[name]
+	if t.judges[name] == nil || now.Term < latest && t.unknownAt(now.Callee.node, latest) {
+		t.judges[name] = &judge.Terms[*simService]{}
+	}
+	if now.Term != latest {
+		t.latest[name] = now.Term
+		t.count++
+	}
+	return t.judges[name].Observe(name, active...)
+}
+
+// unknownAt reports whether clocks differ, and a router reaches none that has listed a term.
+func (t *simTerms) unknownAt(n *simNode, term uint64) bool {
+	s := n.net
+	return s.skew > 0 && !slices.ContainsFunc(t.witnesses[term], func(witness *simNode) bool {
+		return !witness.dead && (witness == n || !s.separate(witness, n, s.now, s.now))
+	})
+}

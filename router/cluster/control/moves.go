@@ -376,7 +376,8 @@ func (m *Machine) claimsOutOfTurn(c *callee) bool {
 		return false
 	}
 	m.again(c)
-	return next.Standing().Cause != standing.Recovered
+	// The successor of a holder precedes every claim. One that began now would be withdrawn and repeated without end.
+	return c.list.Predecessor(next) == nil && next.Standing().Cause != standing.Recovered
 }
 
 // giveWayToLease lets the holder of a lease from a former election claim a service before a candidacy that waits for it.

@@ -44,6 +44,8 @@ type simNet struct {
 	// loses is how many changes of lists in a million vanish although their link stands, which
 	// TCP does not do: the lists must survive it nevertheless.
 	loses int
+	// maxQueued, if it is not 0, ends a run in which routers answer each message with several, before memory does.
+	maxQueued int
 	// heeds says which failures count; nil: all do.
 	heeds func(failure string) bool
 
@@ -100,6 +102,9 @@ func (s *simNet) chance(n int) bool { return s.random.IntN(n) == 0 }
 func (s *simNet) run(until time.Time) {
 	end := until.UnixNano()
 	for s.failed == nil && len(s.queue) > 0 && s.queue[0].at < end {
+		if s.maxQueued > 0 && len(s.queue) > s.maxQueued {
+			s.fail("a storm of messages: %d events are planned", len(s.queue))
+		}
 		e := s.queue.pop()
 		if s.bubble == nil {
 			s.now = time.Unix(0, e.at)

@@ -101,6 +101,7 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 		w.stats.Skewed++
 	}
 	s.tickEvery = s.between(core.TickInterval, 2*core.TickInterval)
+	s.maxQueued = 50_000
 	s.declare = simDeclarations()
 	s.sent, s.arriving = w.sending, w.arriving
 	s.starting = w.place

@@ -122,6 +122,9 @@ func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what
 		case s.separate(c.node, n, c.asked, s.now):
 			continue // it may have had it, and have dropped it with all that the replica has
 		case waited >= control.AckTimeout*98/100 && !s.linked(c.node, n, control.AckTimeout):
+			if has {
+				n.unheardOf = append(n.unheardOf, c)
+			}
 			continue // the wait is bounded, and the link was not good all the time
 		}
 		p := c.node.m.Peer(n.id)

@@ -55,6 +55,8 @@ type simNode struct {
 	died        time.Time
 	served      time.Time // when it was first seen ready
 	restartedAs *simNode
+	// unheardOf has callees that got REGISTERED while this member did not answer; see the exceptions of P1.
+	unheardOf []*simCallee
 	// foundSilent is when it last began to treat another member as paused.
 	foundSilent time.Time
 

@@ -15,7 +15,7 @@ import (
 // simTurn is a turn of a rotation.
 type simTurn struct {
 	registry.Turn
-	passed           []uint64 // callees that the call had been to, or that take no more
+	passed           []uint64 // callees that the call had been to, that take no more, or that the owner has yet to hear of
 	dealt, delivered time.Time
 	arrived          time.Time // at the callee's replica, delivered or not
 	by, at           *simNode  // who dealt and who delivered it
@@ -86,6 +86,12 @@ func (w *simWorld) observe(n *simNode, p *registry.Procedure, t registry.Turn, p
 		for _, other := range w.net.nodes {
 			if other.m.State == control.Draining || other != n && (!n.reaches(other) || w.net.separate(n, other, w.net.now, w.net.now)) {
 				known.unreachable = append(known.unreachable, other)
+			}
+		}
+		n.unheardOf = slices.DeleteFunc(n.unheardOf, func(c *simCallee) bool { return n.has(c.uri, c.session) })
+		for _, c := range n.unheardOf {
+			if c.uri == p.Key.URI {
+				known.passed = append(known.passed, c.stamp)
 			}
 		}
 		w.turns[p.Key.URI] = append(turns, known)

@@ -15,6 +15,13 @@ func (q *Queue) followsActive(t *ticket) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
 
+// followsNewerList reports whether the callee of a backlog is missing from a list that the queue has not adopted yet.
+// The next refresh moves the backlog and ends the ticket. An arbiter's answer that the callee is gone must not come first,
+// since it would route each call.
+func (q *Queue) followsNewerList(t *ticket) bool {
+	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
+}
+
 // mayPassPause reports whether some calls may be delivered to a paused callee, so that each has to be visited.
 func (q *Queue) mayPassPause(callee *registry.Entry) bool {
 	return q.m.router.Calling(callee) || q.m.router.TakesCallbacks(q.callees, callee)

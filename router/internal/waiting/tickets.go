@@ -109,6 +109,8 @@ func (q *Queue) applyCredit(t *ticket, credit Credit) {
 	case credit.Calls > 0:
 		t.granted = credit.Calls
 		q.schedule(t)
+	case credit.Reason == Gone && q.followsNewerList(t):
+		q.touch()
 	case credit.Reason != 0:
 		q.setReason(t, credit.Reason)
 	}

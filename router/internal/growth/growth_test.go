@@ -21,7 +21,11 @@ const scale = 10
 
 // attempts is how often a block must exceed its bound before an operation fails. Periodic work, such as a poll
 // of all queues, can fall into a measurement.
-const attempts = 3
+// With keys, chance also decides how many calls move to or from a callee.
+const (
+	attempts         = 3
+	attemptsWithKeys = 5
+)
 
 // bound is how often a block may run at the larger size: factor times as often as at the smaller one, plus a
 // margin. The margin covers paths that only one of the runs takes, such as that of a full buffer.
@@ -141,9 +145,13 @@ func measure(t *testing.T, s situation, routers int) []*result {
 		}
 	})
 	runWorld(t, routers, s.at(scale*s.n), func(w *world) {
+		most := attempts
+		if w.keys {
+			most = attemptsWithKeys
+		}
 		for _, r := range results {
 			r.large = w.measure(r.operation)
-			for attempt := 1; attempt < attempts && !r.last && len(r.violations(w.t)) > 0; attempt++ {
+			for attempt := 1; attempt < most && !r.last && len(r.violations(w.t)) > 0; attempt++ {
 				if *near > 0 {
 					w.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(w.t, r.violations(w.t)[0]))
 				}

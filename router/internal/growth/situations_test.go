@@ -24,6 +24,8 @@ type situation struct {
 const (
 	sessions = 30
 	entries  = 150
+	// patterns is large enough that the depth of a heap of 10 n queues is well below twice that of n.
+	patterns = 60
 )
 
 const (
@@ -78,6 +80,10 @@ var (
 		reason:   "rendezvous hashing weighs a key for each callee, and routers of all releases must agree on the result",
 		packages: []string{"registry"},
 	}
+	barsAreRead = exception{
+		reason:   "a key is weighed for each callee, and the recall after a returned call reads the bar of each full one",
+		packages: []string{"registry", "waiting"},
+	}
 )
 
 // forEach returns the exception for an event that concerns a share of all calls or subscribers.
@@ -91,7 +97,7 @@ var (
 	changedStandby = listChanges.and(listIsCopied, switchesOver)
 	changedService = changedStandby.and(listIsCopied, procedureRegisters)
 	saturated      = exceptions{}.and(roomIsChecked, calleeJoins, calleeLeaves, oldestLeaves)
-	saturatedKeys  = saturated.and(keyIsWeighed, calls)
+	saturatedKeys  = saturated.and(barsAreRead, calls)
 	lostCalls      = forEach("each call that the callee had is answered or sent again", oldestLeaves)
 	movedKeys      = forEach("a share of the keys moves to or from the callee", calleeJoins, calleeLeaves, oldestLeaves)
 	endedHold      = forEach("each held call is routed when its hold ends", calleeJoins)
@@ -127,7 +133,7 @@ var situations = []situation{
 	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
 	{"callers with waiting calls", sessions, waitingCallers, nil},
 	{"procedures with waiting calls", entries, beside(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
-	{"patterns with waiting calls", sessions, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
+	{"patterns with waiting calls", patterns, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
 
 	{"procedures", entries, beside(registrations("many.p%d", "")), nil},
 	{"declared procedures", entries, declaredProcedures, nil},

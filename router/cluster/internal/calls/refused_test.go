@@ -148,6 +148,21 @@ func TestLostCallSaysSo(t *testing.T) {
 	}
 }
 
+// A callee can go on with a stream after the router of its caller is gone.
+func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(0)
+	r.calls.Memory = budget.New(0, nil)
+	caller := newRemoteCaller(r.calls, registry.NewMember("c.1", "c"), 1, ReceiveProgress)
+	for range 2 {
+		caller.Answer(&Answer{Progress: true})
+		r.run()
+	}
+	if used := r.calls.Memory.Used(); used != 0 {
+		t.Errorf("%d bytes are still taken", used)
+	}
+}
+
 // plainCaller is embedded by callers that wait for their answer, whatever comes.
 type plainCaller struct{ freeCaller }
 

@@ -19,6 +19,8 @@ type answerStream struct {
 	mu     sync.Mutex
 	late   bool // an answer could not be sent at once
 	unsent []*wire.Frame
+	// dropped reports that answers were given up. The later ones are too, since the caller must see no gap.
+	dropped bool
 
 	sent, taken uint64        // bytes
 	wake        chan struct{} // closed when the caller has received some; nil if nothing waits
@@ -27,7 +29,7 @@ type answerStream struct {
 func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.late && peer.Send(c.to, via, *f) {
+	if s.dropped || !s.late && peer.Send(c.to, via, *f) {
 		return
 	}
 	s.unsent = append(s.unsent, c.x.copyFrame(f))
@@ -55,6 +57,7 @@ func (s *answerStream) retry(c *remoteCaller, since time.Time) {
 				c.x.freeFrame(f)
 			}
 			s.unsent = nil
+			s.dropped = true
 		}
 	})
 }

@@ -146,7 +146,8 @@ func (w *simWorld) wasResent(call *simCall) bool {
 // waitedInVain reports whether a call has been open for as long as one waits for a route or for memory.
 func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
 
-// redirected reports whether a call was first sent to another callee, which had just left or become busy.
+// redirected reports whether a call was first sent to another callee, which had just left or become busy, or by
+// an owner that had just been replaced.
 func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	return slices.ContainsFunc(call.returns, func(back simReturn) bool {
@@ -160,6 +161,8 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 		switch back.Reason {
 		case 0, waiting.Gone, waiting.Limit: // 0 is a callee of its own router that has left
 			return !back.at.Before(later.begun)
+		case waiting.Stale: // its turn is void; giving that callee the call anyway would break the rotation
+			return back.Callee != 0 && !back.at.Before(later.begun)
 		case waiting.Busy: // the call waits for that callee while later ones go to others
 			gaveUp := w.net.now.Sub(call.begun) >= waiting.OrderWait*98/100
 			return gaveUp || call.procedure.concurrency > 0 || w.calleesChanged(call.procedure.uri, call.begun)

@@ -155,9 +155,10 @@ func (m *Machine) noteMoving(p *registry.Procedure) {
 
 // contestedByMove reports whether another session than that of a candidate claims or holds a procedure that is moving
 // into the candidate's service, by itself or through another service. A candidate that is active already is not
-// contested: when services are merged, one of their holders has to win.
+// contested: when services are merged, one of their holders has to win. A former holder that has lost its majority is
+// contested like any other, since its successor may hold the service under another name.
 func (m *Machine) contestedByMove(service registry.ProcedureKey, candidate *registry.Entry) (contested bool) {
-	if s := candidate.Standing(); !service.IsService() || s.Phase != standing.Claiming || s.Cause == standing.Recovered {
+	if !service.IsService() || candidate.Standing().Phase != standing.Claiming {
 		return false
 	}
 	rival := rivalOf(candidate)
@@ -380,8 +381,9 @@ func (m *Machine) claimsOutOfTurn(c *callee) bool {
 	return c.list.Predecessor(next) == nil && next.Standing().Cause != standing.Recovered
 }
 
-// giveWayToLease lets the holder of a lease from a former election claim a service before a candidacy that waits for it.
-func (m *Machine) giveWayToLease(c *callee) {
+// giveWay takes the precedence from a claim that has to wait for a lease or a tenure of a former election. The session
+// that has those can then claim the service out of turn.
+func (m *Machine) giveWay(c *callee) {
 	if c.p.Key.IsService() && c.next.Cause == standing.Recovered && m.ownLease(c) == nil {
 		c.next.Cause = standing.Registered
 	}

@@ -101,7 +101,7 @@ func (m *Machine) requestVotes(c *callee) (missing bool) {
 func (m *Machine) countVotes(c *callee) {
 	m.again(c)
 	if m.leasedToOther(c) {
-		m.giveWayToLease(c)
+		m.giveWay(c)
 		c.phaseSince = m.Now // the wait for votes begins when the lease has ended
 		return
 	}
@@ -113,7 +113,12 @@ func (m *Machine) countVotes(c *callee) {
 		c.phaseSince = m.Now
 		return
 	}
-	missing, contested := m.requestVotes(c), m.contested(c.list, c.entry) || m.contestedByMove(c.p.Key, c.entry)
+	missing := m.requestVotes(c)
+	contested := m.contested(c.list, c.entry)
+	if m.contestedByMove(c.p.Key, c.entry) {
+		contested = true
+		m.giveWay(c)
+	}
 	if (missing || contested || m.relinking(c.list)) && m.Now.Sub(c.phaseSince) < voteWait {
 		return
 	}

@@ -97,3 +97,54 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 	late.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
 	expectOneActive("under one name")
 }
+
+// The former holder returns from a split while the router of its successor is too busy to vote or to send its list.
+func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
+	t.Parallel()
+	w := &simFailover{simWorld: newSimWorld(1)}
+	s := w.net
+	s.quorum = 3
+	s.declare = map[registry.ProcedureKey]registry.Declaration{}
+	declareServices(s.declare)
+	former, successor, voter := w.start(), w.start(), w.start()
+	s.run(s.now.Add(2 * control.LeaseExpiry))
+	for i, n := range []*simNode{former, successor} {
+		session := wamp.ID(i + 1)
+		callee := &simService{node: n, session: session}
+		n.step(func(m *control.Machine) {
+			m.Register(registry.RecordKey{Realm: "realm1", URI: "billing.a", Session: session}, registry.First, 0, callee, func(wamp.ID, error) {})
+		})
+		s.run(s.now.Add(time.Second))
+	}
+	cutOff := func(causes int) {
+		for _, n := range []*simNode{successor, voter} {
+			s.impede(former, n, causes)
+			s.impede(n, former, causes)
+		}
+		s.refresh()
+		s.parted()
+	}
+	cutOff(1)
+	s.run(s.now.Add(healed))
+	s.declare = renamed(s.declare, "billing", "invoices")
+	for _, n := range []*simNode{successor, voter} {
+		n.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
+	}
+	s.run(s.now.Add(time.Second))
+
+	successor.work(3*time.Second, toilHeard)
+	cutOff(-1)
+	s.rejoin(0, 50*time.Millisecond)
+	for end := s.now.Add(healed); s.now.Before(end); s.run(s.now.Add(5 * time.Millisecond)) {
+		active := w.admitted("billing.a")
+		if len(active) > 1 {
+			t.Fatalf("the active instances are %v", active)
+		}
+	}
+	former.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
+	s.run(s.now.Add(healed))
+	active := w.admitted("billing.a")
+	if len(active) != 1 {
+		t.Errorf("under one name the active instances are %v", active)
+	}
+}

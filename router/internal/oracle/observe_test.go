@@ -62,11 +62,13 @@ func (r *run) checkIdleCallees() {
 	}
 }
 
-// handsOver reports whether a callee of a procedure with failover has unregistered and finishes its calls.
-// The next one becomes active after that.
+// handsOver reports whether a callee of a procedure with failover finishes its calls, because it has unregistered or
+// its router stops. The next one becomes active after that.
 func (r *run) handsOver(p *procedure, when span) bool {
 	return p.failover && slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
-		return inv.procedure == p && inv.life.overlaps(when) && inv.registration.life.to <= when.to
+		hasStandby := len(p.callees) > 1
+		leaves := inv.registration.life.to <= when.to || hasStandby && r.draining(inv.callee, when)
+		return inv.procedure == p && inv.life.overlaps(when) && leaves
 	})
 }
 

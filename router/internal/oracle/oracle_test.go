@@ -85,6 +85,9 @@ func (r *run) determined(c *call) bool {
 		return true
 	}
 	mayWait := p.concurrency > 0 || c.nested != nil || c.pieces > 0 || r.calleeStalled(p, c.life)
+	if mayWait && c.declines > 0 {
+		return false // it ends when every callee has declined it, unless it waits for one of them until its deadline
+	}
 	return !c.from.floods && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
 		(c.work > ends+slack && c.stream == 0 || c.work < ends-slack && !mayWait)
 }

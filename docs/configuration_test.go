@@ -23,8 +23,13 @@ func TestAPIReferenceIsComplete(t *testing.T) {
 		}
 		_, section, _ := strings.Cut(page, "## "+of.Name()+"\n")
 		section, _, _ = strings.Cut(section, "\n##")
-		for field := range of.Fields() {
-			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && !strings.Contains(section, "| `"+name+"` |") {
+		// The fields of an embedded type stand in the table of the type that embeds it.
+		for _, field := range reflect.VisibleFields(of) {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if name == "" || field.Anonymous || !declaredInAPI(of, field) {
+				continue
+			}
+			if !strings.Contains(section, "| `"+name+"` |") {
 				t.Errorf("api.md lacks %s of %s", name, of.Name())
 			}
 			check(field.Type)
@@ -33,6 +38,12 @@ func TestAPIReferenceIsComplete(t *testing.T) {
 	check(cluster)
 	check(reflect.TypeFor[v1alpha1.WampRealm]())
 	check(reflect.TypeFor[v1alpha1.WampProcedure]())
+	check(reflect.TypeFor[v1alpha1.WampService]())
+}
+
+// declaredInAPI reports whether a field is not promoted from a type of Kubernetes, such as ObjectMeta.
+func declaredInAPI(of reflect.Type, field reflect.StructField) bool {
+	return len(field.Index) == 1 || of.Field(field.Index[0]).Type.PkgPath() == of.PkgPath()
 }
 
 // router-configuration.md has every field, except those of types that it shares with api.md.

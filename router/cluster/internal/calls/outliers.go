@@ -112,12 +112,16 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 		return
 	}
 	e := p.Record(entry)
-	x.clock.AfterFunc(0, func() { x.Eject(&e, now.Add(pause)) })
 	readmit := func() {
 		h.readmit(x.clock.Now())
 		x.Eject(&e, time.Time{})
 	}
-	// A callee that is still silent would only fail further calls.
 	callee := sessionOf(entry)
-	x.clock.AfterFunc(pause, func() { callee.WhenResponsive(readmit) })
+	until := now.Add(pause)
+	x.clock.AfterFunc(0, func() {
+		x.Eject(&e, until)
+		// This timer is set only now. Timers that are both due, as after a pause of the process, run in any order, and
+		// the callee would stay ejected. A callee that is still silent would only fail further calls.
+		x.clock.AfterFunc(max(0, until.Sub(x.clock.Now())), func() { callee.WhenResponsive(readmit) })
+	})
 }

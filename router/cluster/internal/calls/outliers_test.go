@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -52,4 +54,31 @@ func TestEjectionTimes(t *testing.T) {
 	fail(0)
 	fail(0)
 	fail(10 * time.Second)
+}
+
+// After a pause of the process, timers that are due run in any order.
+func TestEjectionEndsAfterItHasBegun(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(0)
+	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
+	outliers := &registry.OutlierDetection{Failures: 1, Base: time.Second, Most: time.Second}
+	r.calls.table.SetDeclared(map[registry.ProcedureKey]*registry.Declaration{key: {Outliers: outliers}})
+	p := r.calls.table.FindOrAdd(key)
+	r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: 1, Session: 1, Member: r.calls.self, Handle: struct{ Callee }{}}, nil)
+	var ejected []bool
+	r.calls.Eject = func(_ *registry.Record, until time.Time) { ejected = append(ejected, !until.IsZero()) }
+
+	r.calls.CallFailed(&CalleeHealth{}, 0, p.ID, 1)
+	r.now = r.now.Add(time.Minute)
+	for len(r.timers) > 0 {
+		latest := slices.Max(slices.Collect(maps.Keys(r.timers)))
+		due := r.timers[latest]
+		delete(r.timers, latest)
+		for _, f := range due {
+			f()
+		}
+	}
+	if !slices.Equal(ejected, []bool{true, false}) {
+		t.Errorf("the callee was ejected: %v", ejected)
+	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -364,8 +366,8 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 		inv.span.End(wamp.ErrCanceled)
 		inv.copy.release()
 	}
-	for _, reg := range cl.registrations {
-		back = append(back, cl.takeQueue(reg)...)
+	for _, id := range slices.Sorted(maps.Keys(cl.registrations)) {
+		back = append(back, cl.takeQueue(cl.registrations[id])...)
 	}
 	cl.invocations = ring.Ring[wamp.ID, invocation]{}
 	return lost, back

@@ -198,7 +198,7 @@ func (l *simLink) listen() {
 	})
 }
 
-// reportSilence tells the member of a link that the other side is silent.
+// reportSilence reports to the member of a link that the other side is silent.
 func (l *simLink) reportSilence() {
 	n := l.from
 	n.net.note("%s finds %s silent", n.id, l.to.id)

@@ -43,7 +43,7 @@ type inbound struct {
 	gained   int          // bytes of a counted message since its progress was last recorded
 	writes   bool         // messages from other goroutines may be left to the reading goroutine
 	began    int64        // watcher time at which the wait for the peer began, 0 when it is over
-	ponged   int64        // see mayPong
+	ponged   int64        // when the pongs so far would all be sent at their average rate; see mayPong
 }
 
 func (in *inbound) start(early []byte) {

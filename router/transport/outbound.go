@@ -185,15 +185,28 @@ func (p *conn) pong(payload []byte) {
 	p.sendControl(via, framePong, payload)
 }
 
+// These limit the pongs for a connection that is full.
+const (
+	// pongEvery is the average interval between two of them.
+	pongEvery = 100 * time.Millisecond
+	// pongBurst is how many may be sent at once. Pings arrive together after the network or the router has stalled.
+	pongBurst = 64
+	// largestPong is the limit of their payload, which is that of WebSocket.
+	largestPong = 125
+)
+
 // mayPong reports whether a ping is answered although the connection is full. That of a callee for which
 // calls wait is full most of the time. A flood of pings must not fill it further.
 func (in *inbound) mayPong(size int) bool {
-	const every, largest = 100 * time.Millisecond, 125
 	now := monotonic()
-	if size > largest || time.Duration(now-in.ponged) < every {
+	paidUntil := now + int64(pongEvery)
+	if in.ponged != 0 {
+		paidUntil = max(in.ponged, now) + int64(pongEvery)
+	}
+	if size > largestPong || time.Duration(paidUntil-now) > pongBurst*pongEvery {
 		return false
 	}
-	in.ponged = now
+	in.ponged = paidUntil
 	return true
 }
 

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -255,4 +256,28 @@ func TestPingFlood(t *testing.T) {
 	if s.Stats.Overflows.Load() != 0 {
 		t.Error("overflow")
 	}
+}
+
+// Pings that were held up on their way arrive together. Each is answered, also while the connection is full.
+func TestBurstOfPingsOnAFullConnection(t *testing.T) {
+	const pings = 20
+	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 10_000, HardLimit: 64 << 20}})
+	nc := rawPeer(t, address)
+	c := within(t, conns)
+	const size = 8 << 20 // more than the kernel takes
+	if err := c.Send(large(size)); err != nil {
+		t.Fatal(err)
+	}
+	write(t, nc, strings.Repeat("\x01\x00\x00\x01p", pings)+"\x00\x00\x00\x02[]")
+	if _, err := c.ReadMessage(); err != nil {
+		t.Fatal(err)
+	}
+	if !c.Full() {
+		t.Fatal("the connection is not full")
+	}
+	result := wamp.Append(nil, wamp.JSON, large(size))
+	if _, err := io.CopyN(io.Discard, nc, int64(4+len(result))); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, nc, strings.Repeat("\x02\x00\x00\x01p", pings))
 }

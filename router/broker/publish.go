@@ -45,7 +45,9 @@ func (c *Client) Publish(m *wamp.Message) {
 		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
 	if slow != nil && !slow.throttle.Exhausted() {
-		c.publisher.WaitForSlow(func() { slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait) })
+		c.publisher.WaitForSlow(uint64(c.event.Publication), m.Payload.Size(), func() {
+			slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait)
+		})
 	}
 }
 

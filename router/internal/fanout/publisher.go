@@ -16,6 +16,8 @@ const (
 	SubscriberWait = 250 * time.Millisecond
 	// waitShare is the part of its time that a publisher waits for slow subscribers while others keep up: a tenth.
 	waitShare = 10
+	// smallEvent is the size up to which an occasional event causes no wait.
+	smallEvent = 32 << 10
 )
 
 // Publisher is the state of one source of events, such as a session. It belongs to one goroutine. The zero value
@@ -28,6 +30,10 @@ type Publisher struct {
 	queued []queuedEvent
 	// nextWait is the earliest time for the next wait that delays other subscribers.
 	nextWait time.Time
+	// lastSlow is when the publisher last went on after an event with a slow subscriber.
+	lastSlow time.Time
+	// excused is the publication id of the last occasional event.
+	excused uint64
 }
 
 type queuedEvent struct {
@@ -65,17 +71,28 @@ func (p *Publisher) AwaitDelivery(via *backlog.Via) {
 // HasQueued reports whether AwaitDelivery may have to wait. It is false for nil.
 func (p *Publisher) HasQueued() bool { return p != nil && len(p.queued) > 0 }
 
-// WaitForSlow calls wait, which waits for the slow subscribers of the current event for up to SubscriberWait.
+// WaitForSlow calls wait, which waits for the slow subscribers of the current event for up to SubscriberWait. An event
+// can have such a wait for this router and another one for the others.
+//
+// A wait also delays the publisher's answers, cancellations and pings. So there is none for a small event that comes
+// more than SubscriberWait after the last one with a slow subscriber: no wait could lower that rate.
 //
 // If all subscribers are slow, the publisher is too fast, and waits after every event. If some keep up, each wait
 // delays them. So the publisher then waits only for a small part of its time. That bridges the hiccup of a
 // subscriber. One that stays slow falls behind, up to the limits of its connection.
-func (p *Publisher) WaitForSlow(wait func()) {
+func (p *Publisher) WaitForSlow(publication uint64, size int, wait func()) {
+	began := time.Now()
+	if size <= smallEvent && began.Sub(p.lastSlow) > SubscriberWait {
+		p.excused = publication
+	}
+	defer func() { p.lastSlow = time.Now() }()
+	if p.excused == publication {
+		return
+	}
 	if !p.KeptUp {
 		wait()
 		return
 	}
-	began := time.Now()
 	if began.Before(p.nextWait) {
 		return
 	}

@@ -104,7 +104,7 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	if t == nil {
 		return
 	}
-	e.Publisher.WaitForSlow(func() {
+	e.Publisher.WaitForSlow(uint64(e.Publication), e.Payload.Size(), func() {
 		e.Via.BeforeWait()
 		timer := time.NewTimer(fanout.SubscriberWait)
 		defer timer.Stop()

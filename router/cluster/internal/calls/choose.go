@@ -64,7 +64,7 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 		if why == 0 {
 			return waiting.Verdict{}
 		}
-		if why == waiting.Busy && r.keyHasMoved(v) {
+		if why.LacksRoom() && r.keyHasMoved(v) {
 			// If it waited for this callee only, later calls with its key would overtake it at the key's own callee.
 			why = waiting.Limit
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -83,64 +84,122 @@ func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
 // meteredCallee takes as many calls as it has room for, and adds their first bytes to a list that it shares with others.
 type meteredCallee struct {
 	fullCallee
-	room int
-	got  *[]byte
+	room   int
+	paused bool
+	got    *[]byte
 }
 
-func (c *meteredCallee) Load(wamp.ID) (open, limit int) { return 1, 1 + c.room }
+// Room implements contract.Callee, like the next two methods.
+func (c *meteredCallee) Room(wamp.ID) (int, error) {
+	switch {
+	case c.paused:
+		return 0, waiting.ErrPaused
+	case c.room == 0:
+		return 0, cluster.ErrLimit
+	}
+	return c.room, nil
+}
+
+func (*meteredCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
+
+func (*meteredCallee) WhenResponsive(f func()) { f() }
 
 func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
-	if c.room == 0 {
-		return cluster.ErrLimit
+	if _, err := c.Room(d.Registration); err != nil {
+		return err
 	}
 	c.room--
 	*c.got = append(*c.got, d.Payload.Args[0])
 	return nil
 }
 
-// A key waits for any of three callees. The first one with room has another procedure, for which an earlier call waits.
-func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
-	t.Parallel()
-	s := newOrderScene()
+// keyScene is an orderScene whose procedure selects by key. All callees are at the router of the caller.
+type keyScene struct {
+	*orderScene
+	// got has the calls that the callees have taken.
+	got []byte
+	// home is the callee of the caller's key, and others are the remaining ones. None has room.
+	home   *meteredCallee
+	others []*meteredCallee
+	// sessions has the session of each callee.
+	sessions map[*meteredCallee]wamp.ID
+}
+
+// newKeyScene finds the callee of the key with call 1.
+func newKeyScene(callees int) *keyScene {
+	s := &keyScene{orderScene: newOrderScene(), sessions: map[*meteredCallee]wamp.ID{}}
 	key := registry.ProcedureKey{Realm: "realm1", URI: sceneURI}
 	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.RoundRobin, Selection: registry.ByKey}}
 	for _, n := range s.nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 	}
-	register := func(uri string, invoke registry.Policy, session int, callee cluster.Callee) {
-		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: wamp.ID(1 + session)}
-		s.from.step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
-		s.pass(100 * time.Millisecond)
+	var all []*meteredCallee
+	for i := range callees {
+		callee := &meteredCallee{room: 1, got: &s.got}
+		all = append(all, callee)
+		s.sessions[callee] = wamp.ID(1 + i)
+		s.registerAs(sceneURI, registry.RoundRobin, s.sessions[callee], callee)
 	}
-	call := func(uri string, n byte) {
-		c := slotCall(n)
-		c.URI = uri
-		c.Order = &s.order
-		c.Key = 7
-		s.from.realm.Call(c)
-		s.pass(100 * time.Millisecond)
+	s.callWithKey(sceneURI, 1)
+	for _, callee := range all {
+		if callee.room == 0 {
+			s.home = callee
+		} else {
+			s.others = append(s.others, callee)
+		}
+		callee.room = 0
 	}
-	var got []byte
-	callees := []*meteredCallee{{room: 1, got: &got}, {room: 1, got: &got}, {room: 1, got: &got}}
-	for session, callee := range callees {
-		register(sceneURI, registry.RoundRobin, session, callee)
-	}
-	call(sceneURI, 1)
-	home := slices.IndexFunc(callees, func(c *meteredCallee) bool { return c.room == 0 })
-	second := (home + 1) % 3
-	third := (home + 2) % 3
-	callees[second].room = 0
-	callees[third].room = 0
-	register("x.other", registry.First, second, &echo{fail: cluster.ErrBusy})
+	return s
+}
 
-	call("x.other", 0)
-	call(sceneURI, 2)
-	callees[second].room = 1
+func (s *keyScene) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee cluster.Callee) {
+	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
+	s.from.step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
 	s.pass(100 * time.Millisecond)
-	call(sceneURI, 3)
-	callees[third].room = 1
+}
+
+func (s *keyScene) callWithKey(uri string, n byte) {
+	c := slotCall(n)
+	c.URI = uri
+	c.Order = &s.order
+	c.Key = 7
+	s.from.realm.Call(c)
 	s.pass(100 * time.Millisecond)
-	if !slices.Equal(got, []byte{1, 2, 3}) {
-		t.Errorf("the callees got %v", got)
+}
+
+// giveRoom lets a callee take one more call.
+func (s *keyScene) giveRoom(callee *meteredCallee) {
+	callee.room = 1
+	s.pass(100 * time.Millisecond)
+}
+
+// A key waits for any of three callees. The first one with room has another procedure, for which an earlier call waits.
+func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
+	t.Parallel()
+	s := newKeyScene(3)
+	s.registerAs("x.other", registry.First, s.sessions[s.others[0]], &echo{fail: cluster.ErrBusy})
+
+	s.callWithKey("x.other", 0)
+	s.callWithKey(sceneURI, 2)
+	s.giveRoom(s.others[0])
+	s.callWithKey(sceneURI, 3)
+	s.giveRoom(s.others[1])
+	if !slices.Equal(s.got, []byte{1, 2, 3}) {
+		t.Errorf("the callees got %v", s.got)
+	}
+}
+
+// The callee of a key is at its concurrency, and the other one is paused because its router stops.
+func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
+	t.Parallel()
+	s := newKeyScene(2)
+	s.others[0].paused = true
+
+	s.callWithKey(sceneURI, 2)
+	s.giveRoom(s.home)
+	s.callWithKey(sceneURI, 3)
+	s.giveRoom(s.home)
+	if !slices.Equal(s.got, []byte{1, 2, 3}) {
+		t.Errorf("the callees got %v", s.got)
 	}
 }

@@ -154,7 +154,7 @@ func Start(cfg Config) (*Router, error) {
 	})
 	r.logins = login.New(r.ctx, login.Config{
 		Realms: r.realms, Log: events, AnyOrigin: slices.Contains(cfg.Configuration.WebSocket.AllowedOrigins, "*"),
-		AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
+		AwaitJoined: r.awaitJoined, AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
 	})
 	r.served.Store(&v1alpha1.RouterDocumentsState{})
 	r.sessions = session.Config{

@@ -22,6 +22,8 @@ type Config struct {
 	Realms    *realms.Set
 	Log       *clientlog.Log
 	AnyOrigin bool // pages of all sites may connect
+	// AwaitJoined returns when the router has the lists of the others, or has waited long enough for them. It may be nil.
+	AwaitJoined func(context.Context)
 
 	AuthenticatorWait time.Duration
 	PromptRefusals    bool
@@ -41,6 +43,9 @@ type Gate struct {
 
 // New returns a Gate. Delays of failed authentications end with ctx.
 func New(ctx context.Context, cfg Config) *Gate {
+	if cfg.AwaitJoined == nil {
+		cfg.AwaitJoined = func(context.Context) {}
+	}
 	return &Gate{Config: cfg, ctx: ctx, failedLogins: newFailedLogins()}
 }
 
@@ -49,6 +54,8 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if g.Realms.Refusing.Load() {
 		return nil, session.Stopping()
 	}
+	ctx := s.JoinContext()
+	g.AwaitJoined(ctx)
 	rules := g.Realms.Access(hello.Realm)
 	if rules == nil {
 		refusal := realms.NoSuchRealm(hello.Realm)
@@ -63,7 +70,6 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
 	}
-	ctx := s.JoinContext()
 	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
 	if err != nil {
 		if rules.Crossbar() {
@@ -85,6 +91,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 
 // AdmitRequest authenticates an HTTP request. It joins no realm: no list names its session.
 func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi.Realm, c *httpapi.Credentials) *session.Refusal {
+	g.AwaitJoined(ctx)
 	rules := in.Access.Load()
 	if rules == nil {
 		return realms.NoSuchRealm(in.Name)

@@ -289,7 +289,8 @@ func (s *session) checkRoster(sender *session, what string) {
 	if last := s.roster[sender.id]; last == onLeave {
 		r.failf("roster", "%v got %s of %v after its on_leave", s, what, sender)
 	} else if last == "" && sender.life.from > s.rosterSince && !r.delayed(span{s.life.from, sender.life.from}, s) {
-		r.failf("roster", "%v got %s of %v before its on_join", s, what, sender)
+		r.failf("roster", "at %v %v, subscribed since %v, got %s of %v, connected since %v, before its on_join",
+			r.now(), s, s.rosterSince, what, sender, sender.life.from)
 	}
 }
 

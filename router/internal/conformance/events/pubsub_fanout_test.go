@@ -3,8 +3,10 @@ package events_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
@@ -95,4 +97,56 @@ func TestSlowSubscriberHoldsUpNoOneElse(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A service reports a step and returns its result. A subscriber that does not read must not delay that result.
+func TestOccasionalEventDoesNotWaitForASlowSubscriber(t *testing.T) {
+	t.Parallel()
+	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		reads := make(chan struct{})
+		defer close(reads)
+		stalled := c.Join(0)
+		subscribeTo(t, stalled, "com.example.feed", func(*wamptest.Message) { <-reads })
+		subscribeTo(t, stalled, "com.example.step", func(*wamptest.Message) {})
+		feed := c.Join(0)
+		for range 30 {
+			if err := feed.Tell("com.example.feed", strings.Repeat("x", 100_000)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Second)
+
+		service := c.Join(0)
+		if _, err := service.Register("com.example.work", nil, func(m *wamptest.Message) {
+			_ = service.Tell("com.example.step", "done")
+			service.Yield(m)
+		}); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if _, err := c.Join(1).Call("com.example.work"); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began); took > 50*time.Millisecond {
+			t.Errorf("the call took %v", took)
+		}
+	})
+}
+
+// A client that knows the address of a router connects before that router has the lists of the others.
+func TestEventAtARouterThatStartsReachesItsSubscribers(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		var received atomic.Bool
+		subscribeTo(t, c.Join(0), "com.example.started", func(*wamptest.Message) { received.Store(true) })
+		<-c.Drain(1)
+		var starting sync.WaitGroup
+		defer starting.Wait()
+		starting.Go(func() { c.Start(1) })
+		synctest.Wait()
+		if err := c.Join(1).Tell("com.example.started"); err != nil {
+			t.Fatal(err)
+		}
+		c.Eventually("the event has arrived", received.Load)
+	})
 }

@@ -79,7 +79,9 @@ func (cl *Client) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 		room := s.budget.Take(s.bytes)
 		if room != nil {
 			// A tiny copy, like that of the details of a progressive call, takes less than the call would if it waited.
-			if bytes > copyHead || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
+			// A caller at another router cannot use the spare of its session here, so the callee's is used.
+			small := bytes <= copyHead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
+			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}
 			}
 			s.budget.Force(s.bytes)

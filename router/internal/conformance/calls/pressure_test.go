@@ -194,3 +194,26 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 		}
 	})
 }
+
+// The callee's router needs a copy of a call in order to return it, although others have used up its memory for calls.
+func TestDeclinedCallIsReroutedWhileOthersUseUpTheMemory(t *testing.T) {
+	withSmallLimits(t, smallMemory, "invoke: first, hold: 1m", func(t *testing.T, c *routertest.Cluster) {
+		first := map[string]any{"invoke": "first"}
+		declines := c.Join(0)
+		if _, err := declines.Register("a.echo", first, func(m *wamptest.Message) { declines.Fail(m, wamp.ErrUnavailable) }); err != nil {
+			t.Fatal(err)
+		}
+		accepts := c.Join(2)
+		if _, err := accepts.Register("a.echo", first, func(m *wamptest.Message) { accepts.Yield(m) }); err != nil {
+			t.Fatal(err)
+		}
+		flooder := c.Join(0)
+		flood := make(chan []<-chan *wamptest.Message, 1)
+		go func() { flood <- numberedCalls(flooder, 200, 25_000, suite.URI) }()
+		time.Sleep(time.Second)
+
+		allEndIn(t, "", c.Join(1).StartCall("a.echo", strings.Repeat("x", 30_000)))
+		newLineWorker(t, c, 1, 0, suite.URI)
+		allEndIn(t, "", <-flood...)
+	})
+}

@@ -195,7 +195,7 @@ func (r *run) mayBeSent(c *call, when span) bool {
 }
 
 // crossed reports whether a later call was sent to one callee while another may have been returning the
-// earlier one: at its concurrency, because it left, or after a second without reading.
+// earlier one: at its concurrency, because it left, or because it did not read.
 func (r *run) crossed(earlier, later *call) bool {
 	p := earlier.procedure
 	if !p.shared() || len(p.callees) <= 1 {
@@ -205,11 +205,21 @@ func (r *run) crossed(earlier, later *call) bool {
 	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
 		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited)
 	})
-	if p.concurrency == 0 && !leaves && waited.to-waited.from < time.Second {
+	if r.cluster.Size() == 1 || r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee) {
 		return false
 	}
-	return r.cluster.Size() > 1 && later.life.from-earlier.life.from < transit &&
-		!r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee)
+	if waited.to-waited.from >= time.Second && r.calleeStalled(p, span{waited.from, waited.from + transit}) {
+		return r.followedAtOnce(earlier)
+	}
+	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// followedAtOnce reports whether the caller made another call of the procedure before one could be returned. A call
+// that a full connection returns then waits a second for that callee, and holds up no call to the others.
+func (r *run) followedAtOnce(c *call) bool {
+	return slices.ContainsFunc(r.calls[c.id+1:], func(next *call) bool {
+		return next.from == c.from && next.procedure == c.procedure && next.life.from-c.life.from < transit
+	})
 }
 
 // checkTraffic checks that payloads are not sent again and again. One may pass an owner, be refused

@@ -19,7 +19,8 @@ import (
 // For an exclusive procedure the callee's replica sends each renewal to all members, and answers the callee when a
 // majority has it. A member acknowledges a renewal only while it lists the callee as the only holder, so before it
 // votes for another one. It sends the leases that it knows ahead of each vote. Any two majorities have a member in
-// common, so a claim learns of every lease that was granted, and waits for its end.
+// common, so a claim learns of every lease that was granted, and waits for its end. leaserecovery.go covers the case
+// that this member has restarted.
 //
 // A lease is not part of the callee's record, since it must outlive the session and its replica. It also outlives
 // the declaration; see leasescope.go.
@@ -80,6 +81,8 @@ type leaseTable struct {
 	displaced map[registry.ProcedureKey]*lease
 	scopes    map[registry.ProcedureKey]leaseScope // of the declared services
 	serial    uint64                               // of the last change that was made here
+	// recovered reports that this member has had the leases of all other replicas at some time. It is never reset.
+	recovered bool
 }
 
 // leaseSeat is the state of the lease of a callee here.
@@ -186,10 +189,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 		m.answerLease(done, leaseError(wamp.ErrUnavailable, "%d lease requests of this session have no answer yet", len(c.calls)))
 		return
 	}
-	call := &leaseCall{askedAt: m.Now, answerBy: m.Now, duration: defaultLeaseDuration, done: done}
-	if c.declared != nil {
-		call.duration = cmp.Or(c.declared.LeaseDuration, defaultLeaseDuration)
-	}
+	call := &leaseCall{askedAt: m.Now, answerBy: m.Now, duration: leaseDuration(c.declared), done: done}
 	if r.Wait {
 		call.answerBy = m.Now.Add(call.duration / 5)
 	}
@@ -374,7 +374,7 @@ func (m *Machine) renewLease(c *callee, duration time.Duration) uint64 {
 	}
 	l := &lease{
 		election: c.p.Key, scope: m.scopeOf(c.p.Key), session: c.entry.Session, term: c.next.Term,
-		until: c.endsAt.Add(min(duration/10, maxLeaseMargin)), exclusive: c.list.Exclusive,
+		until: c.endsAt.Add(leaseMargin(duration)), exclusive: c.list.Exclusive,
 	}
 	if old := m.ownLease(c); old != nil && old.until.After(l.until) { // the duration was longer then
 		l.until = old.until

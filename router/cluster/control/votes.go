@@ -125,7 +125,7 @@ func (m *Machine) countVotes(c *callee) {
 	switch {
 	case !m.needsMajority(c.list):
 		c.next.Phase = standing.Active
-	case contested || m.mayHavePromised() || !m.Table.Backed(c.binding, m.Now):
+	case contested || m.mayHavePromised() || m.mayHaveForgottenLease(c.p.Key) || !m.Table.Backed(c.binding, m.Now):
 	case m.Now.Sub(c.since) >= LeaseExpiry: // a voter may have restarted since, and forgotten a later term
 		m.claimTerm(c)
 	default:
@@ -172,7 +172,8 @@ func (m *Machine) onVoteRequest(from *Peer, r *voteRequest) {
 	answer := &vote{Request: *r, Ended: m.failover.endedTerm}
 	if p, e := m.claimed(from.Member, r); e != nil {
 		answer.Granted = !m.contested(p.Callees(), e) && !m.contestedByMove(p.Key, e)
-		answer.Binding = m.needsMajority(p.Callees()) && !m.mayHavePromised()
+		knowsLeases := e.Standing().Phase.Holds() || !m.mayHaveForgottenLease(p.Key)
+		answer.Binding = m.needsMajority(p.Callees()) && !m.mayHavePromised() && knowsLeases
 		if old := p.Callees().LastReleased(); old != nil {
 			answer.Ended = max(answer.Ended, old.Standing().Term)
 		}

@@ -1,0 +1,107 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// sceneLease is much longer than any other wait of a take-over.
+const sceneLease = 6 * time.Second
+
+// leaseScene is three routers with an instance of the service billing at two of them. The first one has the lease.
+type leaseScene struct {
+	*simFailover
+	holder, voter, standby *simNode
+}
+
+func newLeaseScene() *leaseScene {
+	w := &simFailover{simWorld: newSimWorld(1), terms: newSimTerms()}
+	s := w.net
+	s.quorum = 3
+	s.declare = map[registry.ProcedureKey]registry.Declaration{}
+	declareServices(s.declare)
+	s.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = sceneLease
+	scene := &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
+	scene.pass(2 * control.LeaseExpiry)
+	for i, n := range []*simNode{scene.holder, scene.standby} {
+		callee := &simService{node: n, session: wamp.ID(i + 1)}
+		w.services = append(w.services, callee)
+		key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
+		n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
+		scene.pass(time.Second)
+	}
+	w.keepLease(w.services[0])
+	return scene
+}
+
+func (s *leaseScene) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
+
+// cut makes all packets between two routers vanish.
+func (s *leaseScene) cut(a, b *simNode) {
+	s.net.impede(a, b, 1)
+	s.net.impede(b, a, 1)
+	s.net.refresh()
+	s.net.parted()
+}
+
+// untilStandbyIsActive returns how long that takes, and checks P8 meanwhile.
+func (s *leaseScene) untilStandbyIsActive(t *testing.T) time.Duration {
+	t.Helper()
+	for began := s.net.now; s.net.now.Sub(began) < 2*healed; s.pass(5 * time.Millisecond) {
+		s.judgeServices()
+		if s.net.failed != nil {
+			t.Fatal(s.net.failed)
+		}
+		active := s.admitted(simLeased)
+		if len(active) == 1 && active[0].Callee.node == s.standby {
+			return s.net.now.Sub(began)
+		}
+	}
+	t.Fatal("the standby did not become active")
+	return 0
+}
+
+// The only router that shares a lease with its holder restarts, and comes up on the other side of a split.
+func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
+	t.Parallel()
+	s := newLeaseScene()
+	s.cut(s.standby, s.holder)
+	s.cut(s.standby, s.voter)
+	s.pass(healed)
+	if s.services[0].leasedUntil.Before(s.net.now) {
+		t.Fatal("the holder has no lease")
+	}
+
+	s.services[0].closed = true // it gets no further answer, so its job runs until the lease ends
+	s.net.crash(s.voter, false)
+	s.net.starting = func(n *simNode) { s.cut(n, s.holder) }
+	s.startAs(s.voter)
+	if took := s.untilStandbyIsActive(t); took > sceneLease+time.Second {
+		t.Errorf("the take-over took %v", took)
+	}
+}
+
+// A router that has heard from all others knows their leases, so a rolling restart delays no take-over.
+func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
+	t.Parallel()
+	s := newLeaseScene()
+	s.net.crash(s.voter, false)
+	s.startAs(s.voter)
+	s.pass(control.LeaseExpiry + 100*time.Millisecond)
+
+	holder := s.services[0]
+	holder.closed = true
+	holder.leasedUntil = time.Time{}
+	s.holder.step(func(m *control.Machine) {
+		m.ReleaseLease(registry.ProcedureKey{Realm: "realm1", URI: simLeased}, holder.session)
+	})
+	s.pass(50 * time.Millisecond)
+	s.net.crash(s.holder, false)
+	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
+		t.Errorf("the take-over took %v", took)
+	}
+}

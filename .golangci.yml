@@ -30,7 +30,7 @@ linters:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/registry, desc: links and gossip know nothing of the protocol that they carry}
             - {pkg: github.com/wamp-operator/wamp-operator/router/wamp, desc: links and gossip know nothing of WAMP}
         routing: # calls and events are routed without sockets, so that the simulation can run them
-          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/core/*.go", "**/router/internal/waiting/*.go"]
+          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go", "**/router/cluster/internal/core/*.go", "**/router/internal/waiting/*.go"]
           deny:
             - {pkg: net, desc: only the node does I/O}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: the node imports its parts}
@@ -43,7 +43,7 @@ linters:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/core, desc: imports point from the node to the frames}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/events, desc: calls and events share only frames}
         below-calls: # the layers are wire, peer, ordering, calls
-          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/events/*.go"]
+          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go"]
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/calls, desc: imports point from the node to the frames}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/core, desc: imports point from the node to the frames}

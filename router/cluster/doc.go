@@ -20,13 +20,11 @@
 //   - internal/ordering: the order of a session's calls across paths;
 //   - internal/calls: routing calls;
 //   - internal/events: routing events;
+//   - internal/barrier: the order of a session's calls and events with its on_join and on_leave;
 //   - internal/core: control and calls joined to one router without I/O, which the simulation runs too.
 //
 // The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Callbacks and meta
 // events leave a step through queues with goroutines of their own, so a slow receiver delays no step.
-//
-// One small protocol is here, because it joins control, calls, events and those queues: barriers keep a session's
-// on_join before its calls and events, and its on_leave behind them (barrier.go).
 //
 // # Locks
 //

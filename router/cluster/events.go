@@ -9,7 +9,7 @@ import (
 // Subscribe announces a subscription to the other replicas. done is called when every live replica
 // forwards events here. Like Register, it blocks while too many requests are waiting.
 func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
-	r.node.barriers.subscribing.Add(1)
+	r.node.subscribing.Add(1)
 	r.node.core.Submit(r.node.ctx, r.name, s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
 		if _, ok := m.OwnRecord(k); !ok {
@@ -18,7 +18,7 @@ func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
 		id := m.Table.Topics.FindOrAdd(k).ID
 		m.Confirm(func() {
 			done(id)
-			r.node.barriers.subscribing.Add(-1)
+			r.node.subscribing.Add(-1)
 		})
 	})
 }

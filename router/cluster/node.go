@@ -11,10 +11,12 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/barrier"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
@@ -100,7 +102,9 @@ type Node struct {
 	m        *control.Machine
 	starting control.Startup
 
-	barriers barriers
+	barriers *barrier.Barriers
+	// subscribing is the number of subscriptions here that are not confirmed yet.
+	subscribing atomic.Int64
 
 	// metaEvents are the changes for the host. callbacks answer requests. Each queue has its own
 	// goroutine, so that links and the clock do not wait for the receivers.
@@ -163,7 +167,7 @@ func Start(c Config) (*Node, error) {
 }
 
 func newNode(c *core.Core) *Node {
-	return &Node{
+	n := &Node{
 		self:       c.Self,
 		table:      c.Table,
 		core:       c,
@@ -173,6 +177,10 @@ func newNode(c *core.Core) *Node {
 		metaEvents: newQueue[control.MetaEvent](),
 		callbacks:  newQueue[func()](),
 	}
+	n.barriers = barrier.New(barrier.Config{
+		Self: c.Self, Table: c.Table, AfterMetaEvents: n.afterAcknowledgedMetaEvents, AfterSubscribed: n.afterSubscribed,
+	})
+	return n
 }
 
 // Simulated returns a node without sockets, goroutines and events, around a core that the simulation of this module

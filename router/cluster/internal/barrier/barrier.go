@@ -1,0 +1,134 @@
+// Package barrier keeps the on_join of a session before its calls and events, and its on_leave behind them.
+//
+// The record of a session travels on the control connection of a link, and its calls and events on the other one. So
+// either can overtake the other. A barrier is a frame that is sent behind the calls and events, to each router with a
+// subscriber of the meta event. That router answers when it has published the meta events that it knows of.
+//
+//   - A session that joins first has its record confirmed by all routers. The answers to a barrier then mean that its
+//     on_join was published everywhere. Only then are its calls and events handled.
+//   - A session that leaves sends a barrier before its record is removed. Connections keep their order, so the answers
+//     mean that its calls and events have arrived. A call can be on its way through an owner: see [Relayed].
+//
+// A router that does not answer within [Wait] is not waited for, which is the exception of P7 for a paused router.
+//
+// On the wire, a barrier is a wire.Fence with flags in its number. Routers of older releases answer it as a fence.
+package barrier
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Wait is how long a router may take to answer.
+const Wait = time.Second
+
+// Conditions are what a receiver waits for before it answers, beside its meta events. Their values are part of the
+// protocol.
+type Conditions uint64
+
+const (
+	// Relayed delays the answer until the calls that the receiver has passed on have arrived.
+	Relayed Conditions = 1 << 61
+	// Subscribed delays it until the receiver has answered the SUBSCRIBEs so far. The events of a subscription wait for
+	// that answer, and later events of other subscriptions pass them.
+	Subscribed Conditions = 1 << 60
+
+	// isBarrier distinguishes the number of a barrier from that of a fence of the control protocol.
+	isBarrier = 1 << 62
+)
+
+// Config connects Barriers with their router. The functions must not block.
+type Config struct {
+	Self  *registry.Member
+	Table *registry.Table
+	// AfterMetaEvents calls f when the meta events of all changes that this router has acknowledged are published.
+	AfterMetaEvents func(f func())
+	// AfterSubscribed calls f when the subscriptions that this router is announcing now are confirmed.
+	AfterSubscribed func(f func())
+}
+
+// Barriers sends and answers the barriers of one router. It is safe for concurrent use.
+type Barriers struct {
+	config Config
+
+	mu   sync.Mutex
+	last uint64
+	// done has each barrier that has not ended. pending has those of them that lack an answer.
+	done    map[uint64]func()
+	pending peer.Fences
+}
+
+// New returns the Barriers of a router.
+func New(config Config) *Barriers {
+	return &Barriers{config: config, done: map[uint64]func(){}, pending: peer.Fences{}}
+}
+
+// Send sends a barrier to the other routers among some members. It calls done once, when they have answered or after
+// Wait. done must not block.
+func (b *Barriers) Send(to []*registry.Member, conditions Conditions, done func()) {
+	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == b.config.Self || !m.Up.Load() })
+	b.mu.Lock()
+	b.last++
+	number := b.last | isBarrier | uint64(conditions)
+	b.done[number] = done
+	complete := b.pending.Start(number, to)
+	b.mu.Unlock()
+	if complete {
+		b.end(number)
+	} else {
+		time.AfterFunc(Wait, func() { b.end(number) })
+	}
+}
+
+func (b *Barriers) end(number uint64) {
+	b.mu.Lock()
+	done := b.done[number]
+	delete(b.done, number)
+	delete(b.pending, number)
+	b.mu.Unlock()
+	if done != nil {
+		done()
+	}
+}
+
+// Receive handles a barrier or its answer, and reports whether the frame is one.
+func (b *Barriers) Receive(from *registry.Member, f *wire.Frame) bool {
+	switch {
+	case f.Kind == wire.KindFence && f.Fence().Number&isBarrier != 0:
+		b.onBarrier(from, f.Fence().Number)
+	case f.Kind == wire.KindFenced && f.Fenced().Number&isBarrier != 0:
+		b.onAnswer(from, f.Fenced().Number)
+	default:
+		return false
+	}
+	return true
+}
+
+func (b *Barriers) onAnswer(from *registry.Member, number uint64) {
+	b.mu.Lock()
+	complete := b.pending.Answered(number, from)
+	b.mu.Unlock()
+	if complete {
+		b.end(number)
+	}
+}
+
+// onBarrier answers a barrier when the conditions in its number are met.
+func (b *Barriers) onBarrier(from *registry.Member, number uint64) {
+	conditions := Conditions(number)
+	send := func() { peer.Send(from, nil, wire.Fenced{Number: number}) }
+	answer := send
+	if conditions&Subscribed != 0 {
+		answer = func() { b.config.AfterSubscribed(send) }
+	}
+	if conditions&Relayed != 0 {
+		b.Send(b.config.Table.AllMembers(), 0, answer)
+		return
+	}
+	b.config.AfterMetaEvents(answer)
+}

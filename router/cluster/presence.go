@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/barrier"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
+)
+
+// Package barrier explains how the calls and events of a session stay between its on_join and its on_leave. This file
+// has the methods that a session uses for that, and connects the barriers with the queues of the node.
+
+// SubscribedElsewhere reports whether a topic has a subscriber on another replica.
+func (r *Realm) SubscribedElsewhere(topic string) bool {
+	return len(r.node.table.Topics.Receivers(r.name, topic)) > 0
+}
+
+// AfterMetaEvents calls done when the meta events of this replica's changes so far were published to
+// all subscribers of a topic. done must not block.
+func (r *Realm) AfterMetaEvents(topic string, done func()) {
+	n := r.node
+	here := func() { n.metaEvents.after(done) }
+	to := n.table.Topics.Receivers(r.name, topic)
+	if len(to) == 0 {
+		here()
+		return
+	}
+	n.step(func(m *control.Machine) {
+		m.Confirm(func() { n.barriers.Send(to, 0, here) })
+		m.EndStep()
+	})
+}
+
+// AwaitDelivery waits until what this replica has sent so far was delivered at the replicas with
+// subscribers of a topic. With calls, that includes calls on their way through another replica.
+func (r *Realm) AwaitDelivery(topic string, calls bool) {
+	n := r.node
+	to := n.table.Topics.Receivers(r.name, topic)
+	conditions := barrier.Subscribed
+	if calls {
+		to = n.table.AllMembers()
+		conditions |= barrier.Relayed
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, barrier.Wait)
+	defer cancel()
+	events.AwaitQueued(ctx, r.name, to)
+	there := make(chan struct{})
+	here := make(chan struct{})
+	n.barriers.Send(to, conditions, func() { close(there) })
+	n.afterSubscribed(func() { close(here) })
+	for _, done := range []chan struct{}{there, here} {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// afterSubscribed is barrier.Config.AfterSubscribed.
+func (n *Node) afterSubscribed(done func()) {
+	if n.subscribing.Load() == 0 {
+		done()
+		return
+	}
+	go n.core.SubmitBehindAll(n.ctx, func(m *control.Machine) { m.Confirm(done) })
+}
+
+// afterAcknowledgedMetaEvents is barrier.Config.AfterMetaEvents.
+func (n *Node) afterAcknowledgedMetaEvents(done func()) {
+	// The step that acknowledged a change holds the lock until it has queued its meta events.
+	n.callbacks.add(func() {
+		n.core.Lock()
+		defer n.core.Unlock()
+		n.metaEvents.after(done)
+	})
+}

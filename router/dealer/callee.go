@@ -38,7 +38,7 @@ func (cl *Client) Deliver(d *cluster.Delivery) error {
 		return nil
 	}
 	cl.mu.Lock()
-	c := localState(d.Caller)
+	c := trackerOf(d.Caller)
 	if c != nil {
 		c.callee.Store(cl)
 		if !c.deliverable() {

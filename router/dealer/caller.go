@@ -165,7 +165,7 @@ func (cl *Client) refuseCall(request wamp.ID, uri, text string) {
 
 // call is one CALL of a client. It receives the answers.
 type call struct {
-	callState
+	callTracker
 	client  *Client
 	request wamp.ID
 	rules   *auth.Realm // that allowed it

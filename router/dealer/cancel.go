@@ -43,7 +43,7 @@ func (c *call) Sent(number uint64) {
 	if c.extras != nil {
 		c.extras.sent.Store(int64(backlog.Now()))
 	}
-	c.callState.Sent(number)
+	c.callTracker.Sent(number)
 	if c.killed.Load() {
 		c.Answer(failure(wamp.ErrCanceled, "the call was canceled before it was delivered"))
 	}

@@ -15,7 +15,7 @@
 //
 // The open calls of a session are in a ring that belongs to the goroutine that reads its connection,
 // so that calls need no lock of their caller. A call that ends on another goroutine only records that it is
-// over, and its slot is reused (package ring). callstate.go tracks where a call is, for those that end
+// over, and its slot is reused (package ring). tracker.go tracks where a call is, for those that end
 // early.
 //
 // Features that a call does not use cost nothing: options are parsed only when there are some, timers

@@ -13,7 +13,7 @@ import (
 
 // internalCall is a call by the router itself.
 type internalCall struct {
-	callState
+	callTracker
 	dealer *Dealer
 	answer chan internalAnswer
 }

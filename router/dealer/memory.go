@@ -68,7 +68,7 @@ func (s *reservation) release() {
 func (cl *Client) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	s := reservation{cl.memory, bytes + copyHead}
 	must := d.Must
-	c := localState(d.Caller)
+	c := trackerOf(d.Caller)
 	if c != nil {
 		s.budget = d.Caller.Memory()
 		must = must || c.copy.Load() != nil

@@ -21,7 +21,7 @@ func (cl *Client) copyDelivery(reg *registration, d *cluster.Delivery, payload w
 		size += payload.Size()
 	}
 	took, err := cl.reserve(d, size)
-	if err != nil && reroute && localState(d.Caller) == nil {
+	if err != nil && reroute && trackerOf(d.Caller) == nil {
 		return nil, nil
 	}
 	if err != nil {
@@ -87,7 +87,7 @@ func (k *deliveryCopy) release() {
 
 // detach records that a call has left this callee. Called with mu held.
 func (cl *Client) detach(d *cluster.Delivery) {
-	c := localState(d.Caller)
+	c := trackerOf(d.Caller)
 	if c != nil {
 		c.leftCallee(cl)
 	}

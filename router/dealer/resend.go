@@ -41,7 +41,7 @@ var callCopies = sync.Pool{New: func() any { return new(callCopy) }}
 // when there is no memory for the copy. Progressive calls are not copied, since further pieces
 // follow.
 func copyForResend(c *cluster.Call) cluster.Waiter {
-	at := localState(c.Caller)
+	at := trackerOf(c.Caller)
 	if at == nil || c.Lost > 0 || c.Flags&cluster.Progress != 0 || at.copy.Load() != nil {
 		return nil
 	}
@@ -71,7 +71,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 }
 
 // storeCopy stores the copy unless the call has ended.
-func (c *callState) storeCopy(s *callCopy) {
+func (c *callTracker) storeCopy(s *callCopy) {
 	c.copy.Store(s)
 	if c.over.Load() {
 		c.dropCopy()
@@ -79,7 +79,7 @@ func (c *callState) storeCopy(s *callCopy) {
 }
 
 // dropCopy releases the copy when the call ends or its first result has arrived.
-func (c *callState) dropCopy() {
+func (c *callTracker) dropCopy() {
 	if c.copy.Load() == nil {
 		return
 	}
@@ -98,7 +98,7 @@ func (c *callState) dropCopy() {
 
 // resend sends a call that was lost with its callee to another callee. It returns false when the
 // call has no copy or was lost too often; then a is the answer.
-func (c *callState) resend(d *Dealer, a *cluster.Answer) bool {
+func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	why := takeSuspicion(a)
 	s := c.copy.Swap(nil)
 	if s == nil {

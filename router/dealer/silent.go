@@ -50,7 +50,7 @@ func (cl *Client) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	slices.Sort(ids)
 	for _, id := range ids {
 		inv := cl.invocations.Get(id)
-		c := localState(inv.caller)
+		c := trackerOf(inv.caller)
 		if c != nil {
 			c.leftCallee(cl)
 		}

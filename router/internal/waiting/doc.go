@@ -2,7 +2,7 @@
 //
 // A call waits at its caller's router, in the [Queue] of its procedure, so it survives the loss of any
 // other router. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
-// lock and starts no goroutine. Its driver, calls/waitingroom.go, passes inputs to it, calls
+// lock and starts no goroutine. Its driver, calls/queues.go, passes inputs to it, calls
 // [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
 // They are calls and not a list, because the result of one delivery decides the next one.
 //

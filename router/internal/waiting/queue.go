@@ -40,8 +40,8 @@ type Queue struct {
 	pass uint64
 	// rerouted reports that calls were moved to ForCallee since the last pass ended. The queue is dirty then.
 	rerouted bool
-	// held reports that a call has used its hold.
-	held bool
+	// usesHold reports that a call has begun to use its hold.
+	usesHold bool
 
 	routes
 	ticketSet
@@ -52,8 +52,8 @@ type Queue struct {
 // Len returns the number of calls in a state.
 func (q *Queue) Len(s State) int { return q.calls[s] }
 
-// Held reports whether calls of the queue have used their hold.
-func (q *Queue) Held() bool { return q.held }
+// UsesHold reports whether calls of the queue have begun to use their hold.
+func (q *Queue) UsesHold() bool { return q.usesHold }
 
 func (q *Queue) empty() bool { return q.calls == [states]int{} }
 
@@ -145,7 +145,7 @@ func (q *Queue) routeAll() bool {
 			return false
 		}
 		q.m.work--
-		if q.held && bytes > CreditBytes {
+		if q.usesHold && bytes > CreditBytes {
 			c.needsCredit = true
 		}
 		q.route(c)
@@ -205,9 +205,9 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 	hold := c.Request.Hold()
 	switch {
 	case why == NoCallee:
-		if !q.held {
-			q.held = true
-			q.m.router.Held()
+		if !q.usesHold {
+			q.usesHold = true
+			q.m.router.HoldBegan()
 		}
 		q.wakeWithin(min(hold-c.HoldUsed(), Renewal))
 	case absent >= max(hold, RouteWait):

@@ -14,8 +14,8 @@ type Router interface {
 	Opened(q *Queue) wamp.ID
 	// Closed reports that a queue has ended.
 	Closed(q *Queue)
-	// Held reports that the first call of a queue has begun to use its hold.
-	Held()
+	// HoldBegan reports that the first call of a queue has begun to use its hold.
+	HoldBegan()
 	// Paused reports whether calls for a callee must wait because of its standing.
 	Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
 	// TakesCallbacks reports whether a callee is finishing its calls, and gets those that it may have caused.

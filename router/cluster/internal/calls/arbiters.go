@@ -217,10 +217,10 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 		x.sendTicket(via, from, key, waiting.Ticket{})
 		return
 	}
-	w := x.room(name.Realm)
-	w.offer(via, func() {
-		if !w.machine.Credit(name, key.stamp, credit) {
-			x.sendTicket(w.via, from, key, waiting.Ticket{})
+	queues := x.queuesOf(name.Realm)
+	queues.offer(via, func() {
+		if !queues.machine.Credit(name, key.stamp, credit) {
+			x.sendTicket(queues.via, from, key, waiting.Ticket{})
 		}
 	})
 }

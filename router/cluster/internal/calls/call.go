@@ -26,7 +26,7 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 		c.wait = &memoryWait{since: now}
 	}
 	lacks := route.lacks
-	route.held = c.wait.noteAbsence(x.resolve(&route) == nil, now)
+	route.holdUsed = c.wait.noteAbsence(x.resolve(&route) == nil, now)
 	if lacks == nil {
 		lacks = x.wait(route)
 	}
@@ -118,7 +118,7 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 		}
 	}
 	q := r.queue()
-	if q != nil && q.Held() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
+	if q != nil && q.UsesHold() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
 		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
 		return 0
 	}
@@ -160,7 +160,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	r.toRequest(&deal.Request, p)
 	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
 		r.group(p.Callees())
-		deal.Position = r.position
+		deal.Position = r.trafficPosition
 	}
 	r.asks = p == nil || !p.Callees().Served()
 	if r.asks {

@@ -14,7 +14,7 @@ func (x *Router) Cancel(call uint64, i *Interruption) {
 	if x.cancelAt(call, i) {
 		return
 	}
-	x.withWaiting(call, func(s *waitState) { s.room.machine.Remove(&s.Call) })
+	x.withWaiting(call, func(s *waitState) { s.queues.machine.Remove(&s.Call) })
 	if i.Mode == Kill {
 		answerError(i.Caller, i.Reason, "the call was canceled before a callee got it")
 	}

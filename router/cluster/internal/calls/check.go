@@ -12,11 +12,11 @@ import (
 // concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
 
 // CheckStep verifies the calls in flight, and that the counters and indexes of queues and arbiters agree with what they
-// count. A waiting room may be locked.
+// count. The queues of a realm may be locked.
 func (x *Router) CheckStep() error {
 	queues := 0
-	for _, room := range x.rooms.byRealm.Range {
-		for q := range room.(*waitingRoom).machine.Queues() {
+	for _, room := range x.queued.byRealm.Range {
+		for q := range room.(*realmQueues).machine.Queues() {
 			if !x.hasQueue(q.ID) {
 				return fmt.Errorf("new calls of %s would pass its queue", q.Key.URI)
 			}
@@ -56,7 +56,7 @@ func (x *Router) checkInFlight() error {
 	return nil
 }
 
-// CheckRecords verifies that no call has two records, and that exactly the queued calls are in waitingRooms.byNumber.
+// CheckRecords verifies that no call has two records, and that exactly the queued calls are in allQueues.byNumber.
 func (x *Router) CheckRecords() error {
 	var broken error
 	seen := map[Caller]bool{}
@@ -68,7 +68,7 @@ func (x *Router) CheckRecords() error {
 	}
 	x.open.each(func(_ uint64, open openCall) { note(&open.callRecord) })
 	listed := 0
-	x.rooms.byNumber.Each(func(number uint64, wait *waitState) {
+	x.queued.byNumber.Each(func(number uint64, wait *waitState) {
 		listed++
 		r, ok := wait.Request.(*routing)
 		if !ok || wait.number != number || wait.State() == waiting.NotWaiting || r.state != stateQueued {
@@ -97,8 +97,8 @@ func (x *Router) CheckIdle() error {
 		count int
 	}{
 		{"calls in flight", inFlight},
-		{"queued calls", size(&x.rooms.byNumber)},
-		{"queues", size(&x.rooms.queues)},
+		{"queued calls", size(&x.queued.byNumber)},
+		{"queues", size(&x.queued.ids)},
 		{"arbiters", size(&x.arbiters.byKey)},
 		{"progressive calls", size(&x.progressive)},
 		{"streams of results", size(&x.streams)},

@@ -139,15 +139,15 @@ func (r *routing) group(v *registry.CalleeList) int {
 		return registry.AllCallees
 	}
 	r.findKey(v)
-	r.skip.Position = r.position
+	r.skip.Position = r.trafficPosition
 	group := v.GroupFor(&r.skip)
-	r.position = r.skip.Position
+	r.trafficPosition = r.skip.Position
 	return group
 }
 
 // Resolve implements waiting.Selector.
 func (r *routing) Resolve() registry.ProcedureKey {
-	x := r.wait.room.x
+	x := r.wait.queues.x
 	r.procedure = x.table.LikelyID(r.called())
 	r.pattern = false
 	p := x.resolve(r)
@@ -174,7 +174,7 @@ func (r *routing) KeyPrefers(callee, other *registry.Entry) bool {
 
 // DealtByOwner implements waiting.Selector.
 func (r *routing) DealtByOwner(v *registry.CalleeList) bool {
-	return r.wait.room.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
+	return r.wait.queues.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
 }
 
 // SoleCallee implements waiting.Selector.

@@ -177,6 +177,6 @@ func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Dea
 	}
 	var r routing
 	r.fromRequest(x, via, &deal.Request, deal.Key)
-	r.position = deal.Position
+	r.trafficPosition = deal.Position
 	return x.deal(p, from, deal.Number, &r).Reason
 }

@@ -27,7 +27,7 @@
 //
 // A new call is sent at once unless it could overtake one that waits (Router.sendAtOnce). That fast path takes no
 // lock of a realm, and allocates nothing at the caller's router. Any other call waits at its caller's router.
-// Package waiting decides when it is sent, and in which order; waitingroom.go and queued.go connect it with this
+// Package waiting decides when it is sent, and in which order; queues.go and queued.go connect it with this
 // package, and arbiters.go with the callees. Every attempt to send a call, with or without a wait, is
 // Router.attempt. The copy of a waiting call counts for the budget of its caller (memory.go).
 //
@@ -63,7 +63,7 @@
 // A goroutine takes locks in this order, and may leave any out:
 //
 //  1. audits.mu or invocationIndex.building
-//  2. waitingRoom.mu, of one realm; the reader of a link only tries it
+//  2. realmQueues.mu, of one realm; the reader of a link only tries it
 //  3. Router.sending
 //  4. Procedure.RotationMu, of one procedure
 //  5. arbiters.mu, then arbiter.mu

@@ -57,13 +57,13 @@ func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
 }
 
 // TakeFormerOwner implements waiting.Router.
-func (w *waitingRoom) TakeFormerOwner(p *registry.Procedure) *registry.Member {
-	owner := w.x.formerOwner(p)
+func (queues *realmQueues) TakeFormerOwner(p *registry.Procedure) *registry.Member {
+	owner := queues.x.formerOwner(p)
 	if owner == nil {
 		return nil
 	}
 	p.LastOwner.CompareAndSwap(owner, nil)
-	last := &w.x.questions[registry.SlotOf(p.ID)]
+	last := &queues.x.questions[registry.SlotOf(p.ID)]
 	asked := last.Load()
 	if asked != nil && *asked == (question{p.ID, owner}) {
 		last.CompareAndSwap(asked, nil)

@@ -9,13 +9,13 @@ import (
 
 // SetWaitingHooks sets the functions for cluster.Config.CallHeld, and for a check after each step of waiting calls.
 // Either may be nil.
-func (x *Router) SetWaitingHooks(held func(), afterStep func(*waiting.Machine)) {
-	x.rooms.held = held
-	x.rooms.afterStep = afterStep
+func (x *Router) SetWaitingHooks(holdBegan func(), afterStep func(*waiting.Machine)) {
+	x.queued.holdBegan = holdBegan
+	x.queued.afterStep = afterStep
 }
 
 // Queues returns the number of queues of waiting calls.
-func (x *Router) Queues() int { return int(x.rooms.queueCount.Load()) }
+func (x *Router) Queues() int { return int(x.queued.queueCount.Load()) }
 
 // Arbiters returns the number of callees here for which calls wait.
 func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }

@@ -42,12 +42,12 @@ const minAwaitPause = 100 * time.Microsecond
 
 // AwaitCalls implements cluster.Realm.AwaitCalls, which has the contract.
 func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via, o *Order, registration wamp.ID) {
-	w := x.room(realm)
+	queues := x.queuesOf(realm)
 	routed := func() bool {
 		key, _ := x.table.KeyOf(registration)
-		w.lock(via)
-		defer w.unlock()
-		q := w.machine.Find(key)
+		queues.lock(via)
+		defer queues.unlock()
+		q := queues.machine.Find(key)
 		return q == nil || q.Len(waiting.ForCallee) == 0
 	}
 	arrived := func() bool {

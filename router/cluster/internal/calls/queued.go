@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
-// A routing in stateQueued is a waiting.Request. Its methods are called under the lock of its room. Those of
-// waiting.Selector are in choose.go.
+// A routing in stateQueued is a waiting.Request. Its methods are called under the lock of its realm's queues.
+// Those of waiting.Selector are in choose.go.
 var _ waiting.Request = (*routing)(nil)
 
 // queue returns the queue that the call is in, or nil.
@@ -23,19 +23,19 @@ func (r *routing) queue() *waiting.Queue {
 
 // Send implements waiting.Request.
 func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
-	w := r.wait.room
-	if !r.caller.Open() || r.must && w.x.refuseForbidden(r) {
+	queues := r.wait.queues
+	if !r.caller.Open() || r.must && queues.x.refuseForbidden(r) {
 		return waiting.Verdict{}
 	}
-	r.skip = registry.Skip{Random: w.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
-	r.via = w.via
+	r.skip = registry.Skip{Random: queues.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
+	r.via = queues.via
 	r.creditFrom = creditFrom
 	r.credited = creditFrom != nil
 	r.asks = false
 	if r.timeout > 0 {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}
-	verdict := w.x.attempt(r)
+	verdict := queues.x.attempt(r)
 	if verdict.Reason == 0 && r.wait.number != 0 {
 		r.dealerCall().Waited(r.uri, r.details, r.wait.Since)
 	} else if verdict.Reason != 0 && r.owned {
@@ -46,7 +46,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 
 // SendToOwnSession implements waiting.Request.
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
-	x := r.wait.room.x
+	x := r.wait.queues.x
 	q := r.queue()
 	if !r.dealerCall().Is(sessionOf(callee)) {
 		return false, false
@@ -63,19 +63,19 @@ func (r *routing) Serving() bool {
 }
 
 // Hold implements waiting.Request.
-func (r *routing) Hold() time.Duration { return r.wait.room.x.holdTime(r) }
+func (r *routing) Hold() time.Duration { return r.wait.queues.x.holdTime(r) }
 
 // GiveUp implements waiting.Request.
 func (r *routing) GiveUp() {
-	r.via = r.wait.room.via
-	r.wait.room.x.failTimeout(r)
+	r.via = r.wait.queues.via
+	r.wait.queues.x.failTimeout(r)
 }
 
 // Dequeued implements waiting.Request.
 func (r *routing) Dequeued() {
 	s := r.wait
 	if s.number != 0 {
-		s.room.x.rooms.byNumber.Delete(s.number)
+		s.queues.x.queued.byNumber.Delete(s.number)
 		s.number = 0
 	}
 	if s.left != nil {
@@ -95,7 +95,7 @@ func (x *Router) holdTime(r *routing) time.Duration {
 	return hold
 }
 
-// mayHold reports whether a call has some of its hold left. If it has waited, its room must be locked.
+// mayHold reports whether a call has some of its hold left. If it has waited, its queues must be locked.
 func (x *Router) mayHold(r *routing) bool {
 	if flaw.Is(flaw.NoHold) {
 		return false

@@ -61,8 +61,8 @@ func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 		return // an open queue keeps its id in the table, so there is none
 	}
 	owns := answer.Reason == 0
-	w := x.room(key.Realm)
-	w.offer(via, func() { w.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
+	queues := x.queuesOf(key.Realm)
+	queues.offer(via, func() { queues.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
 }
 
 // raiseBar makes the calls that follow a returned one on its way return, too.

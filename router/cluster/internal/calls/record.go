@@ -93,8 +93,9 @@ type callRecord struct {
 	key uint64
 	// lost is how often the call was lost with a callee.
 	lost int32
-	// position is registry.Skip.Position. It is drawn once, so a call that is returned keeps its group of spec.traffic.
-	position uint16
+	// trafficPosition is registry.Skip.Position. It is drawn once, so a call that is returned keeps its group of
+	// spec.traffic.
+	trafficPosition uint16
 	// described are the flags of callees that describe has been called for.
 	described registry.RegistrationFlags
 	state     callState
@@ -144,11 +145,11 @@ func (c *callRecord) in(state callState) callRecord {
 	return next
 }
 
-// waitState is the part of a record that only a call that has waited has. The waiting room guards it.
+// waitState is the part of a record that only a call that has waited has. The lock of queues guards it.
 type waitState struct {
 	waiting.Call
-	room *waitingRoom
-	// number is the one for Realm.Cancel while the call waits and is in waitingRooms.byNumber. Otherwise it is 0.
+	queues *realmQueues
+	// number is the one for Realm.Cancel while the call waits and is in allQueues.byNumber. Otherwise it is 0.
 	number uint64
 	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
 	left chan struct{}
@@ -158,11 +159,11 @@ type waitState struct {
 //
 // Everything that the machine sorts by is set here and never changes, so a call that comes back gets its old
 // position. The rules that depend on the order are at compare in waiting/call.go.
-func (w *waitingRoom) newWaitState(r *routing) *waitState {
-	s := &waitState{room: w}
-	s.Number = cmp.Or(r.number, w.x.last.Add(1))
+func (queues *realmQueues) newWaitState(r *routing) *waitState {
+	s := &waitState{queues: queues}
+	s.Number = cmp.Or(r.number, queues.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
-	s.AddAbsent(r.held)
+	s.AddAbsent(r.holdUsed)
 	// A call that was lost stays behind its caller's marks, but holds up none of the caller's waiting calls.
 	if r.order != nil && r.lost == 0 {
 		s.Caller = &r.order.queued

@@ -12,12 +12,12 @@ import (
 
 // A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or leaves
 // before it got it, or it is lost with its callee and its procedure is idempotent. Each way joins the content
-// with the call's record, and ends in waitingRoom.requeue.
+// with the call's record, and ends in realmQueues.requeue.
 
 // requeue puts a call that has come back into its queue. refusal is the zero value unless a router has refused
-// the call. The room must be locked.
-func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
-	x := w.x
+// the call. The queues must be locked.
+func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
+	x := queues.x
 	r.skip.Key = cmp.Or(r.key, r.skip.Key)
 	if x.Returned != nil {
 		x.Returned(r.caller, refusal)
@@ -33,19 +33,19 @@ func (w *waitingRoom) requeue(r *routing, refusal waiting.Refusal) {
 		r.freeMemory()
 		return
 	case noCallee || refusal.From == nil:
-		w.machine.Add(w.prepare(r), r.called())
+		queues.machine.Add(queues.prepare(r), r.called())
 	default:
-		w.machine.Return(w.prepare(r), r.called(), refusal)
+		queues.machine.Return(queues.prepare(r), r.called(), refusal)
 	}
-	w.keep(r) // there is always memory for a call with must
+	queues.keep(r) // there is always memory for a call with must
 }
 
-// requeue is waitingRoom.requeue for a goroutine that may wait for the lock.
+// requeue is realmQueues.requeue for a goroutine that may wait for the lock.
 func (x *Router) requeue(r *routing) {
-	w := x.room(r.realm)
-	w.lock(nil)
-	defer w.unlock()
-	w.requeue(r, waiting.Refusal{})
+	queues := x.queuesOf(r.realm)
+	queues.lock(nil)
+	defer queues.unlock()
+	queues.requeue(r, waiting.Refusal{})
 }
 
 // onRefused handles a call that a member has returned.
@@ -56,12 +56,12 @@ func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire
 		return
 	}
 	if p, ok := refused.Procedure.Find(x.table); ok {
-		w := x.room(p.Key.Realm)
-		w.offer(via, func() { w.machine.Barred(p.Key, from) })
+		queues := x.queuesOf(p.Key.Realm)
+		queues.offer(via, func() { queues.machine.Barred(p.Key, from) })
 	}
 }
 
-// takeRefused requeues a call from the frame in which it was returned. It does not wait for the room.
+// takeRefused requeues a call from the frame in which it was returned. It does not wait for a lock.
 func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
 	var r routing
 	r.fromRequest(x, via, &refused.Request, refused.Key)
@@ -86,15 +86,15 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 	case waiting.Busy:
 		refusal.Followed = c.followed()
 	}
-	w := x.room(r.realm)
-	if w.tryLock(via) {
-		defer w.unlock()
-		w.requeue(&r, refusal)
+	queues := x.queuesOf(r.realm)
+	if queues.tryLock(via) {
+		defer queues.unlock()
+		queues.requeue(&r, refusal)
 		return
 	}
 	r.via = nil
 	r.own() // the frame is valid only during this call
-	w.post(func() { w.requeue(&r, refusal) })
+	queues.post(func() { queues.requeue(&r, refusal) })
 }
 
 // Reroute implements cluster.Realm.Reroute, which has the contract.

@@ -30,11 +30,11 @@ type Router struct {
 	last     atomic.Uint64
 	ordering *ordering.Keeper
 
-	// For callers here. A call is in at most one of open and rooms; see callState.
+	// For callers here. A call is in at most one of open and queued; see callState.
 
 	// open has the calls in flight. Whoever removes one must answer it or route it again.
 	open    openCalls
-	rooms   waitingRooms
+	queued  allQueues
 	sending sendLocks
 	// questions has the last call of each slot that went to its owner for lack of a callee; see formerowner.go.
 	questions [registry.SlotCount]atomic.Pointer[question]
@@ -74,7 +74,7 @@ type Router struct {
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// Displaced is called, if a test sets it, for each call that stays in a queue.
 	Displaced func(Caller)
-	// Returned is called, if a test sets it, for each call that has come back. See waitingRoom.requeue.
+	// Returned is called, if a test sets it, for each call that has come back. See realmQueues.requeue.
 	Returned func(Caller, waiting.Refusal)
 }
 
@@ -91,8 +91,8 @@ func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Ca
 	x.progressive.Init()
 	x.streams.Init()
 	x.balanced.Init()
-	x.rooms.queues.Init()
-	x.rooms.byNumber.Init()
+	x.queued.ids.Init()
+	x.queued.byNumber.Init()
 	x.arbiters.byKey.Init()
 	t.OnCalleesChange = x.calleesChanged
 	return x

@@ -41,8 +41,8 @@ type routing struct {
 	role   []byte
 	behind wire.Marks
 	number uint64
-	// held is how much of its hold the call used while it waited for memory.
-	held time.Duration
+	// holdUsed is how much of its hold the call used while it waited for memory.
+	holdUsed time.Duration
 	// lacks is the memory to wait for, after waiting.NoMemory.
 	lacks Waiter
 	// credited reports that the call uses room that a credit has reserved. At the caller's router, creditFrom is

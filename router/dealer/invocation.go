@@ -1,82 +1,12 @@
 package dealer
 
 import (
-	"sync/atomic"
-
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/contract"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-// callState is whether a call by a caller on this replica is open, and where it is. Code that ends
-// a call sets over before it reads the location. Code that delivers a call stores the
-// location before it checks whether the call has ended. So a call that has ended is interrupted
-// wherever it is.
-type callState struct {
-	over atomic.Bool
-	// killed is set when the caller canceled the call. With mode kill it waits for the callee's
-	// answer. When another callee gets the call later, the call ends instead.
-	killed atomic.Bool
-	// callee is the callee when it is on this replica, and invocation the id of the INVOCATION
-	// there; 0 while the call is queued.
-	callee     atomic.Pointer[Client]
-	invocation atomic.Uint64
-	// sentNumber is the number of the call when it was last sent to another replica; 0 when it was
-	// not.
-	sentNumber atomic.Uint64
-	// copy is set while the call may be sent again after its callee is lost.
-	copy atomic.Pointer[callCopy]
-}
-
-// Open implements cluster.Caller.
-func (c *callState) Open() bool { return !c.over.Load() }
-
-// Sent implements cluster.Caller.
-func (c *callState) Sent(number uint64) {
-	for {
-		now := c.sentNumber.Load()
-		if number <= now || c.sentNumber.CompareAndSwap(now, number) {
-			return // of two concurrent numbers the later one is valid
-		}
-	}
-}
-
-// deliverable reports whether the call may be delivered.
-func (c *callState) deliverable() bool { return !c.over.Load() && !c.killed.Load() }
-
-// leftCallee records that the callee on this replica returned the call.
-func (c *callState) leftCallee(cl *Client) {
-	c.invocation.Store(0)
-	c.callee.CompareAndSwap(cl, nil)
-}
-
-// interrupt cancels the call at its callee, on any replica. With mode Kill it returns false when no
-// callee has the call.
-func (c *callState) interrupt(realm Realm, i *cluster.Interruption) bool {
-	cl := c.callee.Load()
-	if cl != nil && cl.Interrupt(i) {
-		return true
-	}
-	number := c.sentNumber.Load()
-	if number != 0 {
-		realm.Cancel(number, i)
-		return true
-	}
-	return false
-}
-
-// localState returns the state of a call by a caller on this replica, or nil.
-func localState(c cluster.Caller) *callState {
-	switch c := c.(type) {
-	case *call:
-		return &c.callState
-	case *internalCall:
-		return &c.callState
-	}
-	return nil
-}
 
 // invocation is a call that was delivered to the session and has no answer yet.
 type invocation struct {
@@ -119,7 +49,7 @@ func (i *invocation) dropCopy() {
 
 // noteInvocation stores the id of an invocation with its caller, for findInvocation. Called with mu held.
 func noteInvocation(caller cluster.Caller, id wamp.ID) {
-	c := localState(caller)
+	c := trackerOf(caller)
 	if c != nil {
 		c.invocation.Store(uint64(id))
 	} else if c, ok := caller.(contract.RemoteCaller); ok {
@@ -130,7 +60,7 @@ func noteInvocation(caller cluster.Caller, id wamp.ID) {
 // findInvocation returns the invocation of a call, or nil. Called with mu held.
 func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
 	var id wamp.ID
-	c := localState(caller)
+	c := trackerOf(caller)
 	if c != nil {
 		id = wamp.ID(c.invocation.Load())
 	} else if c, ok := caller.(contract.RemoteCaller); ok {

@@ -15,27 +15,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// waitingRooms has the waiting calls of this router.
-type waitingRooms struct {
-	byRealm sync.Map // *waitingRoom
-	// queues has the id of every waiting.Queue, and queueCount is its size. They tell a new call whether
-	// others wait, without the lock of a room. While none waits, that costs one atomic load.
-	queues     registry.Shards[wamp.ID, struct{}]
+// allQueues has the waiting calls of this router.
+type allQueues struct {
+	byRealm sync.Map // *realmQueues
+	// ids has the id of every waiting.Queue, and queueCount is its size. They tell a new call whether
+	// others wait, without the lock of a realm. While none waits, that costs one atomic load.
+	ids        registry.Shards[wamp.ID, struct{}]
 	queueCount atomic.Int64
 	// byNumber has every call in stateQueued that was copied, for Realm.Cancel.
 	byNumber registry.Shards[uint64, *waitState]
-	// held is Config.CallHeld.
-	held func()
+	// holdBegan is Config.CallHeld.
+	holdBegan func()
 	// afterStep is called after each step, if a test sets it.
 	afterStep func(*waiting.Machine)
 }
 
-// waitingRoom drives the waiting.Machine of one realm, and is its waiting.Router. Calls of procedures without
-// a queue do not enter it.
+// realmQueues drives the waiting.Machine of one realm, and is its waiting.Router. Calls of procedures without
+// a queue do not take its lock.
 //
-// The room has no goroutine. Whoever brings an input runs one step, which is bounded. What is left over
+// It has no goroutine. Whoever brings an input runs one step, which is bounded. What is left over
 // continues from the timer. Link readers and control never wait for the lock: see post.
-type waitingRoom struct {
+type realmQueues struct {
 	x *Router
 
 	mu      sync.Mutex
@@ -50,103 +50,104 @@ type waitingRoom struct {
 	hasInbox atomic.Bool
 }
 
-func (x *Router) room(realm string) *waitingRoom {
-	found, ok := x.rooms.byRealm.Load(realm)
+// queuesOf returns the queues of a realm, and creates them at the first use.
+func (x *Router) queuesOf(realm string) *realmQueues {
+	found, ok := x.queued.byRealm.Load(realm)
 	if !ok {
-		w := &waitingRoom{x: x}
-		w.machine = waiting.New(w, x.self, x.table)
-		found, _ = x.rooms.byRealm.LoadOrStore(realm, w)
+		queues := &realmQueues{x: x}
+		queues.machine = waiting.New(queues, x.self, x.table)
+		found, _ = x.queued.byRealm.LoadOrStore(realm, queues)
 	}
-	return found.(*waitingRoom)
+	return found.(*realmQueues)
 }
 
 // lock prepares the machine for inputs. Inputs that were posted come first.
-func (w *waitingRoom) lock(via *backlog.Via) {
-	w.mu.Lock()
-	w.begin(via)
+func (queues *realmQueues) lock(via *backlog.Via) {
+	queues.mu.Lock()
+	queues.begin(via)
 }
 
 // tryLock is lock, but reports false instead of waiting.
-func (w *waitingRoom) tryLock(via *backlog.Via) bool {
-	if !w.mu.TryLock() {
+func (queues *realmQueues) tryLock(via *backlog.Via) bool {
+	if !queues.mu.TryLock() {
 		return false
 	}
-	w.begin(via)
+	queues.begin(via)
 	return true
 }
 
-func (w *waitingRoom) begin(via *backlog.Via) {
-	w.via = via
-	w.machine.SetTime(w.x.clock.Now())
-	if !w.hasInbox.Load() {
+func (queues *realmQueues) begin(via *backlog.Via) {
+	queues.via = via
+	queues.machine.SetTime(queues.x.clock.Now())
+	if !queues.hasInbox.Load() {
 		return
 	}
-	w.inboxMu.Lock()
-	inputs := w.inbox
-	w.inbox = nil
-	w.hasInbox.Store(false)
-	w.inboxMu.Unlock()
+	queues.inboxMu.Lock()
+	inputs := queues.inbox
+	queues.inbox = nil
+	queues.hasInbox.Store(false)
+	queues.inboxMu.Unlock()
 	for _, input := range inputs {
 		input()
 	}
 }
 
 // unlock runs a step, and sets the timer for the next one.
-func (w *waitingRoom) unlock() {
-	w.machine.Step()
-	w.arm()
-	check := w.x.rooms.afterStep
+func (queues *realmQueues) unlock() {
+	queues.machine.Step()
+	queues.arm()
+	check := queues.x.queued.afterStep
 	if check != nil {
-		check(w.machine)
+		check(queues.machine)
 	}
-	w.via = nil
-	w.mu.Unlock()
+	queues.via = nil
+	queues.mu.Unlock()
 }
 
-func (w *waitingRoom) arm() {
-	deadline, needed := w.machine.Deadline()
-	if !needed || !w.armed.IsZero() && !deadline.Before(w.armed) {
+func (queues *realmQueues) arm() {
+	deadline, needed := queues.machine.Deadline()
+	if !needed || !queues.armed.IsZero() && !deadline.Before(queues.armed) {
 		return
 	}
-	w.armed = deadline
-	w.x.clock.AfterFunc(deadline.Sub(w.machine.Now()), func() {
-		w.lock(nil)
-		defer w.unlock()
-		if w.armed.Equal(deadline) { // otherwise an earlier deadline has replaced it
-			w.armed = time.Time{}
-			w.machine.Wake(deadline)
+	queues.armed = deadline
+	queues.x.clock.AfterFunc(deadline.Sub(queues.machine.Now()), func() {
+		queues.lock(nil)
+		defer queues.unlock()
+		if queues.armed.Equal(deadline) { // otherwise an earlier deadline has replaced it
+			queues.armed = time.Time{}
+			queues.machine.Wake(deadline)
 		}
 	})
 }
 
 // post passes an input to the machine later, in another goroutine. Inputs keep their order. To the machine
 // the delay is like one on the link.
-func (w *waitingRoom) post(input func()) {
-	w.inboxMu.Lock()
-	w.inbox = append(w.inbox, input)
-	first := !w.hasInbox.Swap(true)
-	w.inboxMu.Unlock()
+func (queues *realmQueues) post(input func()) {
+	queues.inboxMu.Lock()
+	queues.inbox = append(queues.inbox, input)
+	first := !queues.hasInbox.Swap(true)
+	queues.inboxMu.Unlock()
 	if first {
-		w.x.clock.AfterFunc(0, func() {
-			w.lock(nil)
-			w.unlock()
+		queues.x.clock.AfterFunc(0, func() {
+			queues.lock(nil)
+			queues.unlock()
 		})
 	}
 }
 
-// offer passes an input to the machine at once if the room is free, and posts it otherwise.
-func (w *waitingRoom) offer(via *backlog.Via, input func()) {
-	if !w.tryLock(via) {
-		w.post(input)
+// offer passes an input to the machine at once if the lock is free, and posts it otherwise.
+func (queues *realmQueues) offer(via *backlog.Via, input func()) {
+	if !queues.tryLock(via) {
+		queues.post(input)
 		return
 	}
 	input()
-	w.unlock()
+	queues.unlock()
 }
 
 // othersWait reports whether a new call could overtake one that waits.
 func (x *Router) othersWait(r *routing) bool {
-	if x.rooms.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
+	if x.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
 		return false
 	}
 	if x.hasQueue(r.procedure) || r.order != nil && r.order.queued.Chained.Load() > 0 {
@@ -158,27 +159,27 @@ func (x *Router) othersWait(r *routing) bool {
 }
 
 func (x *Router) hasQueue(procedure wamp.ID) bool {
-	_, ok := x.rooms.queues.Get(procedure)
+	_, ok := x.queued.ids.Get(procedure)
 	return ok
 }
 
 // wait puts a new call into its queue. If there is no memory for it, it returns what to wait for. That is
 // never so for a call with must.
 func (x *Router) wait(r routing) Waiter {
-	w := x.room(r.realm)
-	w.lock(r.via)
-	defer w.unlock()
-	w.machine.Add(w.prepare(&r), r.called())
-	return w.keep(&r)
+	queues := x.queuesOf(r.realm)
+	queues.lock(r.via)
+	defer queues.unlock()
+	queues.machine.Add(queues.prepare(&r), r.called())
+	return queues.keep(&r)
 }
 
 // prepare makes a call ready for the machine. It may still refer to its message, so keep must follow.
-func (w *waitingRoom) prepare(r *routing) *waiting.Call {
+func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
-		r.wait = w.newWaitState(r)
+		r.wait = queues.newWaitState(r)
 	}
 	if flaw.Is(flaw.LostPosition) {
-		r.wait.Number = w.x.last.Add(1)
+		r.wait.Number = queues.x.last.Add(1)
 	}
 	r.state = stateQueued
 	r.wait.Request = r
@@ -193,46 +194,46 @@ func (w *waitingRoom) prepare(r *routing) *waiting.Call {
 }
 
 // keep sends a call that was just added if it can be sent, and copies it otherwise.
-func (w *waitingRoom) keep(r *routing) Waiter {
-	w.machine.Step()
+func (queues *realmQueues) keep(r *routing) Waiter {
+	queues.machine.Step()
 	if r.state != stateQueued {
 		return r.lacks
 	}
 	lacks := r.own()
 	if lacks != nil {
-		w.machine.Remove(&r.wait.Call)
+		queues.machine.Remove(&r.wait.Call)
 		return lacks
 	}
-	if w.x.Displaced != nil {
-		w.x.Displaced(r.caller)
+	if queues.x.Displaced != nil {
+		queues.x.Displaced(r.caller)
 	}
-	r.wait.number = w.x.last.Add(1)
-	w.x.rooms.byNumber.Set(r.wait.number, r.wait)
+	r.wait.number = queues.x.last.Add(1)
+	queues.x.queued.byNumber.Set(r.wait.number, r.wait)
 	r.caller.Sent(r.wait.number)
 	if !r.caller.Open() { // it was canceled with an earlier number
-		w.machine.Remove(&r.wait.Call)
+		queues.machine.Remove(&r.wait.Call)
 	}
 	return nil
 }
 
 // withWaiting calls f if the call with this number waits.
 func (x *Router) withWaiting(number uint64, f func(*waitState)) {
-	s, ok := x.rooms.byNumber.Get(number)
+	s, ok := x.queued.byNumber.Get(number)
 	if !ok {
 		return
 	}
-	s.room.lock(nil)
-	defer s.room.unlock()
+	s.queues.lock(nil)
+	defer s.queues.unlock()
 	if s.number == number {
 		f(s)
 	}
 }
 
-// eachQueue calls f for each queue of the room, under its lock.
-func (w *waitingRoom) eachQueue(f func(*waiting.Queue)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for q := range w.machine.Queues() {
+// eachQueue calls f for each queue, under the lock.
+func (queues *realmQueues) eachQueue(f func(*waiting.Queue)) {
+	queues.mu.Lock()
+	defer queues.mu.Unlock()
+	for q := range queues.machine.Queues() {
 		f(q)
 	}
 }
@@ -241,7 +242,7 @@ func (w *waitingRoom) eachQueue(f func(*waiting.Queue)) {
 // the control protocol, so it only schedules the work.
 func (x *Router) listChanged(p *registry.Procedure) {
 	x.wakeArbiters(p)
-	if x.rooms.queueCount.Load() == 0 {
+	if x.queued.queueCount.Load() == 0 {
 		return
 	}
 	// A pattern with one active callee can also begin to serve when its instance or its service changes.
@@ -249,50 +250,50 @@ func (x *Router) listChanged(p *registry.Procedure) {
 	if !created && !x.hasQueue(p.ID) {
 		return
 	}
-	w := x.room(p.Key.Realm)
-	w.post(func() {
+	queues := x.queuesOf(p.Key.Realm)
+	queues.post(func() {
 		if created {
-			w.machine.ProcedureCreated(p.Key)
+			queues.machine.ProcedureCreated(p.Key)
 		}
-		w.machine.CalleesChanged(p.Key)
+		queues.machine.CalleesChanged(p.Key)
 	})
 }
 
 // Opened implements waiting.Router.
-func (w *waitingRoom) Opened(q *waiting.Queue) wamp.ID {
-	id := w.x.table.Hold(q.Key)
-	w.x.rooms.queues.Set(id, struct{}{})
-	w.x.rooms.queueCount.Add(1)
+func (queues *realmQueues) Opened(q *waiting.Queue) wamp.ID {
+	id := queues.x.table.Hold(q.Key)
+	queues.x.queued.ids.Set(id, struct{}{})
+	queues.x.queued.queueCount.Add(1)
 	return id
 }
 
 // Closed implements waiting.Router.
-func (w *waitingRoom) Closed(q *waiting.Queue) {
-	w.x.rooms.queues.Delete(q.ID)
-	w.x.rooms.queueCount.Add(-1)
-	w.x.table.Release(q.ID)
+func (queues *realmQueues) Closed(q *waiting.Queue) {
+	queues.x.queued.ids.Delete(q.ID)
+	queues.x.queued.queueCount.Add(-1)
+	queues.x.table.Release(q.ID)
 }
 
-// Held implements waiting.Router.
-func (w *waitingRoom) Held() {
-	held := w.x.rooms.held
-	if held != nil {
-		held()
+// HoldBegan implements waiting.Router.
+func (queues *realmQueues) HoldBegan() {
+	notify := queues.x.queued.holdBegan
+	if notify != nil {
+		notify()
 	}
 }
 
 // Paused implements waiting.Router.
-func (w *waitingRoom) Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
-	return w.x.paused(p, list, callee)
+func (queues *realmQueues) Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
+	return queues.x.paused(p, list, callee)
 }
 
 // TakesCallbacks implements waiting.Router.
-func (w *waitingRoom) TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool {
+func (queues *realmQueues) TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool {
 	return takesCallbacks(list, callee)
 }
 
 // Calling implements waiting.Router.
-func (w *waitingRoom) Calling(callee *registry.Entry) bool {
+func (queues *realmQueues) Calling(callee *registry.Entry) bool {
 	if callee.Handle == nil {
 		return false
 	}
@@ -301,28 +302,28 @@ func (w *waitingRoom) Calling(callee *registry.Entry) bool {
 }
 
 // Ask implements waiting.Router.
-func (w *waitingRoom) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.Ticket) waiting.Credit {
-	return w.x.sendTicket(w.via, at, calleeKey{procedure, stamp}, t)
+func (queues *realmQueues) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.Ticket) waiting.Credit {
+	return queues.x.sendTicket(queues.via, at, calleeKey{procedure, stamp}, t)
 }
 
 // LastSent implements waiting.Router.
-func (w *waitingRoom) LastSent() uint64 { return w.x.lastSent() }
+func (queues *realmQueues) LastSent() uint64 { return queues.x.lastSent() }
 
 // Recall implements waiting.Router.
-func (w *waitingRoom) Recall(procedure wamp.ID, path waiting.Path, last uint64) bool {
-	recall := wire.Recall{Procedure: wire.Procedure{ID: procedure}, Last: last, Origin: w.x.self.Hash, To: path.To.Hash}
+func (queues *realmQueues) Recall(procedure wamp.ID, path waiting.Path, last uint64) bool {
+	recall := wire.Recall{Procedure: wire.Procedure{ID: procedure}, Last: last, Origin: queues.x.self.Hash, To: path.To.Hash}
 	return peer.Send(path.Through, nil, recall)
 }
 
 // LiftBars implements waiting.Router.
-func (w *waitingRoom) LiftBars(procedure wamp.ID, last uint64) {
-	w.x.bars.Recall(w.x.self.Hash, uint64(procedure), last)
+func (queues *realmQueues) LiftBars(procedure wamp.ID, last uint64) {
+	queues.x.bars.Recall(queues.x.self.Hash, uint64(procedure), last)
 }
 
 // EachQueue calls f for each queue, under the lock of its realm.
 func (x *Router) EachQueue(f func(*waiting.Queue)) {
-	for _, w := range x.rooms.byRealm.Range {
-		w.(*waitingRoom).eachQueue(f)
+	for _, queues := range x.queued.byRealm.Range {
+		queues.(*realmQueues).eachQueue(f)
 	}
 }
 
@@ -349,8 +350,8 @@ func (x *Router) calleesChanged(p *registry.Procedure) {
 
 // waitingProcedures returns the sorted ids of the procedures that have a queue or an arbiter here.
 func (x *Router) waitingProcedures() (ids []wamp.ID) {
-	if x.rooms.queueCount.Load() > 0 {
-		x.rooms.queues.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
+	if x.queued.queueCount.Load() > 0 {
+		x.queued.ids.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
 	}
 	if x.arbiters.count.Load() > 0 {
 		x.arbiters.byKey.Each(func(key calleeKey, _ *arbiter) { ids = append(ids, key.procedure) })
@@ -360,4 +361,4 @@ func (x *Router) waitingProcedures() (ids []wamp.ID) {
 }
 
 // EachQueueOf calls f for each queue of a realm, under its lock.
-func (x *Router) EachQueueOf(realm string, f func(*waiting.Queue)) { x.room(realm).eachQueue(f) }
+func (x *Router) EachQueueOf(realm string, f func(*waiting.Queue)) { x.queuesOf(realm).eachQueue(f) }

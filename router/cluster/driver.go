@@ -53,7 +53,8 @@ func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
 // stepInOrder is step after all earlier requests of a session.
 func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 	realm := ""
-	if info, ok := n.table.Sessions.Get(session); ok {
+	info, ok := n.table.Sessions.Get(session)
+	if ok {
 		realm = info.Realm
 	}
 	n.core.StepInOrder(realm, session, f)

@@ -12,7 +12,8 @@ func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
 	r.node.subscribing.Add(1)
 	r.node.core.Submit(r.node.ctx, r.name, s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
-		if _, ok := m.OwnRecord(k); !ok {
+		_, ok := m.OwnRecord(k)
+		if !ok {
 			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro()), PublicID: s.PublicID}, nil)
 		}
 		id := m.Table.Topics.FindOrAdd(k).ID

@@ -55,8 +55,10 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	if !n.Declared(key) {
 		return nil, nil
 	}
-	if p, ok := n.table.Find(key); ok {
-		if service, follows := p.Callees().Follows(); follows {
+	p, ok := n.table.Find(key)
+	if ok {
+		service, follows := p.Callees().Follows()
+		if follows {
 			key = service
 		}
 	} else {

@@ -88,7 +88,8 @@ func (n *Node) Links() []LinkInfo {
 			continue
 		}
 		info := LinkInfo{Replica: p.Replica, Member: p.ID, Since: p.DownSince}
-		if l, ok := n.core.LinkTo(p.ID).(*nodeLink); ok {
+		l, ok := n.core.LinkTo(p.ID).(*nodeLink)
+		if ok {
 			info.Up = p.Up.Load()
 			info.Since = l.UpSince
 			if !l.Direct() {
@@ -165,7 +166,8 @@ func (r *Realm) Registration(id wamp.ID) (registry.ProcedureInfo, bool) {
 
 // BestMatch describes the procedure that gets a call of the URI.
 func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
-	if info, ok := r.Procedure(registry.Exact, uri); ok {
+	info, ok := r.Procedure(registry.Exact, uri)
+	if ok {
 		return info, true
 	}
 	p := r.node.table.MatchPattern(r.name, uri)
@@ -187,7 +189,8 @@ func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 
 // SubscriptionOf describes the subscribers of exactly this topic or pattern.
 func (r *Realm) SubscriptionOf(match registry.Match, topic string) (registry.SubscriptionInfo, bool) {
-	if t, ok := r.node.table.Topics.Find(r.key(match, topic)); ok {
+	t, ok := r.node.table.Topics.Find(r.key(match, topic))
+	if ok {
 		info := t.Info()
 		return info, len(info.Sessions) > 0
 	}
@@ -208,8 +211,9 @@ func (r *Realm) Subscription(id wamp.ID) (registry.SubscriptionInfo, bool) {
 // a topic.
 func (r *Realm) MatchSubscriptions(topicURI string) []wamp.ID {
 	var ids []wamp.ID
-	if t, ok := r.SubscriptionOf(registry.Exact, topicURI); ok {
-		ids = append(ids, t.ID)
+	exact, ok := r.SubscriptionOf(registry.Exact, topicURI)
+	if ok {
+		ids = append(ids, exact.ID)
 	}
 	r.node.table.Topics.EachPattern(r.name, topicURI, func(t *registry.Topic) { ids = append(ids, t.ID) })
 	slices.Sort(ids)

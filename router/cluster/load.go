@@ -27,7 +27,8 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	all := make(map[registry.ProcedureKey]*ProcedureLoad, len(declared))
 	for key := range n.declaredProcedures(declared) {
 		load := &ProcedureLoad{ProcedureKey: key, ID: n.table.IDOf(key)}
-		if p, ok := n.table.Find(key); ok {
+		p, ok := n.table.Find(key)
+		if ok {
 			for _, e := range p.Callees().Entries {
 				if e.Handle != nil {
 					load.Callees = append(load.Callees, e.Handle.(Callee))
@@ -73,7 +74,8 @@ func (r *Realm) QueuedCalls() (n int) {
 // needs them.
 func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]*registry.Declaration, patterns map[string]*pattern.Index[registry.ProcedureKey]) registry.ProcedureKey {
 	exact := registry.ProcedureKey{Realm: called.Realm, Match: registry.Exact, URI: called.URI}
-	if _, ok := n.table.Find(exact); ok {
+	_, ok := n.table.Find(exact)
+	if ok {
 		return exact
 	}
 	p := n.table.MatchPattern(called.Realm, called.URI)

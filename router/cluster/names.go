@@ -56,7 +56,8 @@ func (r *Realm) FindPublicID(public wamp.ID) (wamp.ID, bool) {
 // NewSubscriptionID returns the public id for a new subscription: that of the other subscribers, else a new one. It
 // returns 0 instead of a new id while a replica could not learn it.
 func (r *Realm) NewSubscriptionID(match registry.Match, topic string) wamp.ID {
-	if t, ok := r.node.table.Topics.Find(r.key(match, topic)); ok {
+	t, ok := r.node.table.Topics.Find(r.key(match, topic))
+	if ok {
 		return t.ID
 	}
 	for _, m := range r.node.table.AllMembers() {

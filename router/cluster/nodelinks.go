@@ -46,7 +46,8 @@ func (n *Node) onMessages(from *registry.Member, received [][]byte) error {
 		if err != nil {
 			return err
 		}
-		if f, ok := msg.(*control.WholeList); ok {
+		f, ok := msg.(*control.WholeList)
+		if ok {
 			f.Compare(n.table, from)
 		}
 		msgs = append(msgs, msg)

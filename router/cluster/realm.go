@@ -16,10 +16,10 @@ type Realm struct {
 
 // Realm returns the handle of a realm.
 func (n *Node) Realm(name string) *Realm {
-	if r, ok := n.realms.Load(name); ok {
-		return r.(*Realm)
+	r, ok := n.realms.Load(name)
+	if !ok {
+		r, _ = n.realms.LoadOrStore(name, &Realm{node: n, name: name})
 	}
-	r, _ := n.realms.LoadOrStore(name, &Realm{node: n, name: name})
 	return r.(*Realm)
 }
 

@@ -147,7 +147,8 @@ func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[regist
 			return
 		}
 		key := registry.ServiceKey(p.Key.Realm, d.Service)
-		if _, wanted := all[key]; wanted {
+		_, wanted := all[key]
+		if wanted {
 			all[key] = append(all[key], p.Info())
 		}
 	})

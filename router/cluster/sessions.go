@@ -37,7 +37,8 @@ func (r *Realm) testamentKey(session wamp.ID, number uint64) registry.RecordKey 
 
 func (r *Realm) insert(k registry.RecordKey, detail []byte) {
 	r.node.core.StepInOrder(r.name, k.Session, func(m *control.Machine) {
-		if _, ok := m.OwnRecord(k); !ok {
+		_, ok := m.OwnRecord(k)
+		if !ok {
 			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro()), Detail: cbor.ByteString(detail)}, nil)
 			m.EndStep()
 		}

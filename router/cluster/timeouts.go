@@ -43,7 +43,8 @@ func (r *Realm) Timeout(uri string) time.Duration {
 
 // DeclaredTimeout returns the declared timeout of a registered procedure. 0 means none.
 func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
-	if p, ok := r.node.table.Procedures.Get(registration); ok {
+	p, ok := r.node.table.Procedures.Get(registration)
+	if ok {
 		d := r.node.table.Declaration(p.Key)
 		if d != nil {
 			return d.Timeout

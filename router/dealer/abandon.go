@@ -66,7 +66,8 @@ func (cl *Client) reserveAbandoned(reg *registration) bool {
 // releaseAbandoned returns the memory of an invocation that has ended, if it was abandoned. Called with
 // mu held.
 func (cl *Client) releaseAbandoned(inv *invocation) {
-	if _, ok := inv.caller.(abandonedCaller); ok {
+	_, ok := inv.caller.(abandonedCaller)
+	if ok {
 		cl.abandoned--
 		cl.dealer.limits.Calls.Give(abandonedSize)
 	}

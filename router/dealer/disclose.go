@@ -90,7 +90,8 @@ func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, clus
 	if flags&cluster.DiscloseCaller == 0 {
 		return c.Details, nil
 	}
-	if _, told := c.Details.Get("caller"); told {
+	_, told := c.Details.Get("caller")
+	if told {
 		return c.Details, nil
 	}
 	s := caller.client.session

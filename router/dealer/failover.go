@@ -68,7 +68,8 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 	if !ok {
 		return reg.id
 	}
-	if id, covered := realm.CoveredBy(reg.match, reg.uri); covered {
+	id, covered := realm.CoveredBy(reg.match, reg.uri)
+	if covered {
 		return id
 	}
 	return reg.id

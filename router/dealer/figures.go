@@ -153,7 +153,8 @@ func (f *declaredFigures) findShared() {
 	}
 	f.shared = map[*Figures]bool{}
 	for uri, exact := range f.exact {
-		if _, ok := f.patterns.Best(uri); ok {
+		_, ok := f.patterns.Best(uri)
+		if ok {
 			f.shared[exact] = true
 		}
 	}

@@ -52,27 +52,35 @@ func noteInvocation(caller cluster.Caller, id wamp.ID) {
 	c := trackerOf(caller)
 	if c != nil {
 		c.invocation.Store(uint64(id))
-	} else if c, ok := caller.(contract.RemoteCaller); ok {
-		*c.Invocation() = id
+		return
+	}
+	remote, ok := caller.(contract.RemoteCaller)
+	if ok {
+		*remote.Invocation() = id
 	}
 }
 
 // findInvocation returns the invocation of a call, or nil. Called with mu held.
 func (cl *Client) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
-	var id wamp.ID
-	c := trackerOf(caller)
-	if c != nil {
-		id = wamp.ID(c.invocation.Load())
-	} else if c, ok := caller.(contract.RemoteCaller); ok {
-		id = *c.Invocation()
-	} else {
-		id = cl.searchInvocation(caller)
-	}
+	id := cl.invocationID(caller)
 	inv := cl.invocations.Get(id)
 	if inv == nil || inv.caller != caller {
 		return 0, nil
 	}
 	return id, inv
+}
+
+// invocationID returns the id that the last invocation of a call got, possibly at another callee.
+func (cl *Client) invocationID(caller cluster.Caller) wamp.ID {
+	c := trackerOf(caller)
+	if c != nil {
+		return wamp.ID(c.invocation.Load())
+	}
+	remote, ok := caller.(contract.RemoteCaller)
+	if ok {
+		return *remote.Invocation()
+	}
+	return cl.searchInvocation(caller)
 }
 
 // searchInvocation returns the id of the invocation of a Caller that another module implements, or 0.

@@ -42,7 +42,8 @@ func (cl *Client) logIgnoredOption(option, procedure string) {
 		return
 	}
 	option = strings.Clone(option)
-	if _, logged := l.ignored.LoadOrStore(option, true); logged {
+	_, logged := l.ignored.LoadOrStore(option, true)
+	if logged {
 		return
 	}
 	l.logger.Warn("ignoring an unsupported option of CALL: the invocation policy chooses one callee",

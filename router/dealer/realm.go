@@ -28,7 +28,8 @@ var _ clusterRealm = (*cluster.Realm)(nil)
 
 // completeRealm returns the realm with an adapter, unless it needs none.
 func completeRealm(name string, realm Realm) clusterRealm {
-	if complete, ok := realm.(clusterRealm); ok {
+	complete, ok := realm.(clusterRealm)
+	if ok {
 		return complete
 	}
 	return basicRealm{Realm: realm, name: name}

@@ -17,7 +17,8 @@ const maxLosses = 16
 
 // maxAttempts returns the declared bound for a call of the URI, or else maxLosses.
 func (d *Dealer) maxAttempts(uri string) int {
-	if realm, ok := d.realm.(interface{ MaxAttempts(uri string) int }); ok {
+	realm, ok := d.realm.(interface{ MaxAttempts(uri string) int })
+	if ok {
 		return cmp.Or(realm.MaxAttempts(uri), maxLosses)
 	}
 	return maxLosses

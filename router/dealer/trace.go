@@ -25,7 +25,8 @@ const traceKey = "_traceparent"
 func traceOf(d wamp.Dict) (key, parent string) {
 	if hasEntries(d) {
 		for _, key := range []string{traceKey, traceKey[1:]} {
-			if value, ok := d.Get(key); ok {
+			value, ok := d.Get(key)
+			if ok {
 				parent, _ = value.Str()
 				return key, parent
 			}

@@ -17,7 +17,8 @@ var _ contract.RemoteCaller = (*remoteCaller)(nil)
 
 // sessionOf returns the rest of the contract of a callee that is connected here.
 func sessionOf(e *registry.Entry) contract.Callee {
-	if complete, ok := e.Handle.(contract.Callee); ok {
+	complete, ok := e.Handle.(contract.Callee)
+	if ok {
 		return complete
 	}
 	return basicCallee{calleeOf(e)}
@@ -41,7 +42,8 @@ func (basicCallee) WhenResponsive(f func()) { f() }
 
 // dealerCall returns the rest of the contract of the caller.
 func (c *callRecord) dealerCall() contract.Caller {
-	if complete, ok := c.caller.(contract.Caller); ok {
+	complete, ok := c.caller.(contract.Caller)
+	if ok {
 		return complete
 	}
 	return basicCaller{}

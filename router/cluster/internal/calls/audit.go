@@ -97,7 +97,8 @@ func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 // onOver interrupts the calls that their caller's router no longer has.
 func (x *Router) onOver(from *registry.Member, over wire.Over) {
 	for call := range over.Calls.All {
-		if inv, ok := x.findInvocation(remoteCall{from, call}); ok {
+		inv, ok := x.findInvocation(remoteCall{from, call})
+		if ok {
 			inv.caller.abandon(inv.callee)
 		}
 	}

@@ -109,7 +109,8 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	if x.mayHold(r) {
 		return waiting.NoCallee
 	}
-	if p, ok := x.table.Find(r.called()); ok {
+	p, ok := x.table.Find(r.called())
+	if ok {
 		// Its callees are drained, or are standbys of a service. The owner has no other one.
 		v := p.Callees()
 		if len(v.Entries) > 0 && !v.Served() {

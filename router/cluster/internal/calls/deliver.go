@@ -53,7 +53,8 @@ func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin
 
 // delivered notes that a callee here has a call.
 func (x *Router) delivered(caller Caller, callee Callee) {
-	if c, ok := caller.(*remoteCaller); ok {
+	c, ok := caller.(*remoteCaller)
+	if ok {
 		x.invocations.add(c, callee)
 		x.auditLater()
 		x.startProgress(c, callee)

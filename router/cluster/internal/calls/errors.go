@@ -15,7 +15,8 @@ func (x *Router) procedureName(r *routing) string {
 	if r.uri != "" {
 		return r.uri
 	}
-	if p, ok := x.table.Procedures.Get(r.procedure); ok {
+	p, ok := x.table.Procedures.Get(r.procedure)
+	if ok {
 		return p.Key.URI
 	}
 	return "the procedure"
@@ -49,7 +50,8 @@ func (x *Router) whyUnserved(r *routing) string {
 	if len(v.Entries) == 0 || v.Served() {
 		return ""
 	}
-	if service, follows := v.Follows(); follows {
+	service, follows := v.Follows()
+	if follows {
 		election, ok := x.table.Find(service)
 		if ok && election.Callees().Served() {
 			return fmt.Sprintf("the active instance of the service %s has not registered %q, and standbys get no calls", service.ServiceID(), p.Key.URI)

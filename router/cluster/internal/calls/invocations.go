@@ -64,7 +64,8 @@ func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	// The index is published before it is filled. A call that the search misses is added by its delivery.
 	i.byCall.Store(index)
 	x.pending(func(callee Callee, caller Caller) {
-		if remote, ok := caller.(*remoteCaller); ok {
+		remote, ok := caller.(*remoteCaller)
+		if ok {
 			index.Set(remote.key(), remoteInvocation{callee, remote})
 		}
 	})

@@ -62,7 +62,8 @@ func (x *Router) LinkUp(m *registry.Member) {
 func (x *Router) deliveredHere() map[*registry.Member]wire.Numbers {
 	delivered := map[*registry.Member]wire.Numbers{}
 	x.pending(func(_ Callee, caller Caller) {
-		if c, ok := caller.(*remoteCaller); ok {
+		c, ok := caller.(*remoteCaller)
+		if ok {
 			delivered[c.to] = delivered[c.to].Add(c.call)
 		}
 	})

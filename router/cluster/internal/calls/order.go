@@ -23,7 +23,8 @@ type Order struct {
 // Release. number is that of the call at its caller's router, or 0 if it was not sent.
 func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number uint64) error {
 	origin := x.self
-	if c, ok := d.Caller.(*remoteCaller); ok {
+	c, ok := d.Caller.(*remoteCaller)
+	if ok {
 		origin = c.to
 	}
 	return x.ordering.Deliver(origin, behind, number, func(early bool) (release func(), err error) {

@@ -55,7 +55,8 @@ func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire
 		x.takeRefused(via, from, &refused, &c)
 		return
 	}
-	if p, ok := refused.Procedure.Find(x.table); ok {
+	p, ok := refused.Procedure.Find(x.table)
+	if ok {
 		queues := x.queuesOf(p.Key.Realm)
 		queues.offer(via, func() { queues.machine.Barred(p.Key, from) })
 	}
@@ -105,7 +106,8 @@ func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waitin
 
 // takeBack returns a delivery to the router of its caller, which may be this one.
 func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
-	if c, ok := d.Caller.(*remoteCaller); ok {
+	c, ok := d.Caller.(*remoteCaller)
+	if ok {
 		c.forget()
 		request := wire.Request{
 			Number:    c.call,

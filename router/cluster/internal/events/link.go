@@ -85,7 +85,8 @@ func frameOf(event *wire.Event, kept bool) wire.Frame {
 // AwaitQueued waits until a frame to the members would arrive behind all events of the realm so far.
 func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 	for _, m := range to {
-		if l, ok := windowedLink(m); ok {
+		l, ok := windowedLink(m)
+		if ok {
 			l.outbox.AwaitQueued(ctx, realm)
 		}
 	}

@@ -223,7 +223,8 @@ func (k *Keeper) releaseDue() {
 // giveUp stops waiting for the marks of a call, for later calls as well.
 func (k *Keeper) giveUp(call *delayedCall) {
 	for mark := range call.behind.All {
-		if r, comesHere := k.routeOf(call.origin, mark); comesHere {
+		r, comesHere := k.routeOf(call.origin, mark)
+		if comesHere {
 			k.seen[r] = max(k.seen[r], mark.Number)
 		}
 	}

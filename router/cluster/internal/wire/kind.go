@@ -74,7 +74,8 @@ var kindNames = map[Kind]string{
 
 // String returns the name of the kind's type.
 func (k Kind) String() string {
-	if name, ok := kindNames[k]; ok {
+	name, ok := kindNames[k]
+	if ok {
 		return name
 	}
 	return "kind " + strconv.Itoa(int(k))

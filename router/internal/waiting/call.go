@@ -53,7 +53,7 @@ type Call struct {
 	lane  *lane
 	index int
 
-	entered time.Time     // when it entered its lane
+	entered time.Time     // when it entered its lane; see inStateSince
 	absent  time.Duration // how long it was in ForCallee before that
 	// reachable is the part of absent during which a callee could be reached, so that the call waited only for a recall
 	// or an owner. HoldUsed subtracts it.
@@ -107,6 +107,14 @@ func (c *Call) State() State {
 	return c.lane.state
 }
 
+// inStateSince returns when a waiting call got its state, alone or with its lane.
+func (c *Call) inStateSince() time.Time {
+	if c.lane.moved.After(c.entered) {
+		return c.lane.moved
+	}
+	return c.entered
+}
+
 // Queue returns the queue of the call, or nil if it does not wait.
 func (c *Call) Queue() *Queue { return c.queue }
 
@@ -116,7 +124,7 @@ func (c *Call) NeedsCredit() bool { return c.needsCredit }
 // Absent returns how long the call has waited for a callee in total. The wait for room does not count.
 func (c *Call) Absent() time.Duration {
 	if c.State() == ForCallee {
-		return c.absent + c.queue.m.now.Sub(c.entered)
+		return c.absent + c.queue.m.now.Sub(c.inStateSince())
 	}
 	return c.absent
 }

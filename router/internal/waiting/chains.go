@@ -96,7 +96,7 @@ func (q *Queue) refreshChains() {
 		return
 	}
 	var chained []*Call
-	for _, l := range q.unrouted {
+	for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 		for _, c := range l.calls {
 			if c.chain != (chainKey{}) {
 				chained = append(chained, c)

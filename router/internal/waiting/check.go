@@ -63,7 +63,7 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	var broken error
 	check := func(set *laneSet, state State) {
 		for _, l := range *set {
-			if l.set != set || l.state != state || len(l.calls) == 0 || set.find(l.class) != l {
+			if l.set != set || l.state != state || len(l.calls) == 0 || set != &q.unsorted && set.find(l.class) != l {
 				broken = errors.New("a lane is empty or misplaced")
 				return
 			}
@@ -72,6 +72,7 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 		}
 	}
 	check(&q.unrouted, ForCallee)
+	check(&q.unsorted, ForCallee)
 	check(&q.behind, Behind)
 	check(&q.shared, ForRoom)
 	for _, t := range q.tickets {
@@ -82,6 +83,9 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	}
 	if calls != q.calls {
 		return fmt.Errorf("it has %v calls and counts %v", calls, q.calls)
+	}
+	if len(q.unsorted) > 0 && !q.rerouted {
+		return errors.New("it has unsorted calls and may spend credits")
 	}
 	if q.payer != nil && q.payer.queue != q {
 		return errors.New("its payer has left")

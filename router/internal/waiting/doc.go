@@ -38,8 +38,11 @@
 //
 // # Work
 //
-// A step routes a bounded number of calls. Adding or removing a call, and a credit, cost O(log n) in the
-// number of waiting calls, whatever the number of callees. A change of the callees costs O(callees).
+// A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as
+// a whole ([Queue.reroute]), and its calls are visited over the next steps.
+//
+// Adding or removing a call, and a credit, cost O(log n) in the number of waiting calls, whatever the number of
+// callees. A change of the callees costs O(callees).
 // Waiting calls are routed again only if they wait for one certain callee, and that may have changed. A backlog
 // follows the active callee as a whole (follow.go). Calls with keys are compared with a new callee, and only
 // those that it wins are routed again (keys.go). A new pattern finds its queues in an index (patterns.go).

@@ -64,9 +64,7 @@ func (q *Queue) follow(l *lane, from *ticket) bool {
 	}
 	to = q.takeTicket(callee, why)
 	if to != from {
-		from.lanes = slices.DeleteFunc(from.lanes, func(other *lane) bool { return other == l })
-		to.lanes = append(to.lanes, l)
-		l.set = &to.lanes
+		l.moveTo(&to.lanes)
 		q.schedule(to)
 	}
 	if to.reason != why {

@@ -64,15 +64,13 @@ func (q *Queue) revalidateKeys(challengers []*registry.Entry) {
 
 // rerouteChallenged moves those calls of a ticket to ForCallee whose keys prefer a challenger.
 func (q *Queue) rerouteChallenged(t *ticket, challengers []*registry.Entry) {
-	var moved []*Call
-	for _, l := range t.lanes {
-		for _, c := range l.calls {
-			if slices.ContainsFunc(challengers, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) }) {
-				moved = append(moved, c)
-			}
-		}
+	challenged := func(c *Call) bool {
+		return slices.ContainsFunc(challengers, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })
 	}
-	for _, c := range moved {
-		q.rerouteCall(c)
+	for _, l := range slices.Clone(t.lanes) {
+		part := l.split(challenged)
+		if part != nil {
+			q.reroute(part)
+		}
 	}
 }

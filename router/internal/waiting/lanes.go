@@ -3,6 +3,7 @@ package waiting
 import (
 	"container/heap"
 	"slices"
+	"time"
 )
 
 // lane has calls of one queue that wait for the same thing. If the first of them cannot be sent, none
@@ -16,11 +17,13 @@ type lane struct {
 	calls callHeap
 	// bytes is the sum of their sizes.
 	bytes int
+	// moved is when the lane was moved to ForCallee as a whole, or zero.
+	moved time.Time
 }
 
 func (l *lane) first() *Call { return l.calls[0] }
 
-// laneSet has at most one lane for each class. Most have one lane or none.
+// laneSet has at most one lane for each class, except for Queue.unsorted. Most have one lane or none.
 type laneSet []*lane
 
 func (s laneSet) find(class Class) *lane {
@@ -30,6 +33,23 @@ func (s laneSet) find(class Class) *lane {
 		}
 	}
 	return nil
+}
+
+// remove removes a lane. It searches from the end, since a large set is emptied from there.
+func (s *laneSet) remove(l *lane) {
+	for i, other := range slices.Backward(*s) {
+		if other == l {
+			*s = slices.Delete(*s, i, i+1)
+			return
+		}
+	}
+}
+
+// moveTo moves a lane to another set.
+func (l *lane) moveTo(set *laneSet) {
+	l.set.remove(l)
+	*set = append(*set, l)
+	l.set = set
 }
 
 // put moves a call, which may wait anywhere in the machine, to a lane of this queue.
@@ -69,7 +89,7 @@ func (q *Queue) unlink(c *Call) {
 	q.calls[l.state]--
 	heap.Remove(&l.calls, c.index)
 	if len(l.calls) == 0 {
-		*l.set = slices.DeleteFunc(*l.set, func(other *lane) bool { return other == l })
+		l.set.remove(l)
 	}
 }
 
@@ -95,18 +115,56 @@ func (q *Queue) charge(c *Call) {
 	}
 }
 
-// reroute moves the calls of a lane to ForCallee, so that their callees are chosen again.
+// reroute moves a lane to ForCallee, so that the callees of its calls are chosen again. It visits no call:
+// sortRerouted does that in the next steps.
 func (q *Queue) reroute(l *lane) {
-	for len(l.calls) > 0 {
-		q.rerouteCall(l.calls[len(l.calls)-1])
-	}
-}
-
-// rerouteCall is reroute for one call.
-func (q *Queue) rerouteCall(c *Call) {
-	q.put(c, &q.unrouted, ForCallee)
+	q.calls[l.state] -= len(l.calls)
+	q.calls[ForCallee] += len(l.calls)
+	l.state = ForCallee
+	l.moved = q.m.now
+	l.moveTo(&q.unsorted)
 	q.rerouted = true
 	q.touch()
+}
+
+// sortRerouted moves the calls of Queue.unsorted to the lanes of their current classes. It reports false if the step is
+// used up first.
+func (q *Queue) sortRerouted() bool {
+	for len(q.unsorted) > 0 {
+		if q.m.work <= 0 {
+			return false
+		}
+		q.m.work--
+		calls := q.unsorted[len(q.unsorted)-1].calls
+		q.put(calls[len(calls)-1], &q.unrouted, ForCallee)
+	}
+	return true
+}
+
+// split moves the calls of a lane that leaves selects to a new lane in the same set, which must not stay there. It
+// returns nil if there are none.
+func (l *lane) split(leaves func(*Call) bool) *lane {
+	part := &lane{state: l.state, class: l.class, set: l.set}
+	l.calls = slices.DeleteFunc(l.calls, func(c *Call) bool {
+		if !leaves(c) {
+			return false
+		}
+		c.lane = part
+		part.calls = append(part.calls, c)
+		part.bytes += c.Size
+		return true
+	})
+	if len(part.calls) == 0 {
+		return nil
+	}
+	l.bytes -= part.bytes
+	l.calls.rebuild()
+	part.calls.rebuild()
+	*l.set = append(*l.set, part)
+	if len(l.calls) == 0 {
+		l.set.remove(l)
+	}
+	return part
 }
 
 // rerouteSet is reroute for all lanes of a set.
@@ -127,6 +185,14 @@ func (q *Queue) rerouteAll() {
 
 // callHeap implements heap.Interface, and keeps Call.index current.
 type callHeap []*Call
+
+// rebuild makes a heap of calls in any order.
+func (h *callHeap) rebuild() {
+	for i, c := range *h {
+		c.index = i
+	}
+	heap.Init(h)
+}
 
 func (h callHeap) Len() int           { return len(h) }
 func (h callHeap) Less(i, j int) bool { return compare(h[i], h[j]) < 0 }

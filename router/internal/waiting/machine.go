@@ -25,7 +25,7 @@ const (
 // Machine has the waiting calls of one realm at one router. An input only changes the state and makes
 // queues dirty. Step does the work that follows. It is not safe for concurrent use.
 type Machine struct {
-	// MaxStep is how many calls a step routes or sends at most.
+	// MaxStep is how many calls a step sorts, routes or sends at most.
 	MaxStep int
 
 	router Router

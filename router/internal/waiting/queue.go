@@ -27,6 +27,9 @@ type Queue struct {
 	// Each waiting call is in exactly one lane of these sets, or of a ticket.
 	unrouted laneSet // ForCallee
 	behind   laneSet // Behind
+	// unsorted has lanes that were moved to ForCallee as a whole. Their classes may be outdated. No call is routed
+	// while it has any, since one of these calls may be the earlier one. It is empty unless rerouted is set.
+	unsorted laneSet
 	// shared has the calls in ForRoom for which any callee will do. Every callee that may take the calls of
 	// such a lane has a ticket. So a new call can join the lane without a look at the callees.
 	shared laneSet
@@ -131,6 +134,9 @@ func (q *Queue) gather() bool {
 // routeAll routes the calls in ForCallee, in their order. It reports false if the step is used up first.
 func (q *Queue) routeAll() bool {
 	for {
+		if !q.sortRerouted() {
+			return false
+		}
 		if q.pass == 0 {
 			q.m.passes++
 			q.pass = q.m.passes

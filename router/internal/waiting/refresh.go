@@ -185,7 +185,7 @@ func (q *Queue) noteServed() {
 	case served && q.served.IsZero():
 		q.served = q.m.now
 	case !served && !q.served.IsZero():
-		for _, l := range q.unrouted {
+		for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 			for _, c := range l.calls {
 				c.absent -= q.servedFor(c)
 			}
@@ -199,5 +199,5 @@ func (q *Queue) servedFor(c *Call) time.Duration {
 	if q.served.IsZero() {
 		return 0
 	}
-	return min(q.m.now.Sub(q.served), q.m.now.Sub(c.entered))
+	return min(q.m.now.Sub(q.served), q.m.now.Sub(c.inStateSince()))
 }

@@ -259,7 +259,10 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	n.m = n.core.Machine
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
+	// Backlogs are small here, so only small steps end in the middle of one.
+	maxStep := []int{3, 16, waiting.StepSize}[s.random.IntN(3)]
 	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
+		m.MaxStep = maxStep
 		if err := errors.Join(m.Check(), n.calls.CheckStep()); err != nil {
 			s.fail("the waiting calls of %s: %v", id, err)
 		}

@@ -1,0 +1,85 @@
+package waiting
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// countedRequest counts how often a queue visits its calls.
+type countedRequest struct {
+	Request
+	visits int
+}
+
+func (r *countedRequest) Class(*registry.CalleeList) Class {
+	r.visits++
+	return Class{}
+}
+
+func (*countedRequest) PayForQueue() {}
+
+// backlog returns a queue whose calls wait for any callee. They are numbered from 0.
+func backlog(calls int) (*Queue, *countedRequest) {
+	q := &Queue{m: New(nil, nil, nil)}
+	q.m.SetTime(start)
+	request := &countedRequest{}
+	for number := range uint64(calls) {
+		q.put(&Call{Request: request, Number: number, Size: 1}, &q.shared, ForRoom)
+	}
+	request.visits = 0
+	return q, request
+}
+
+// drain empties a set with one lane, and returns the numbers of its calls in their order.
+func drain(q *Queue, set *laneSet) (numbers []uint64) {
+	for len(*set) > 0 {
+		c := (*set)[0].first()
+		numbers = append(numbers, c.Number)
+		q.take(c)
+	}
+	return numbers
+}
+
+func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
+	const calls = 10 * StepSize
+	q, request := backlog(calls)
+	oldest := q.shared[0].first()
+	q.m.SetTime(start.Add(time.Minute))
+	q.rerouteAll()
+	if request.visits != 0 || q.Len(ForCallee) != calls || q.Len(ForRoom) != 0 {
+		t.Fatalf("%d calls were visited, and the queue counts %v", request.visits, q.calls)
+	}
+
+	q.m.SetTime(start.Add(time.Minute + time.Second))
+	for sorted := false; !sorted; {
+		if absent := oldest.Absent(); absent != time.Second {
+			t.Fatalf("a call has been without a callee for %v, want the time since it was rerouted", absent)
+		}
+		request.visits = 0
+		q.m.work = StepSize
+		sorted = q.sortRerouted()
+		if request.visits > StepSize {
+			t.Fatalf("a step visited %d calls", request.visits)
+		}
+	}
+	numbers := drain(q, &q.unrouted)
+	if len(numbers) != calls || !slices.IsSorted(numbers) {
+		t.Errorf("%d calls are left, sorted: %v", len(numbers), slices.IsSorted(numbers))
+	}
+}
+
+func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
+	q, _ := backlog(7)
+	q.reroute(q.shared[0].split(func(c *Call) bool { return c.Number%3 == 0 }))
+	if err := q.checkLanes(map[*Caller]int32{}); err != nil {
+		t.Fatal(err)
+	}
+	moved := drain(q, &q.unsorted)
+	stayed := drain(q, &q.shared)
+	if !slices.Equal(moved, []uint64{0, 3, 6}) || !slices.Equal(stayed, []uint64{1, 2, 4, 5}) {
+		t.Errorf("%v moved and %v stayed", moved, stayed)
+	}
+}

@@ -38,10 +38,10 @@ type Call struct {
 	Request Request
 	// Caller is nil if the order of the call does not matter.
 	Caller *Caller
-	// Number is unique at this router, and larger for later calls of a caller. It never changes.
-	Number uint64
+	// Position is unique at this router, and larger for later calls of a caller. It never changes.
+	Position uint64
 	// Redelivery puts the call before all others. It is set if the call was lost with a callee, or declined by a callee
-	// here, before it ever waited, so that it has no earlier Number to be sorted by. It never changes.
+	// here, before it ever waited, so that it has no earlier Position to be sorted by. It never changes.
 	Redelivery bool
 	// Since is when it first waited.
 	Since time.Time
@@ -73,17 +73,19 @@ type Call struct {
 }
 
 // compare is the order in which waiting calls are sent: redeliveries first, since they were made first, and
-// then by number. Lanes and chains use it, and these rules depend on it:
+// then by position. Lanes and chains use it, and these rules depend on it:
 //
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
-//     them. That is WAMP's guarantee of order.
+//     them. That is WAMP's guarantee of order. An order by a property of each call needs an exception to P7 in
+//     docs/guarantees.md; one by a property of the caller does not.
 //   - The first call of a lane must be the one that has waited longest. Only that one is checked for the end of its
-//     hold (Queue.awaitCallee), and its age is what an Arbiter compares between routers (Ticket.Waited). Calls that
-//     are sorted by anything but age need lanes of their own: see Call.class.
-//   - It applies to the calls of one router. Between routers, an Arbiter serves the one with the oldest call.
+//     hold (Queue.awaitCallee). Calls that are sorted by anything but age need lanes of their own: see Class.
+//   - It applies to the calls of one router. Between routers, an Arbiter serves the one with the oldest call of any
+//     lane (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be passed without end:
+//     its router would win every credit, and the others would starve. Redeliveries are limited by the calls in flight.
 //   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
-//     search. So Number breaks all ties, and no rule can depend on whether two calls have the same caller.
+//     search. So Position breaks all ties, and no rule can depend on whether two calls have the same caller.
 //   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go).
 //     Calls usually join such a chain at its end. Any other position costs time in proportion to its length.
 //   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every lane to
@@ -92,7 +94,7 @@ type Call struct {
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery == b.Redelivery:
-		return cmp.Compare(a.Number, b.Number)
+		return cmp.Compare(a.Position, b.Position)
 	case a.Redelivery:
 		return -1
 	}
@@ -136,8 +138,9 @@ func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
 // AddAbsent counts time without a callee that the call spent outside of the machine.
 func (c *Call) AddAbsent(d time.Duration) { c.absent += d }
 
-// Class is equal for calls that may go to the same callees and have the same hold. The machine asks only
-// the first call of a lane, so a new rule of selection must add its input here.
+// Class is equal for calls for which the first call of a lane can stand: they may go to the same callees, have the
+// same hold, and are sorted by age. The machine asks only that call, so a new rule of selection or of order must add
+// its input here. Classes that differ only in their order repeat the search for callees (Queue.cover), which is correct.
 type Class struct {
 	// Declined identifies the callees that answered the call with wamp.error.unavailable.
 	Declined string

@@ -103,13 +103,13 @@ func (q *Queue) checkLane(l *lane, waiting map[*Caller]int32) error {
 		at, chained := slices.BinarySearchFunc(calls, c, compare)
 		switch {
 		case c.queue != q || c.lane != l || c.index != i || c.Request == nil:
-			return fmt.Errorf("call %d is misplaced", c.Number)
+			return fmt.Errorf("call %d is misplaced", c.Position)
 		case compare(l.calls[max(0, i-1)/2], c) > 0:
-			return fmt.Errorf("call %d is out of order", c.Number)
+			return fmt.Errorf("call %d is out of order", c.Position)
 		case chained != (c.chain != chainKey{}):
-			return fmt.Errorf("call %d is not in its chain", c.Number)
+			return fmt.Errorf("call %d is not in its chain", c.Position)
 		case l.state == Behind && at == 0:
-			return fmt.Errorf("call %d waits behind no call", c.Number)
+			return fmt.Errorf("call %d waits behind no call", c.Position)
 		}
 		bytes += c.Size
 		waiting[c.Caller]++
@@ -151,7 +151,7 @@ func (q *Queue) checkTickets() error {
 		for i := range q.callees.Entries {
 			callee := &q.callees.Entries[i]
 			if l.first().Request.MayTake(q.callees, l.class, callee) && q.byStamp[callee.Stamp] == nil {
-				return fmt.Errorf("call %d waits for room and has not asked %d", l.first().Number, callee.Stamp)
+				return fmt.Errorf("call %d waits for room and has not asked %d", l.first().Position, callee.Stamp)
 			}
 		}
 	}

@@ -22,6 +22,9 @@
 // payloads do not travel back and forth, and no router starves. Tickets and credits can be lost with a
 // link. Therefore tickets are repeated, and the arbiter forgets those that are not.
 //
+// A call leaves without a credit only if both hold: the queue has no ticket for its callee ([Queue.Blocked]), and the
+// call has not waited for room or in a large backlog before ([Call.NeedsCredit]).
+//
 // # Order: bars and recalls
 //
 // Calls are sent without asking for room first, which saves a round trip. When a router returns one,

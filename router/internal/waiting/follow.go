@@ -59,6 +59,8 @@ func (q *Queue) follow(l *lane, from *ticket) bool {
 		return false
 	}
 	to := q.byStamp[callee.Stamp]
+	// Lanes that are there already may have the same class, and their calls may be in chains because of the ticket's
+	// reason. A set has one lane for each class, and a ticket has one reason.
 	if to != nil && to != from && (to.reason == Gone || len(to.lanes) > 0) {
 		return false
 	}

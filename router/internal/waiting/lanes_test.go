@@ -27,7 +27,7 @@ func backlog(calls int) (*Queue, *countedRequest) {
 	q.m.SetTime(start)
 	request := &countedRequest{}
 	for number := range uint64(calls) {
-		q.put(&Call{Request: request, Number: number, Size: 1}, &q.shared, ForRoom)
+		q.put(&Call{Request: request, Position: number, Size: 1}, &q.shared, ForRoom)
 	}
 	request.visits = 0
 	return q, request
@@ -37,7 +37,7 @@ func backlog(calls int) (*Queue, *countedRequest) {
 func drain(q *Queue, set *laneSet) (numbers []uint64) {
 	for len(*set) > 0 {
 		c := (*set)[0].first()
-		numbers = append(numbers, c.Number)
+		numbers = append(numbers, c.Position)
 		q.take(c)
 	}
 	return numbers
@@ -73,7 +73,7 @@ func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
 
 func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
 	q, _ := backlog(7)
-	q.reroute(q.shared[0].split(func(c *Call) bool { return c.Number%3 == 0 }))
+	q.reroute(q.shared[0].split(func(c *Call) bool { return c.Position%3 == 0 }))
 	if err := q.checkLanes(map[*Caller]int32{}); err != nil {
 		t.Fatal(err)
 	}

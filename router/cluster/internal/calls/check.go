@@ -71,7 +71,7 @@ func (x *Router) CheckRecords() error {
 	x.queued.byNumber.Each(func(number uint64, wait *waitState) {
 		listed++
 		r, ok := wait.Request.(*routing)
-		if !ok || wait.number != number || wait.State() == waiting.NotWaiting || r.state != stateQueued {
+		if !ok || wait.cancelNumber != number || wait.State() == waiting.NotWaiting || r.state != stateQueued {
 			broken = fmt.Errorf("call %d is listed as queued and is in no queue", number)
 			return
 		}

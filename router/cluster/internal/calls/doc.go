@@ -54,9 +54,10 @@
 //
 // The dealer reads the options of a CALL into a [Call] (dealer/options.go). The rest is in record.go: newRecord
 // copies what must survive a wait or a refusal, and newWaitState passes on what decides the order of waiting calls
-// (compare in waiting/call.go). A property that restricts the callees also concerns choose.go. A property needs a
-// field in package wire only if another router must know it. An idempotent call that was lost gets a new record,
-// from a copy that Call.CopyForRetry and routing.rebuildCall make; these are in record.go too.
+// (compare and Class in waiting/call.go). A property that restricts the callees also concerns choose.go. A property
+// needs a field in package wire only if another router must know it. An idempotent call that was lost gets a new
+// record, from a copy that Call.CopyForRetry and routing.rebuildCall make; these are in record.go too.
+// TestEveryFieldOfACallSurvives fails if one of them lacks a field.
 //
 // # Locks
 //

@@ -36,7 +36,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}
 	verdict := queues.x.attempt(r)
-	if verdict.Reason == 0 && r.wait.number != 0 {
+	if verdict.Reason == 0 && r.wait.cancelNumber != 0 {
 		r.dealerCall().Waited(r.uri, r.details, r.wait.Since)
 	} else if verdict.Reason != 0 && r.owned {
 		r.shareCopy()
@@ -74,9 +74,9 @@ func (r *routing) GiveUp() {
 // Dequeued implements waiting.Request.
 func (r *routing) Dequeued() {
 	s := r.wait
-	if s.number != 0 {
-		s.queues.x.queued.byNumber.Delete(s.number)
-		s.number = 0
+	if s.cancelNumber != 0 {
+		s.queues.x.queued.byNumber.Delete(s.cancelNumber)
+		s.cancelNumber = 0
 	}
 	if s.left != nil {
 		close(s.left)

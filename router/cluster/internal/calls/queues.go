@@ -179,7 +179,7 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 		r.wait = queues.newWaitState(r)
 	}
 	if flaw.Is(flaw.LostPosition) {
-		r.wait.Number = queues.x.last.Add(1)
+		r.wait.Position = queues.x.last.Add(1)
 	}
 	r.state = stateQueued
 	r.wait.Request = r
@@ -207,9 +207,9 @@ func (queues *realmQueues) keep(r *routing) Waiter {
 	if queues.x.Displaced != nil {
 		queues.x.Displaced(r.caller)
 	}
-	r.wait.number = queues.x.last.Add(1)
-	queues.x.queued.byNumber.Set(r.wait.number, r.wait)
-	r.caller.Sent(r.wait.number)
+	r.wait.cancelNumber = queues.x.last.Add(1)
+	queues.x.queued.byNumber.Set(r.wait.cancelNumber, r.wait)
+	r.caller.Sent(r.wait.cancelNumber)
 	if !r.caller.Open() { // it was canceled with an earlier number
 		queues.machine.Remove(&r.wait.Call)
 	}
@@ -224,7 +224,7 @@ func (x *Router) withWaiting(number uint64, f func(*waitState)) {
 	}
 	s.queues.lock(nil)
 	defer s.queues.unlock()
-	if s.number == number {
+	if s.cancelNumber == number {
 		f(s)
 	}
 }

@@ -74,7 +74,7 @@ const (
 //
 // It is a value that moves from one holder to the next, so that a call that does not wait costs no
 // allocation. At any time one holder may pass it on: whoever has taken it out of openCalls, out of its queue,
-// or back from its callee.
+// or back from its callee. Its size counts for the memory of a waiting call: see waitOverhead.
 type callRecord struct {
 	caller Caller
 	realm  string
@@ -149,8 +149,8 @@ func (c *callRecord) in(state callState) callRecord {
 type waitState struct {
 	waiting.Call
 	queues *realmQueues
-	// number is the one for Realm.Cancel while the call waits and is in allQueues.byNumber. Otherwise it is 0.
-	number uint64
+	// cancelNumber is the number for Realm.Cancel while the call waits and is in allQueues.byNumber. Otherwise it is 0.
+	cancelNumber uint64
 	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
 	left chan struct{}
 }
@@ -161,7 +161,7 @@ type waitState struct {
 // position. The rules that depend on the order are at compare in waiting/call.go.
 func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s := &waitState{queues: queues}
-	s.Number = cmp.Or(r.number, queues.x.last.Add(1))
+	s.Position = cmp.Or(r.number, queues.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
 	s.AddAbsent(r.holdUsed)
 	// A call that was lost stays behind its caller's marks, but holds up none of the caller's waiting calls.

@@ -37,7 +37,8 @@ type routing struct {
 	original *Call
 	// via is the connection that the current goroutine reads, or nil.
 	via *backlog.Via
-	// role, behind and number are those of the wire.Request that brought the call. Otherwise they are zero.
+	// role, behind and number are those of the wire.Request that brought the call. Otherwise they are zero, except that
+	// a call that a callee here returns has Delivery.number.
 	role   []byte
 	behind wire.Marks
 	number uint64

@@ -1,0 +1,54 @@
+package calls
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// emptyFields returns the names of the exported fields of a Call that have their zero value.
+func emptyFields(c *Call) (names []string) {
+	for field, value := range reflect.ValueOf(c).Elem().Fields() {
+		if field.IsExported() && value.IsZero() {
+			names = append(names, field.Name)
+		}
+	}
+	return names
+}
+
+// A new field of Call must reach the call that has waited, and the one that is sent again.
+func TestEveryFieldOfACallSurvives(t *testing.T) {
+	c := &Call{
+		Via:      new(backlog.Via),
+		URI:      "com.example.add",
+		Caller:   new(remoteCaller),
+		Details:  wamp.MustDict(wamp.JSON, map[string]any{"_a": 1}),
+		Payload:  wamp.MustPayload(wamp.JSON, []any{1}, nil),
+		Flags:    ReceiveProgress,
+		Timeout:  1000,
+		Describe: func(c *Call, _ registry.RegistrationFlags) (wamp.Dict, Waiter) { return c.Details, nil },
+		Key:      7,
+		Must:     true,
+		Lost:     1,
+		Order:    new(Order),
+	}
+	if empty := emptyFields(c); len(empty) > 0 {
+		t.Fatalf("the test does not set %v", empty)
+	}
+
+	var r routing
+	r.fromCall(&Router{table: registry.New()}, "realm1", c)
+	if empty := emptyFields(r.rebuildCall()); !slices.Equal(empty, []string{"Via"}) {
+		t.Errorf("a call that has waited lacks %v, want only its connection", empty)
+	}
+
+	var retry Call
+	c.CopyForRetry(&retry)
+	if empty := emptyFields(&retry); !slices.Equal(empty, []string{"Via", "Must", "Lost"}) {
+		t.Errorf("a copy for a retry lacks %v, want only its connection and what the dealer sets for each attempt", empty)
+	}
+}

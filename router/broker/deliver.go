@@ -183,6 +183,7 @@ func (d *delivery) checkRoom(s *subscription) {
 	} else {
 		d.backpressure.keptUp = true
 		s.throttle.Reset()
+		s.allowance.Renew()
 	}
 }
 

@@ -45,7 +45,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
 	if slow != nil && !slow.throttle.Exhausted() {
-		c.publisher.WaitForSlow(uint64(c.event.Publication), m.Payload.Size(), func() {
+		c.publisher.WaitForSlow(uint64(c.event.Publication), m.Payload.Size(), &slow.allowance, func() {
 			slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait)
 		})
 	}

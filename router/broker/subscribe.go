@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/position"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -35,6 +36,7 @@ type subscription struct {
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
 	rules                *auth.Realm // the rules by which permitted was last true
 	throttle             session.Throttle
+	allowance            fanout.Allowance
 	follower             *follower // nil unless it gets positions
 
 	// A usual delivery reads only the fields above, which fit into one cache line.

@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
@@ -16,9 +17,35 @@ const (
 	SubscriberWait = 250 * time.Millisecond
 	// waitShare is the part of its time that a publisher waits for slow subscribers while others keep up: a tenth.
 	waitShare = 10
-	// smallEvent is the size up to which an occasional event causes no wait.
-	smallEvent = 32 << 10
+	// allowanceBytes is the size of an Allowance.
+	allowanceBytes = 64 << 10
 )
+
+// Allowance limits the events that go to a slow subscriber without a wait, from all publishers together. Each HTTP
+// request is a publisher of its own, so the rate of one publisher does not limit them. The zero value is unused. It is
+// safe for concurrent use.
+type Allowance struct{ used atomic.Int32 }
+
+// Renew records that the subscriber has room again.
+func (a *Allowance) Renew() {
+	if a.used.Load() != 0 {
+		a.used.Store(0)
+	}
+}
+
+// take reports whether an event of this size fits, and counts it then.
+func (a *Allowance) take(size int) bool {
+	for {
+		used := a.used.Load()
+		after := int(used) + size + eventOverhead
+		if after > allowanceBytes {
+			return false
+		}
+		if a.used.CompareAndSwap(used, int32(after)) {
+			return true
+		}
+	}
+}
 
 // Publisher is the state of one source of events, such as a session. It belongs to one goroutine. The zero value
 // is ready to use.
@@ -32,8 +59,8 @@ type Publisher struct {
 	nextWait time.Time
 	// lastSlow is when the publisher last went on after an event with a slow subscriber.
 	lastSlow time.Time
-	// excused is the publication id of the last occasional event.
-	excused uint64
+	// occasional is the publication id of the last occasional event.
+	occasional uint64
 }
 
 type queuedEvent struct {
@@ -74,19 +101,20 @@ func (p *Publisher) HasQueued() bool { return p != nil && len(p.queued) > 0 }
 // WaitForSlow calls wait, which waits for the slow subscribers of the current event for up to SubscriberWait. An event
 // can have such a wait for this router and another one for the others.
 //
-// A wait also delays the publisher's answers, cancellations and pings. So there is none for a small event that comes
-// more than SubscriberWait after the last one with a slow subscriber: no wait could lower that rate.
+// A wait also delays the publisher's answers, cancellations and pings. So there is none for an occasional event, if it
+// fits into the allowance of the slow subscribers. That is one that comes more than SubscriberWait after the last one
+// with a slow subscriber: no wait could lower that rate.
 //
 // If all subscribers are slow, the publisher is too fast, and waits after every event. If some keep up, each wait
 // delays them. So the publisher then waits only for a small part of its time. That bridges the hiccup of a
 // subscriber. One that stays slow falls behind, up to the limits of its connection.
-func (p *Publisher) WaitForSlow(publication uint64, size int, wait func()) {
+func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowance, wait func()) {
 	began := time.Now()
-	if size <= smallEvent && began.Sub(p.lastSlow) > SubscriberWait {
-		p.excused = publication
+	if began.Sub(p.lastSlow) > SubscriberWait {
+		p.occasional = publication
 	}
 	defer func() { p.lastSlow = time.Now() }()
-	if p.excused == publication {
+	if p.occasional == publication && allowance.take(size) {
 		return
 	}
 	if !p.KeptUp {

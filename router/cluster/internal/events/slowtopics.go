@@ -29,6 +29,8 @@ type topicKey struct{ realm, topic string }
 type slowTopic struct {
 	by   map[*registry.Member]slowReport // never empty, and never has noneSlow
 	over chan struct{}                   // closed when the topic is removed
+
+	allowance fanout.Allowance
 }
 
 // slowReport is what a router has reported about its subscribers of a topic.
@@ -104,7 +106,7 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	if t == nil {
 		return
 	}
-	e.Publisher.WaitForSlow(uint64(e.Publication), e.Payload.Size(), func() {
+	e.Publisher.WaitForSlow(uint64(e.Publication), e.Payload.Size(), &t.allowance, func() {
 		e.Via.BeforeWait()
 		timer := time.NewTimer(fanout.SubscriberWait)
 		defer timer.Stop()

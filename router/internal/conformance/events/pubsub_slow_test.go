@@ -2,6 +2,8 @@ package events_test
 
 import (
 	"bytes"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,5 +49,38 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 		case <-time.After(suite.Patience):
 			t.Errorf("%d of %d events", got, events)
 		}
+	})
+}
+
+// Each HTTP request is a publisher of its own. Together they are slowed down like one.
+func TestHTTPPublicationsKeepTheSubscribersPace(t *testing.T) {
+	t.Parallel()
+	limit := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.OutboundSoft = new(resource.MustParse("256Ki"))
+		c.Limits.OutboundHard = new(resource.MustParse("5Mi"))
+		c.Limits.MessageSize = new(resource.MustParse("1Mi"))
+	}
+	documents := routertest.OpenRealm + "  http: {}\n"
+	routertest.Everywhere(t, routertest.Config{Documents: documents, Configure: limit}, func(t *testing.T, c *routertest.Cluster) {
+		const events = 400
+		var got atomic.Int32
+		subscribeTo(t, c.Join(1), "com.example.topic", func(*wamptest.Message) {
+			time.Sleep(10 * time.Millisecond)
+			got.Add(1)
+		})
+		client := c.HTTP()
+		url := "http://" + c.Address(0) + "/" + routertest.Realm + "/publish/com.example.topic"
+		body := `["` + strings.Repeat("x", 30_000) + `"]`
+		for range events {
+			response, err := client.Post(url, "application/json", strings.NewReader(body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = response.Body.Close()
+			if response.StatusCode >= 300 {
+				t.Fatal(response.Status)
+			}
+		}
+		c.Eventually("all events have arrived", func() bool { return got.Load() == events })
 	})
 }

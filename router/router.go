@@ -111,10 +111,12 @@ type Router struct {
 	applied  *config.Documents // the last valid ones; guarded by applying
 	keys     keyReport
 	joined   atomic.Bool // the replica has joined the others at some time
-	loaded   atomic.Bool // documents were applied at least once
-	quorum   atomic.Int64
-	draining atomic.Bool // the replica is to stop
-	stopped  atomic.Bool // drainDelay is over
+	// joinWaitOver is closed when log-ins no longer wait for that; see joinwait.go.
+	joinWaitOver chan struct{}
+	loaded       atomic.Bool // documents were applied at least once
+	quorum       atomic.Int64
+	draining     atomic.Bool // the replica is to stop
+	stopped      atomic.Bool // drainDelay is over
 
 	ctx    context.Context // ends in Close
 	cancel context.CancelFunc
@@ -152,6 +154,7 @@ func Start(cfg Config) (*Router, error) {
 		Replica: r.replica(), Limits: realms.NewLimits(&cfg.Configuration.Limits, r.memory), Log: events,
 		Changed: func(key admin.ProcedureKey) { r.admin.Changed(key) },
 	})
+	r.joinWaitOver = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
 		Realms: r.realms, Log: events, AnyOrigin: slices.Contains(cfg.Configuration.WebSocket.AllowedOrigins, "*"),
 		AwaitJoined: r.awaitJoined, AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
@@ -287,6 +290,7 @@ func (r *Router) serve() {
 	if r.cfg.Configuration.Cluster != nil && r.cfg.PeersFile != "" {
 		r.wg.Go(func() { config.WatchPeers(r.ctx, r.log, r.cfg.PeersFile, r.applyPeers) })
 	}
+	r.wg.Go(r.endJoinWait)
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.watchProblems)
 	r.wg.Go(r.releaseMemory)

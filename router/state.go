@@ -1,7 +1,6 @@
 package router
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"reflect"
@@ -114,27 +113,6 @@ func (r *Router) hasJoined() bool {
 		r.joined.Store(true)
 	}
 	return r.joined.Load()
-}
-
-const (
-	// joinWait is how long a log-in waits at most for a router that starts to join the others.
-	joinWait = 2 * time.Second
-	// joinPoll is how often it checks that.
-	joinPoll = 10 * time.Millisecond
-)
-
-// awaitJoined delays a log-in while the router starts. Readiness keeps most clients away then, but one that knows the
-// address can connect at once. Without the lists of the other routers, its events would miss their subscribers. A
-// router that cannot join admits clients after the wait, and serves them alone.
-func (r *Router) awaitJoined(ctx context.Context) {
-	if r.hasJoined() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, joinWait)
-	defer cancel()
-	for ctx.Err() == nil && !r.hasJoined() {
-		time.Sleep(joinPoll)
-	}
 }
 
 // watchReadiness notifies the state stream when the readiness of the replica changes, when it joins

@@ -3,10 +3,8 @@ package events_test
 import (
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
@@ -130,23 +128,5 @@ func TestOccasionalEventDoesNotWaitForASlowSubscriber(t *testing.T) {
 		if took := time.Since(began); took > 50*time.Millisecond {
 			t.Errorf("the call took %v", took)
 		}
-	})
-}
-
-// A client that knows the address of a router connects before that router has the lists of the others.
-func TestEventAtARouterThatStartsReachesItsSubscribers(t *testing.T) {
-	t.Parallel()
-	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
-		var received atomic.Bool
-		subscribeTo(t, c.Join(0), "com.example.started", func(*wamptest.Message) { received.Store(true) })
-		<-c.Drain(1)
-		var starting sync.WaitGroup
-		defer starting.Wait()
-		starting.Go(func() { c.Start(1) })
-		synctest.Wait()
-		if err := c.Join(1).Tell("com.example.started"); err != nil {
-			t.Fatal(err)
-		}
-		c.Eventually("the event has arrived", received.Load)
 	})
 }

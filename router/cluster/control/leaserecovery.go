@@ -50,3 +50,9 @@ func (m *Machine) mayHaveForgottenLease(election registry.ProcedureKey) bool {
 	duration := leaseDuration(m.declaredFailover(election))
 	return m.Now.Sub(m.started) < duration+leaseMargin(duration)
 }
+
+// claimKnowsLeases reports whether the claim of a callee here has learned of every lease. If this member may have
+// forgotten one, the others that have voted must be a majority without it.
+func (m *Machine) claimKnowsLeases(c *callee) bool {
+	return m.isMajority(len(c.binding)) || !m.mayHaveForgottenLease(c.p.Key)
+}

@@ -125,7 +125,7 @@ func (m *Machine) countVotes(c *callee) {
 	switch {
 	case !m.needsMajority(c.list):
 		c.next.Phase = standing.Active
-	case contested || m.mayHavePromised() || m.mayHaveForgottenLease(c.p.Key) || !m.Table.Backed(c.binding, m.Now):
+	case contested || m.mayHavePromised() || !m.claimKnowsLeases(c) || !m.Table.Backed(c.binding, m.Now):
 	case m.Now.Sub(c.since) >= LeaseExpiry: // a voter may have restarted since, and forgotten a later term
 		m.claimTerm(c)
 	default:

@@ -18,24 +18,34 @@ type leaseScene struct {
 	holder, voter, standby *simNode
 }
 
-func newLeaseScene() *leaseScene {
+// newLeaseSceneOf starts three routers of a cluster, without callees.
+func newLeaseSceneOf(replicas int) *leaseScene {
 	w := &simFailover{simWorld: newSimWorld(1), terms: newSimTerms()}
 	s := w.net
-	s.quorum = 3
+	s.quorum = replicas
 	s.declare = map[registry.ProcedureKey]registry.Declaration{}
 	declareServices(s.declare)
 	s.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = sceneLease
-	scene := &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
-	scene.pass(2 * control.LeaseExpiry)
-	for i, n := range []*simNode{scene.holder, scene.standby} {
-		callee := &simService{node: n, session: wamp.ID(i + 1)}
-		w.services = append(w.services, callee)
-		key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
-		n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
-		scene.pass(time.Second)
+	return &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
+}
+
+func newLeaseScene() *leaseScene {
+	s := newLeaseSceneOf(3)
+	s.pass(2 * control.LeaseExpiry)
+	for _, n := range []*simNode{s.holder, s.standby} {
+		s.register(n)
+		s.pass(time.Second)
 	}
-	w.keepLease(w.services[0])
-	return scene
+	s.keepLease(s.services[0])
+	return s
+}
+
+// register adds an instance at a router.
+func (s *leaseScene) register(n *simNode) {
+	callee := &simService{node: n, session: wamp.ID(len(s.services) + 1)}
+	s.services = append(s.services, callee)
+	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
+	n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
 }
 
 func (s *leaseScene) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
@@ -103,5 +113,23 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	s.net.crash(s.holder, false)
 	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
 		t.Errorf("the take-over took %v", took)
+	}
+}
+
+// Three of five routers know every lease, so a callee at a restarted one need not wait for the one that is lost.
+func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(5)
+	restarted := s.start()
+	lost := s.start()
+	s.pass(healed)
+	s.net.crash(lost, false)
+	s.net.crash(restarted, false)
+	s.standby = s.startAs(restarted)
+	s.pass(control.LeaseExpiry)
+
+	s.register(s.standby)
+	if took := s.untilStandbyIsActive(t); took > control.LeaseExpiry {
+		t.Errorf("the activation took %v", took)
 	}
 }

@@ -163,12 +163,25 @@ func (r *run) mayBeLost(c *call) bool {
 			return true
 		}
 	}
-	for _, reg := range r.registrations[c.procedure] {
-		if s := reg.callee; (s.left || s.expired) && r.mayBeSent(c, around(s.life.to, slack)) {
+	for _, s := range r.calleesOf(c.procedure) {
+		if (s.left || s.expired) && r.mayBeSent(c, around(s.life.to, slack)) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(r.outages, func(o *outage) bool { return o.kind != drain && r.mayBeSent(c, o.widen(slack)) })
+}
+
+// calleesOf returns the sessions that have registered a procedure, including those that have not read REGISTERED.
+func (r *run) calleesOf(p *procedure) (callees []*session) {
+	for _, reg := range r.registrations[p] {
+		callees = append(callees, reg.callee)
+	}
+	for _, s := range r.sessions {
+		if s.unconfirmed[p] {
+			callees = append(callees, s)
+		}
+	}
+	return callees
 }
 
 // askedOwnerForPattern reports whether a call was made while its pattern had no callee. It then goes to the owner of its

@@ -36,6 +36,7 @@ type session struct {
 	replies       map[wamp.ID]func(*wamp.Message, []any)
 	registrations map[wamp.ID]*registration
 	invocations   map[wamp.ID]*invocation
+	unconfirmed   map[*procedure]bool // it has sent REGISTER, and has not read the answer
 	topics        map[wamp.ID]string
 	roster        map[wamp.ID]string // the last meta event about each session
 	rosterSince   time.Duration      // when its subscription to on_join was confirmed, or forever
@@ -68,6 +69,7 @@ func (r *run) connect(p *program) {
 					previous: r.cluster.Previous(replica),
 					replies:  map[wamp.ID]func(*wamp.Message, []any){}, registrations: map[wamp.ID]*registration{},
 					invocations: map[wamp.ID]*invocation{}, topics: map[wamp.ID]string{}, roster: map[wamp.ID]string{},
+					unconfirmed: map[*procedure]bool{},
 				}).serve()
 			}
 			_ = conn.Close()
@@ -227,7 +229,9 @@ func (s *session) register(o offer) {
 		options["concurrency"] = p.concurrency
 	}
 	requested := r.now()
+	s.unconfirmed[p] = true
 	s.ask(&wamp.Message{Type: wamp.Register, URI: p.uri, Dict: s.dict(options)}, func(m *wamp.Message, args []any) {
+		delete(s.unconfirmed, p)
 		if m.Type == wamp.Error {
 			if !r.during(around(r.now(), 0), drain, kill, pause, split) {
 				r.failf("protocol", "%v cannot register %s: %s %v", s, p.uri, m.URI, args)

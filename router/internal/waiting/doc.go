@@ -42,7 +42,9 @@
 // # Work
 //
 // A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as
-// a whole ([Queue.reroute]), and its calls are visited over the next steps.
+// a whole ([Queue.reroute]), and its calls are visited over the next steps. Two passes over a backlog are not divided,
+// because other calls must not see half of their result: moving calls to the chains of their new callees
+// ([Queue.refreshChains]), and comparing keys with a new callee. Neither routes a call.
 //
 // Adding or removing a call, and a credit, cost O(log n) in the number of waiting calls, whatever the number of
 // callees. A change of the callees costs O(callees).

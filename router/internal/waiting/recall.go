@@ -132,6 +132,10 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 		return
 	}
 	q.setReason(t, Busy) // the earlier reason may have been a guess
+	if c.Request.Keyed(q.callees) && c.Request.SoleCallee(q.callees) == t.callee {
+		// It waits for the callee of its key anyway. If the key moves, it has to move with the later calls of that key.
+		return
+	}
 	c.boundTo = stamp
 	q.boundUntil = q.m.now.Add(OrderWait)
 }

@@ -496,3 +496,33 @@ func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
 		}
 	})
 }
+
+// The full connection of a key's callee has returned some calls. Then the router of that callee stops, and the key moves.
+func TestReturnedCallsMoveWithTheirKey(t *testing.T) {
+	fields := "invoke: random, selection: {by: Key, key: {argument: 1}}"
+	withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		stalled := newLineWorker(t, c, 1, 0, suite.URI)
+		other := newLineWorker(t, c, 2, 0, suite.URI)
+		caller := c.Join(0)
+		key := 0
+		for ; ; key++ {
+			allEndIn(t, "", caller.StartCall(suite.URI, 0, key))
+			if got, _ := stalled.seen(); len(got) > 0 {
+				break
+			}
+		}
+		stalled.stallFor(2 * time.Second)
+		other.stallFor(0)
+		var answers []<-chan *wamptest.Message
+		for i := range 40 {
+			answers = append(answers, caller.StartCall(suite.URI, i, key, strings.Repeat("x", 100_000)))
+		}
+		time.Sleep(200 * time.Millisecond)
+		stopped := c.Drain(1)
+		allEndIn(t, "", answers...)
+		<-stopped
+		if got, _ := other.seen(); len(got) == 0 || !slices.IsSorted(got) {
+			t.Errorf("the new callee of the key got %v", got)
+		}
+	})
+}

@@ -101,8 +101,20 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 		}
 	case why.LacksRoom() && refusal.Callee == 0 && q.takeTickets(c, why): // the owner found no room
 	default:
-		q.ownerPause = q.m.now.Add(min(max(minOwnerPause, c.Absent()/4), maxOwnerPause))
+		q.ownerPause = q.m.now.Add(ownerPauseAfter(c, why))
 	}
+}
+
+// ownerPauseAfter returns for how long no call is sent to an owner that has returned one. Lists that differ agree again
+// within milliseconds. A callee that the owner cannot reach stays so for much longer, and each attempt sends all
+// payloads there and back, so that pause doubles.
+func ownerPauseAfter(c *Call, why Reason) time.Duration {
+	pause := max(minOwnerPause, c.Absent()/4)
+	if why == Unreachable {
+		const doublings = 6 // enough for maxOwnerPause
+		pause = max(pause, minOwnerPause<<min(c.returns, doublings))
+	}
+	return min(pause, maxOwnerPause)
 }
 
 // AwaitsOwner reports whether calls must not be sent to an owner, because it has refused one. A recall

@@ -48,6 +48,9 @@ func (q *Queue) Procedure() *registry.Procedure { return q.procedure }
 // Changed.
 func (q *Queue) Callees() *registry.CalleeList { return q.callees }
 
+// ReachesCallee reports whether the router of any callee can be reached.
+func (q *Queue) ReachesCallee() bool { return !q.served.IsZero() }
+
 // invalidate schedules all calls to be routed again.
 func (q *Queue) invalidate() {
 	q.invalid = true

@@ -20,8 +20,9 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 		return waiting.Verdict{}
 	}
 	q := r.queue()
-	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit()) {
-		// The owner skips the callees that the queue waits for. If these are all, it is not asked.
+	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit() || !q.ReachesCallee()) {
+		// The owner skips the callees that the queue waits for, and those that cannot be reached. If these are all, it is
+		// not asked, since it would return the whole call.
 		verdict := x.choose(p, v, r, r.group(v), 0, func(*registry.Entry) waiting.Reason { return 0 })
 		if verdict.Reason != 0 {
 			return verdict

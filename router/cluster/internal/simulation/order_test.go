@@ -203,3 +203,36 @@ func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
 		t.Errorf("the callees got %v", s.got)
 	}
 }
+
+// The router of the only callee is silent. A call must not travel to the owner and back again and again meanwhile.
+func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
+	t.Parallel()
+	for name, fromNotices := range map[string]bool{"for all routers": true, "for the owner": false} {
+		t.Run(name, func(t *testing.T) {
+			s := newOrderScene()
+			callee := s.register(s.third, 1)
+			s.pass(time.Second)
+			returns := 0
+			s.from.calls.Returned = func(cluster.Caller, waiting.Refusal) { returns++ }
+			setSilent := func(silent bool) {
+				s.owner.step(func(m *control.Machine) { m.SetLinkSilent(s.third.id, silent) })
+				if fromNotices {
+					s.from.step(func(m *control.Machine) { m.SetLinkSilent(s.third.id, silent) })
+				}
+			}
+
+			setSilent(true)
+			s.call(1)
+			s.pass(200 * time.Millisecond)
+			setSilent(false)
+			s.pass(time.Second)
+			most := 5
+			if fromNotices {
+				most = 1
+			}
+			if returns == 0 || returns > most || !slices.Equal(callee.got, []byte{1}) {
+				t.Errorf("the call was returned %d times, want 1 to %d; the callee got %v", returns, most, callee.got)
+			}
+		})
+	}
+}

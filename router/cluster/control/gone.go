@@ -1,6 +1,7 @@
 package control
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ func (m *Machine) onLinkChange(p *Peer, l *linkChange) {
 	}
 	if p.Reaches[l.Member] {
 		delete(p.Reaches, l.Member)
+		m.noteUnlinked(m.Peer(l.Member), p.ID)
 		m.noteLinkLost(l.Member)
 	}
 }
@@ -27,6 +29,40 @@ func (m *Machine) noteLinkLost(id member.ID) {
 	if p := m.Peer(id); p != nil && !p.Linked && !m.ReachedByOthers(p) {
 		p.DownSince = m.Now
 	}
+}
+
+// noteUnlinked records that a member has lost its links to p, which may be nil.
+func (m *Machine) noteUnlinked(p *Peer, from member.ID) {
+	if p == nil {
+		return
+	}
+	if p.unlinkedAt == nil {
+		p.unlinkedAt = map[member.ID]time.Time{}
+	}
+	maps.DeleteFunc(p.unlinkedAt, func(_ member.ID, at time.Time) bool { return m.Now.Sub(at) >= LeaseExpiry })
+	p.unlinkedAt[from] = m.Now
+}
+
+// hasLostMajority reports whether a member without links here can no longer act in Majority mode. That is so LeaseExpiry
+// after its last links broke. It is also so when this member and others that make a majority have been without links to
+// it for that long, since it needs the confirmation of one of them. So the wait does not begin anew when one
+// member reports late.
+func (m *Machine) hasLostMajority(p *Peer) bool {
+	expired := func(since time.Time) bool { return m.Now.Sub(since) >= LeaseExpiry }
+	if expired(p.DownSince) {
+		return true
+	}
+	if !expired(p.unlinkedAt[m.Self.ID]) {
+		return false
+	}
+	without := 1
+	for _, q := range m.Peers {
+		reportsNoLink := q.Linked && q.greeted && !q.Reaches[p.ID]
+		if q.Replica != p.Replica && reportsNoLink && expired(q.greetedAt) && expired(p.unlinkedAt[q.ID]) {
+			without++
+		}
+	}
+	return m.isMajority(without)
 }
 
 // ReachedByOthers reports whether a linked member has a link to p.
@@ -111,7 +147,7 @@ func (m *Machine) mayForget(p *Peer) bool {
 		return false
 	}
 	return p.linkCount == 0 && !m.ReachedByOthers(p) || p.Gone ||
-		!m.ReachedByOthers(p) && (m.Table.Quorum.Load() == 0 || m.Now.Sub(p.DownSince) >= LeaseExpiry)
+		!m.ReachedByOthers(p) && (m.Table.Quorum.Load() == 0 || m.hasLostMajority(p))
 }
 
 // isGone reports whether a member that is alive by gossip counts as gone, because no other member
@@ -122,7 +158,7 @@ func (m *Machine) isGone(p *Peer) bool {
 		return false
 	}
 	quorum := m.Table.Quorum.Load() != 0
-	if quorum && down < LeaseExpiry {
+	if quorum && !m.hasLostMajority(p) {
 		return false
 	}
 	if m.ReachedByOthers(p) {

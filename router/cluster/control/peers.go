@@ -22,6 +22,11 @@ type Peer struct {
 	DownSince time.Time
 	// upSince is when the current links came up.
 	upSince time.Time
+	// greetedAt is when it last reported all of its links.
+	greetedAt time.Time
+	// unlinkedAt has when each member, this one included, last reported that its links to it broke. Entries older than
+	// LeaseExpiry may be missing.
+	unlinkedAt map[member.ID]time.Time
 	// Gone reports that the members agree that it is dead, although gossip has not detected it yet.
 	Gone bool
 	// Reaches are the members that it has links to.
@@ -157,6 +162,7 @@ func (m *Machine) LinkDown(id member.ID) {
 	}
 	p.Linked, p.greeted, p.Synced = false, false, false
 	p.DownSince = m.Now
+	m.noteUnlinked(p, m.Self.ID)
 	for q := range p.Reaches {
 		m.noteLinkLost(q)
 	}
@@ -176,6 +182,7 @@ func (p *Peer) Live() bool { return !p.Gone && (p.Linked || p.linkCount > 0) }
 
 func (m *Machine) onGreet(p *Peer, g *Greet) {
 	p.greeted = true
+	p.greetedAt = m.Now
 	p.Reaches = map[member.ID]bool{}
 	for _, id := range g.Linked {
 		p.Reaches[id] = true

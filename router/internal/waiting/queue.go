@@ -242,7 +242,7 @@ func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
 	}
 	q.put(c, set, ForRoom)
 	c.needsCredit = true
-	q.recallKeyless(c)
+	q.recallThroughOwner(c)
 	if verdict.Reason == Busy {
 		q.m.chain(c, q.chainedCallee(c))
 	} else {

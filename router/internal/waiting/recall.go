@@ -238,10 +238,15 @@ func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	return paths
 }
 
-// recallKeyless recalls the calls that are on their way through the owner, before one without a key waits
-// for a credit. Calls with a key go directly, so they can fill a callee before any of those is returned.
-func (q *Queue) recallKeyless(c *Call) {
-	if q.unrecalled && q.callees.Selection == registry.ByKey && c.Request.DealtByOwner(q.callees) {
+// recallThroughOwner recalls the calls that are on their way through the owner, before another such call waits for a
+// credit. It will go directly, and its credit can cause an earlier call to be returned. Usually a returned call has
+// caused the ticket and a recall. But a ticket can also come from a call with a key, or from one that needs a credit.
+func (q *Queue) recallThroughOwner(c *Call) {
+	if !q.unrecalled || !c.Request.DealtByOwner(q.callees) {
+		return
+	}
+	// The turns of an owner here take the same link as the calls for a credit.
+	if q.callees.Selection == registry.ByKey || q.procedure.Slot.Owner.Load() != q.m.self {
 		q.recallFrom(q.m.self)
 	}
 }

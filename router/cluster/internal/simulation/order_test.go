@@ -236,3 +236,30 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 		})
 	}
 }
+
+// Calls 1 and 3 wait behind a call of another procedure, and call 2 of another caller waits for room. A second callee
+// joins. Call 1 goes through the owner, and call 3 gets a credit that call 2 has asked for.
+func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
+	t.Parallel()
+	s := &keyScene{orderScene: newOrderScene()}
+	full := &echo{fail: cluster.ErrBusy}
+	s.registerAs("x.other", registry.First, 1, full)
+	s.registerAs(sceneURI, registry.RoundRobin, 1, full)
+	s.callWithKey("x.other", 0)
+	s.call(1)
+	ofOtherCaller := slotCall(2)
+	ofOtherCaller.URI = sceneURI
+	ofOtherCaller.Order = new(cluster.Order)
+	s.from.realm.Call(ofOtherCaller)
+	s.pass(100 * time.Millisecond)
+	s.call(3)
+
+	s.delayFrames(s.from, s.owner, 200*time.Millisecond)
+	joins := &meteredCallee{room: 3, got: &s.got}
+	k := registry.RecordKey{Realm: "realm1", URI: sceneURI, Session: 2}
+	s.third.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, joins, func(wamp.ID, error) {}) })
+	s.pass(time.Second)
+	if !slices.Equal(s.got, []byte{1, 2, 3}) {
+		t.Errorf("the callee got %v", s.got)
+	}
+}

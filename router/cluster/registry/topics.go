@@ -16,6 +16,10 @@ type topics struct {
 	ByID     Shards[wamp.ID, *Topic] // by Topic.ID and Topic.otherIDs
 	patterns sync.Map                // by realm: *pattern.Index[*Topic]
 	attempts uint64                  // counts the ids that were tried for topics whose own id was taken
+
+	// remoteSubscribers is the number of subscribers at other replicas, and patternCount that of the patterns. While they
+	// are 0, they save each event a lookup.
+	remoteSubscribers, patternCount atomic.Int64
 }
 
 // Topic is a topic, or a pattern of topics, with its subscribers on all replicas.
@@ -31,6 +35,8 @@ type Topic struct {
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
 	remote atomic.Pointer[[]Receiver]
+	// all contains the topic. It is nil for a topic that is in no table.
+	all *topics
 
 	mu          sync.Mutex
 	subscribers []Subscriber
@@ -102,10 +108,11 @@ func (s *topics) add(k RecordKey, id wamp.ID) *Topic {
 		s.attempts++
 		id = wamp.ID(mix(s.attempts))%wamp.MaxID + 1
 	}
-	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id}
+	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, all: s}
 	s.byName.Set(k.Procedure(), t)
 	s.ByID.Set(id, t)
 	if k.Match != Exact {
+		s.patternCount.Add(1)
 		s.patternsOf(k.Realm).Add(k.Match, k.URI, t)
 	}
 	return t
@@ -160,7 +167,10 @@ func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	last = len(t.subscribers) == 0
 	t.mu.Unlock()
 	if last {
-		s.byName.Delete(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
+		_, listed := s.byName.Take(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
+		if listed && t.Match != Exact {
+			s.patternCount.Add(-1)
+		}
 		s.ByID.Delete(t.ID)
 		for _, id := range t.otherIDs {
 			s.ByID.Delete(id)
@@ -177,6 +187,9 @@ func (t *Topic) countRemote(m *Member, change int) {
 	list := addReceiver(slices.Clone(t.receivers()), Receiver{m, change})
 	list = slices.DeleteFunc(list, func(r Receiver) bool { return r.Subscribers == 0 })
 	t.remote.Store(&list)
+	if t.all != nil {
+		t.all.remoteSubscribers.Add(int64(change))
+	}
 }
 
 // receivers returns the other replicas with subscribers.
@@ -190,6 +203,9 @@ func (t *Topic) receivers() []Receiver {
 // Audience returns the other replicas with subscribers that an event on the topic must reach, with the
 // number of these. The result must not be modified.
 func (s *topics) Audience(realm, uri string) []Receiver {
+	if s.remoteSubscribers.Load() == 0 {
+		return nil
+	}
 	var to []Receiver
 	if t, ok := s.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
 		to = t.receivers()
@@ -218,6 +234,9 @@ func (s *topics) Receivers(realm, uri string) []*Member {
 
 // EachPattern calls f for each pattern that matches a topic.
 func (s *topics) EachPattern(realm, uri string, f func(*Topic)) {
+	if s.patternCount.Load() == 0 {
+		return
+	}
 	if found, ok := s.patterns.Load(realm); ok {
 		found.(*pattern.Index[*Topic]).Each(uri, f)
 	}

@@ -43,14 +43,14 @@ func (s *simNet) abandoned(n *simNode) {
 }
 
 // isolated records that a member counts as gone because no other member reaches it. Two kinds of links do not count:
-// those of a paused member, which answers no query, and broken ones that a busy member has not removed yet.
+// those of a paused or given-up member, which answers no query, and broken ones that a busy member has not removed yet.
 func (s *simNet) isolated(n *simNode) {
 	if n.dead {
 		return
 	}
 	for _, o := range s.nodes {
 		l := o.links[n.id]
-		if l == nil || l.to != n || o.dead || o.paused {
+		if l == nil || l.to != n || o.dead || o.paused || s.givenUp(o) {
 			continue
 		}
 		if !o.toils() || l.pair.broken.IsZero() || !l.rev.closed {
@@ -62,6 +62,17 @@ func (s *simNet) isolated(n *simNode) {
 			s.part(n, o, s.now.Add(-control.GoneAfter))
 		}
 	}
+}
+
+// mute reports whether a member is so busy that it sends no heartbeats.
+func (n *simNode) mute() bool { return n.toils() && n.toiling == toilMute }
+
+// givenUp reports whether a member is mute, and only other mute ones still have a link to it.
+func (s *simNet) givenUp(n *simNode) bool {
+	return n.mute() && !slices.ContainsFunc(s.nodes, func(o *simNode) bool {
+		l := o.links[n.id]
+		return l != nil && l.to == n && !o.dead && !o.paused && !o.mute()
+	})
 }
 
 // joined notes that they are not any more.

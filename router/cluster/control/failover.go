@@ -339,8 +339,12 @@ func (m *Machine) reconcileCallee(c *callee, working workCache) {
 
 // store writes the derived standing into the callee's record.
 func (m *Machine) store(c *callee) {
-	if c.next.Phase != c.entry.Standing().Phase {
+	before := c.entry.Standing().Phase
+	if c.next.Phase != before {
 		c.phaseSince = m.Now
+	}
+	if c.next.Phase.Holds() && !before.Holds() {
+		m.wakeJoining(c)
 	}
 	m.setStanding(c.p, c.entry, c.next)
 }

@@ -291,6 +291,20 @@ func (m *Machine) yieldToService(c *callee, working workCache) bool {
 	return true
 }
 
+// wakeJoining lets the procedures of a new holder of a service give up their own tenures in the same step. Otherwise
+// the service could change its holder or its term first, and they would go on in the former term.
+func (m *Machine) wakeJoining(holder *callee) {
+	if !holder.p.Key.IsService() {
+		return
+	}
+	for p := range m.failover.moving {
+		own := p.Callees().SameSession(holder.entry)
+		if own != nil && own.Standing().Phase.Holds() && serviceKey(p, own.Standing()) == holder.p.Key {
+			m.wake(p, own)
+		}
+	}
+}
+
 // broughtTenure returns the tenure that the session of a candidacy has in a procedure that is joining the service, or nil.
 func (m *Machine) broughtTenure(c *callee) *standing.Tenure {
 	if !c.p.Key.IsService() {

@@ -99,6 +99,7 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	w.every(300*time.Millisecond, w.end, w.someChange)
 	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeExclusive)
 	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeServices)
+	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeJoinedProcedures)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
 	if s.failed != nil || s.flaw != registry.FlawNone { // flaws show during the faults

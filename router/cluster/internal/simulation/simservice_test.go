@@ -96,6 +96,26 @@ func (w *simFailover) judgeServices() {
 	}
 }
 
+// judgeJoinedProcedures checks that the holder of a service has no tenure of its own in a procedure that names the
+// service, unless that procedure waits for a larger term.
+func (w *simFailover) judgeJoinedProcedures() {
+	for _, n := range w.net.nodes {
+		if n.dead {
+			continue
+		}
+		for _, procedure := range simServiceProcedures {
+			own := n.view("billing" + procedure).Holder()
+			if own == nil || own.Handle == nil || own.Standing().Service == "" || !own.Standing().Phase.Holds() {
+				continue
+			}
+			holder := n.view(registry.ServiceKey("realm1", own.Standing().Service).URI).Holder()
+			if holder != nil && holder.Session == own.Session && holder.Standing().Term >= own.Standing().Term {
+				w.net.fail("session %d holds both its service and billing%s at %s", own.Session, procedure, n.id)
+			}
+		}
+	}
+}
+
 // judgeQuietServices checks that one session serves all procedures of each service that has an instance.
 func (w *simFailover) judgeQuietServices(n *simNode) {
 	for _, name := range []string{"billing", "mail"} {

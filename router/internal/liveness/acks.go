@@ -15,14 +15,16 @@ const (
 	// minAttempts is how many segments or probes in a row must be unanswered. Time alone proves nothing,
 	// since the probes of a full window are up to two minutes apart.
 	minAttempts = 3
+	// maxDoublings keeps a doubled retransmission timeout from overflowing.
+	maxDoublings = 16
 )
 
 // acks decides from samples of a TCP connection whether the peer's host is unreachable.
 type acks struct {
 	answered socket.TCPState // the last sample that showed an answer
 	segments uint32          // of the previous sample
-	waiting  bool            // an earlier sample showed an unanswered attempt
-	silence  time.Duration   // since that sample
+	waiting  bool            // an earlier sample showed an unanswered attempt, or was followed by a ping
+	silence  time.Duration   // since that sample, or since the attempt if timeouts tell its age
 	overdue  time.Duration   // since the first sample that showed minAttempts
 	suspect  bool            // there was such a sample
 	sent     uint32          // of the previous sample
@@ -38,7 +40,7 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	// retransmissions also arrive over a line that is broken one way.
 	arrived := s.Segments != a.segments && (!s.InFlight || !s.WindowOpen)
 	if a.segments == 0 || arrived || s.Progress != a.answered.Progress {
-		*a = acks{answered: s}
+		a.restart(s)
 	}
 	if a.waiting {
 		a.silence += elapsed
@@ -58,6 +60,20 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	}
 	a.suspect, a.due = true, max(0, s.RTO-a.overdue, max(minSilence, silentRTOs*s.RTO)-a.silence)
 	a.unreachable = a.unreachable || a.due == 0
+}
+
+// restart forgets the samples before one that shows an answer. If the router was busy, that sample comes late, and
+// may show timeouts that followed the answer. They count: the kernel doubles its pause after each, so waiting for
+// others in their place would take much longer than the router was busy.
+func (a *acks) restart(s socket.TCPState) {
+	// The kernel counts timeouts anew when data is acknowledged in order.
+	counted := a.segments == 0 || s.Acked != a.answered.Acked
+	*a = acks{answered: s}
+	if !counted || s.Timeouts == 0 {
+		return
+	}
+	a.answered.Timeouts = 0
+	a.silence = min(s.SinceAck, s.RTO<<min(s.Timeouts, maxDoublings)-s.RTO)
 }
 
 // attempts returns how often the kernel has tried to reach the peer since its last answer.

@@ -9,8 +9,9 @@ const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
 	// counts from the ping, so a handler may block for all of it. After new output the ping is sent sooner.
 	pingAfter = interval * 3 / 2
-	// elicitAfter is how long a replaceable callee goes without anything to acknowledge.
-	elicitAfter = 500 * time.Millisecond
+	// elicitAfter is how long a replaceable callee goes without anything to acknowledge. A take-over after
+	// the failure of a host lasts up to this long, one interval and minSilence, and must end within 1.5 s.
+	elicitAfter = 200 * time.Millisecond
 	// limitsEvery is how often the limits of a callee are read again.
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
@@ -48,11 +49,12 @@ func (c *check) run(elapsed time.Duration) bool {
 	}
 	replaceable := isTCP && !pending && c.callee.Replaceable()
 	if isTCP {
-		c.elicit(replaceable, elapsed)
 		before := c.acks.unreachable
-		if c.acks.observe(state, elapsed); c.acks.unreachable != before {
+		c.acks.observe(state, elapsed)
+		if c.acks.unreachable != before {
 			c.callee.SetUnreachable(c.acks.unreachable)
 		}
+		c.elicit(replaceable, elapsed)
 	}
 	if c.acks.unreachable {
 		c.callee.PassOver()
@@ -80,6 +82,7 @@ func (c *check) elicit(replaceable bool, elapsed time.Duration) {
 	case c.conn.CanPing(): // unlike a probe, a ping is retransmitted quickly
 		c.idle = 0
 		c.conn.Ping()
+		c.acks.waiting = true // the silence begins now, and not with the next sample
 	default:
 		probes = elicitAfter
 	}

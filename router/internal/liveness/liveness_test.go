@@ -105,6 +105,10 @@ func (p *peer) Drop(why string) {
 func (p *peer) start(t *testing.T) {
 	m := NewMonitor()
 	go m.Run(t.Context())
+	p.join(m)
+}
+
+func (p *peer) join(m *Monitor) {
 	p.began = time.Now()
 	m.Watch(p, p)
 	p.Watch().Wake()
@@ -194,6 +198,108 @@ func TestPausedRouterDropsNoCallee(t *testing.T) {
 			t.Error("the pause counted as the callee's silence")
 		}
 	})
+}
+
+// cutAt returns a line that carries calls until it is cut. Linux then sends a tail loss probe at once, and
+// retransmits after 1, 3 and 7 timeouts.
+func cutAt(cut time.Duration) line {
+	return func(at time.Duration) socket.TCPState {
+		s := idle(at)
+		answered := uint32(min(at, cut) / ms)
+		s.Segments += answered
+		s.Progress = answered
+		s.Acked = uint64(answered)
+		s.InFlight = true
+		if at <= cut {
+			return s
+		}
+		s.SinceAck = at - cut
+		for s.RTO<<(s.Timeouts+1)-s.RTO <= s.SinceAck {
+			s.Timeouts++
+		}
+		s.Retransmitted = 1 + uint32(s.Timeouts)
+		return s
+	}
+}
+
+// A router that is busy at the moment of the cut takes its next sample after the kernel's first retransmissions.
+func TestLateSampleDoesNotDelayDetection(t *testing.T) {
+	t.Parallel()
+	const cut = 910 * ms
+	for busy := time.Duration(0); busy <= 900*ms; busy += 50 * ms {
+		synctest.Test(t, func(t *testing.T) {
+			slow := &peer{line: changed(cutAt(time.Hour), func(_ *socket.TCPState, at time.Duration) {
+				if at == time.Second {
+					time.Sleep(busy)
+				}
+			})}
+			p := &peer{line: cutAt(cut)}
+			m := NewMonitor()
+			go m.Run(t.Context())
+			slow.join(m)
+			p.join(m)
+			time.Sleep(10 * time.Second)
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			after := p.marked - cut
+			if after < minSilence || after > 1500*ms {
+				t.Errorf("after a sample that was %v late, the host became unreachable %v after the cut; want 1 to 1.5 s", busy, after)
+			}
+		})
+	}
+}
+
+// worker is a replaceable callee that has acknowledged its calls, and gets nothing more except pings.
+type worker struct {
+	peer
+	cut        time.Duration
+	answered   uint32
+	unanswered time.Duration // when the first ping after the cut was sent, or 0
+}
+
+func (w *worker) Replaceable() bool { return true }
+
+func (w *worker) Ping() {
+	at := time.Since(w.began)
+	switch {
+	case at <= w.cut:
+		w.answered++
+	case w.unanswered == 0:
+		w.unanswered = at
+	}
+	w.Watch().Wake()
+}
+
+func (w *worker) TCPState() (socket.TCPState, bool) {
+	s := idle(0)
+	if w.unanswered != 0 {
+		s = dead(time.Since(w.began) - w.unanswered)
+	}
+	s.Segments += w.answered
+	s.Progress += w.answered
+	return s, true
+}
+
+// The documented limit is 1.5 s. A tenth of a second is left for the standby to answer.
+func TestHostThatFailsDuringALongCall(t *testing.T) {
+	t.Parallel()
+	for cut := time.Second; cut < 2*time.Second; cut += 50 * ms {
+		synctest.Test(t, func(t *testing.T) {
+			w := &worker{cut: cut}
+			w.began = time.Now()
+			m := NewMonitor()
+			go m.Run(t.Context())
+			m.Watch(w, w)
+			w.Watch().Wake()
+			time.Sleep(10 * time.Second)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			after := w.marked - cut
+			if after < minSilence || after > 1400*ms {
+				t.Errorf("the host was cut off at %v and became unreachable %v later; want 1 to 1.4 s", cut, after)
+			}
+		})
+	}
 }
 
 func TestWhenResponsive(t *testing.T) {

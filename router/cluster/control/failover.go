@@ -339,11 +339,11 @@ func (m *Machine) reconcileCallee(c *callee, working workCache) {
 
 // store writes the derived standing into the callee's record.
 func (m *Machine) store(c *callee) {
-	before := c.entry.Standing().Phase
-	if c.next.Phase != before {
+	before := c.entry.Standing()
+	if c.next.Phase != before.Phase {
 		c.phaseSince = m.Now
 	}
-	if c.next.Phase.Holds() && !before.Holds() {
+	if c.next.Phase.Holds() && (!before.Phase.Holds() || before.Term != c.next.Term) {
 		m.wakeJoining(c)
 	}
 	m.setStanding(c.p, c.entry, c.next)

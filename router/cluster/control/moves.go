@@ -291,8 +291,8 @@ func (m *Machine) yieldToService(c *callee, working workCache) bool {
 	return true
 }
 
-// wakeJoining lets the procedures of a new holder of a service give up their own tenures in the same step. Otherwise
-// the service could change its holder or its term first, and they would go on in the former term.
+// wakeJoining lets the procedures of a session give up their own tenures in the step in which it begins a term of their
+// service. Otherwise the service could change its holder or its term first, and they would go on in the former term.
 func (m *Machine) wakeJoining(holder *callee) {
 	if !holder.p.Key.IsService() {
 		return

@@ -62,7 +62,17 @@ func (m *Machine) hasLostMajority(p *Peer) bool {
 			without++
 		}
 	}
-	return m.isMajority(without)
+	// During a scale-down more members run than the quorum counts, and two majorities of the quorum need not overlap.
+	return m.isMajority(without) && 2*without > m.replicaCount()
+}
+
+// replicaCount returns the number of replicas that this member knows, itself included. Runs of one replica count once.
+func (m *Machine) replicaCount() int {
+	replicas := map[string]struct{}{m.Self.Replica: {}}
+	for _, p := range m.Peers {
+		replicas[p.Replica] = struct{}{}
+	}
+	return len(replicas)
 }
 
 // ReachedByOthers reports whether a linked member has a link to p.

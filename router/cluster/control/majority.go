@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// LeaseExpiry is how long the others wait after the last sign of an owner before they replace
-	// it. The difference to LeaseDuration allows for clocks whose speed differs by a fifth.
+	// LeaseExpiry is how long a majority must have been without links to an owner before that owner is
+	// replaced. The difference to LeaseDuration allows for clocks whose speed differs by a fifth.
 	LeaseExpiry = registry.LeaseDuration * 5 / 4
 	// MinorityAfter is how long a replica must be without a majority before it reports that. From
 	// then on it refuses at once what it could not do anyway.

@@ -9,9 +9,10 @@ const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
 	// counts from the ping, so a handler may block for all of it. After new output the ping is sent sooner.
 	pingAfter = interval * 3 / 2
-	// elicitAfter is how long a replaceable callee goes without anything to acknowledge. A take-over after
-	// the failure of a host lasts up to this long, one interval and minSilence, and must end within 1.5 s.
-	elicitAfter = 200 * time.Millisecond
+	// elicitAfter is how long a replaceable callee goes without anything to acknowledge. It means the second check,
+	// even if that comes a little early. So the failure of a host is noticed within three intervals and minSilence,
+	// and the take-over ends within 1.5 s.
+	elicitAfter = interval * 3 / 2
 	// limitsEvery is how often the limits of a callee are read again.
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.

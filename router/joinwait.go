@@ -21,7 +21,7 @@ func (r *Router) endJoinWait() {
 	defer close(r.joinWaitOver)
 	ctx, cancel := context.WithTimeout(r.ctx, joinWait)
 	defer cancel()
-	for ctx.Err() == nil && !r.hasJoined() && !r.realms.Refusing.Load() {
+	for ctx.Err() == nil && !r.hasJoined() {
 		time.Sleep(joinPoll)
 	}
 }

@@ -22,7 +22,7 @@ type Config struct {
 	Realms    *realms.Set
 	Log       *clientlog.Log
 	AnyOrigin bool // pages of all sites may connect
-	// AwaitJoined returns when the router has the lists of the others, or has waited long enough for them. It may be nil.
+	// AwaitJoined returns when the router has the lists of the others, or has waited long enough for them.
 	AwaitJoined func(context.Context)
 
 	AuthenticatorWait time.Duration
@@ -43,9 +43,6 @@ type Gate struct {
 
 // New returns a Gate. Delays of failed authentications end with ctx.
 func New(ctx context.Context, cfg Config) *Gate {
-	if cfg.AwaitJoined == nil {
-		cfg.AwaitJoined = func(context.Context) {}
-	}
 	return &Gate{Config: cfg, ctx: ctx, failedLogins: newFailedLogins()}
 }
 

@@ -131,7 +131,8 @@ func (q *Queue) gather() bool {
 	return true
 }
 
-// routeAll routes the calls in ForCallee, in their order. It reports false if the step is used up first.
+// routeAll routes the calls in ForCallee, in their order, until one of them begins a recall. It reports false if the step
+// is used up first.
 func (q *Queue) routeAll() bool {
 	for {
 		if !q.sortRerouted() {
@@ -155,6 +156,10 @@ func (q *Queue) routeAll() bool {
 			c.needsCredit = true
 		}
 		q.route(c)
+		if q.recall != nil { // no call is sent until it is answered
+			q.pass = 0
+			return true
+		}
 	}
 }
 

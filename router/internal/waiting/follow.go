@@ -37,32 +37,38 @@ func (q *Queue) followActive() {
 		if !q.followsActive(t) {
 			continue
 		}
+		var began *ticket
 		for _, l := range slices.Clone(t.lanes) {
-			if !q.follow(l, t) {
+			to := q.follow(l, t, began)
+			if to == nil {
 				q.reroute(l)
+			} else {
+				began = to
 			}
 		}
 	}
 }
 
-// follow moves a lane of a ticket to its callee. It reports false if its calls have to be routed instead.
-func (q *Queue) follow(l *lane, from *ticket) bool {
+// follow moves a lane of a ticket to that of its callee, and returns that one. It returns nil if the calls have to be
+// routed instead. began is the ticket to which the previous lane has moved, or nil.
+func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {
-		return false
+		return nil
 	}
 	why := Limit
 	if q.m.router.Paused(q.procedure, q.callees, callee) {
 		why = Paused
 	}
 	if why == Paused && q.mayPassPause(callee) {
-		return false
+		return nil
 	}
 	to := q.byStamp[callee.Stamp]
 	// Lanes that are there already may have the same class, and their calls may be in chains because of the ticket's
-	// reason. A set has one lane for each class, and a ticket has one reason.
-	if to != nil && to != from && (to.reason == Gone || len(to.lanes) > 0) {
-		return false
+	// reason. A set has one lane for each class, and a ticket has one reason. Neither concerns lanes that came from the
+	// same ticket.
+	if to != nil && to != from && to != began && (to.reason == Gone || len(to.lanes) > 0) {
+		return nil
 	}
 	to = q.takeTicket(callee, why)
 	if to != from {
@@ -74,5 +80,5 @@ func (q *Queue) follow(l *lane, from *ticket) bool {
 		q.schedule(to)
 	}
 	to.backlog = why == Paused
-	return true
+	return to
 }

@@ -43,7 +43,7 @@ type Call struct {
 	// Redelivery puts the call before all others. It is set if the call was lost with a callee, or declined by a callee
 	// here, before it ever waited, so that it has no earlier Position to be sorted by. It never changes.
 	Redelivery bool
-	// Since is when it first waited.
+	// Since is when it first waited. It cannot serve as an order: a call that was refused begins to wait after later ones.
 	Since time.Time
 	// Size is its size in bytes. It must not change while the call waits.
 	Size int
@@ -83,14 +83,14 @@ type Call struct {
 //     hold (Queue.awaitCallee). Calls that are sorted by anything but age need lanes of their own: see Class.
 //   - It applies to the calls of one router. Between routers, an Arbiter serves the one with the oldest call of any
 //     lane (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be passed without end:
-//     its router would win every credit, and the others would starve. Redeliveries are limited by the calls in flight.
+//     its router would win every credit, and the others would starve, and so would that call itself (P5).
+//     Redeliveries are limited by the calls in flight. Any other passing has to be bounded in Queue.firstFor.
 //   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
 //     search. So Position breaks all ties, and no rule can depend on whether two calls have the same caller.
 //   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go).
 //     Calls usually join such a chain at its end. Any other position costs time in proportion to its length.
 //   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every lane to
-//     find its first call. The first call of a new lane costs O(callees) (Queue.cover), and only one lane follows a new
-//     active callee as a whole (Queue.follow).
+//     find its first call. The first call of a new lane costs O(callees) (Queue.cover).
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery == b.Redelivery:
@@ -140,7 +140,8 @@ func (c *Call) AddAbsent(d time.Duration) { c.absent += d }
 
 // Class is equal for calls for which the first call of a lane can stand: they may go to the same callees, have the
 // same hold, and are sorted by age. The machine asks only that call, so a new rule of selection or of order must add
-// its input here. Classes that differ only in their order repeat the search for callees (Queue.cover), which is correct.
+// its input here: one of selection in Request.Class, and one of order in Call.class. Classes that differ only in their
+// order repeat the search for callees (Queue.cover), which is correct.
 type Class struct {
 	// Declined identifies the callees that answered the call with wamp.error.unavailable.
 	Declined string

@@ -238,6 +238,11 @@ func (q *Queue) noteReason(t *ticket, why Reason) {
 }
 
 // firstFor returns the first call that waits for a callee's room, or nil, and the ticket for all.
+//
+// The call is the first by compare, and the age in the ticket is that of the oldest call. If the two differ for long,
+// other routers starve. That age is all that an arbiter sorts by, so a constant offset on it orders calls across
+// routers. It must be constant for one call, because isOutdated recognizes the call by it. A call that joins a ticket
+// does not send it again: the arbiter learns of it with the next credit or renewal.
 func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	var first *Call
 	ask := Ticket{Reason: t.reason}

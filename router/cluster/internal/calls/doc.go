@@ -57,7 +57,7 @@
 // (compare and Class in waiting/call.go). A property that restricts the callees also concerns choose.go. A property
 // needs a field in package wire only if another router must know it. An idempotent call that was lost gets a new
 // record, from a copy that Call.CopyForRetry and routing.rebuildCall make; these are in record.go too.
-// TestEveryFieldOfACallSurvives fails if one of them lacks a field.
+// TestEveryFieldOfACallSurvives fails if one of them lacks a field. It does not check newWaitState.
 //
 // # Locks
 //

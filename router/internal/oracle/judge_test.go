@@ -191,7 +191,7 @@ func (r *run) askedOwnerForPattern(c *call) bool {
 	listed := slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
 		return reg.life.from < made.from && reg.life.to > made.to && !r.unreachable(c, reg, made)
 	})
-	return c.procedure.prefix && !listed && len(c.invocations) == 0
+	return c.procedure.prefix && !listed && len(c.invocations) == 0 && r.broken(c.life)
 }
 
 // mayBeSent reports whether a call may have been sent to a callee within a span. A call that waits is
@@ -221,10 +221,18 @@ func (r *run) crossed(earlier, later *call) bool {
 	if r.cluster.Size() == 1 || r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee) {
 		return false
 	}
-	if waited.to-waited.from >= time.Second && r.calleeStalled(p, span{waited.from, waited.from + transit}) {
+	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
 		return r.followedAtOnce(earlier)
 	}
 	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// otherCalleeStalled reports whether a call may first have been sent to a callee that did not read, and that is not the
+// one that got it in the end.
+func (r *run) otherCalleeStalled(c *call) bool {
+	sent := span{c.life.from, c.life.from + transit}.widen(slack)
+	receiver := c.invocations[0].callee.program
+	return slices.ContainsFunc(c.procedure.callees, func(o *program) bool { return o != receiver && o.stalls.overlaps(sent) })
 }
 
 // followedAtOnce reports whether the caller made another call of the procedure before one could be returned. A call

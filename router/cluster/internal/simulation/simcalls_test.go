@@ -45,7 +45,9 @@ func (w *simWorld) newJudge() *judge.Judge {
 		CallLost:       func(c *judge.Call) bool { return w.mayBeLost(callOf(c)) },
 		InvocationLost: func(inv *judge.Invocation) bool { return w.wasResent(callOf(inv.Call)) },
 		// The third callee that is lost soon after it got a call ends that call.
-		GivenUp: func(c *judge.Call) bool { return callOf(c).lost >= 2 || w.net.quorum > 0 },
+		GivenUp: func(c *judge.Call) bool {
+			return callOf(c).lost >= 2 || w.net.quorum > 0 && !w.calmSince(callOf(c).begun)
+		},
 		Refused: func(c *judge.Call) bool {
 			// Without memory for a copy, the answer of a callee that declines is final.
 			return w.net.quorum > 0 || w.tight && (callOf(c).waitedInVain() || c.WasDeclined())

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 
 // simTurn is a turn of a rotation.
@@ -293,7 +294,8 @@ func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 	switch {
 	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // it closed
 	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // and did not know it yet
-	case c.turned[t.call], t.gated, t.call.record.CancelMode != "", t.call.record.Outcome == judge.TimedOut, t.call.client.record.Ended != 0:
+	case c.turned[t.call], t.gated, t.call.record.CancelMode != "":
+	case t.endedBeforeDelivery():
 	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // it was lost with the link
 	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // nobody was left to take the link out of use
 	case t.link.over(t.dealt):
@@ -302,6 +304,16 @@ func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 		return false
 	}
 	return true
+}
+
+// endedBeforeDelivery reports whether the call timed out, or its caller left, while the turn was on its way or held
+// back for the order of calls.
+func (t *simTurn) endedBeforeDelivery() bool {
+	record := t.call.record
+	if record.Outcome != judge.TimedOut && t.call.client.record.Ended == 0 {
+		return false
+	}
+	return t.arrived.IsZero() || !simEpoch.Add(record.Ended()).After(t.arrived.Add(waiting.OrderWait))
 }
 
 // over says that a link ended not long after a time.

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"slices"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -16,10 +17,17 @@ type simTerms struct {
 	latest map[string]uint64
 	// witnesses has, by term, the routers that have listed it.
 	witnesses map[uint64][]*simNode
+	// listed has, by term, when a router first listed it.
+	listed map[uint64]time.Time
 }
 
 func newSimTerms() simTerms {
-	return simTerms{judges: map[string]*judge.Terms[*simService]{}, latest: map[string]uint64{}, witnesses: map[uint64][]*simNode{}}
+	return simTerms{
+		judges:    map[string]*judge.Terms[*simService]{},
+		latest:    map[string]uint64{},
+		witnesses: map[uint64][]*simNode{},
+		listed:    map[uint64]time.Time{},
+	}
 }
 
 // watch records the terms that a router lists.
@@ -29,6 +37,9 @@ func (t *simTerms) watch(n *simNode) {
 		entries := p.Callees().Entries
 		for i := range entries {
 			term := entries[i].Standing().Term
+			if t.listed[term].IsZero() {
+				t.listed[term] = n.net.now
+			}
 			if term != 0 && !slices.Contains(t.witnesses[term], n) {
 				t.witnesses[term] = append(t.witnesses[term], n)
 			}
@@ -44,7 +55,8 @@ func (t *simTerms) observe(name string, active []simActivation) error {
 	}
 	now := active[0]
 	latest := t.latest[name]
-	if t.judges[name] == nil || now.Term < latest && t.unknownAt(now.Callee.node, latest) {
+	n := now.Callee.node
+	if t.judges[name] == nil || now.Term < latest && t.unknownAt(n, latest) && t.withinSkew(n.net, latest, now.Term) {
 		t.judges[name] = &judge.Terms[*simService]{}
 	}
 	if now.Term != latest {
@@ -60,4 +72,11 @@ func (t *simTerms) unknownAt(n *simNode, term uint64) bool {
 	return s.skew > 0 && !slices.ContainsFunc(t.witnesses[term], func(witness *simNode) bool {
 		return !witness.dead && (witness == n || !s.separate(witness, n, s.now, s.now))
 	})
+}
+
+// withinSkew reports whether a term was chosen after a former one, and so soon that clocks can differ by that time.
+func (t *simTerms) withinSkew(s *simNet, former, next uint64) bool {
+	gap := t.listed[next].Sub(t.listed[former])
+	drift := s.now.Sub(simEpoch) / 50
+	return gap > 0 && gap <= 2*s.skew+drift
 }

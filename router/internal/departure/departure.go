@@ -50,7 +50,9 @@ type Workload struct {
 type Departure struct {
 	session Session
 	last    time.Time
-	repeats bool
+	// lastRest is when earlier attempts end at the latest, so that waiting calls are served before the last one.
+	lastRest time.Time
+	repeats  bool
 
 	registrations map[wamp.ID]*registration
 
@@ -63,7 +65,9 @@ type Departure struct {
 // New begins a departure. repeats is whether the client is known to repeat the calls that were held. For
 // other clients the first attempt holds none.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
-	return &Departure{session: s, last: deadline.Add(-min(lastAttempt, deadline.Sub(now)/2)), repeats: repeats}
+	last := deadline.Add(-min(lastAttempt, deadline.Sub(now)/2))
+	lastRest := last.Add(-min(longCall, last.Sub(now)/10))
+	return &Departure{session: s, last: last, lastRest: lastRest, repeats: repeats}
 }
 
 // Step is called every few milliseconds until it reports true. Then the session has no open call, all
@@ -125,7 +129,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 		// Sessions that call each other must not try and give up at the same times.
 		d.attempt, d.until = now, now.Add(min(longCall<<min(d.failed, 2), maxAttempt)+longCall/2+rand.N(longCall/2))
 	}
-	if !now.Before(d.until) {
+	if !now.Before(d.until) || !now.Before(d.lastRest) {
 		d.failed++
 		d.next, d.review = now.Add(rest+rand.N(rest)), now
 		d.serve(now)

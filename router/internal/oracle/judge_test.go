@@ -168,7 +168,21 @@ func (r *run) mayBeLost(c *call) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(r.outages, func(o *outage) bool { return o.kind != drain && r.mayBeSent(c, o.widen(slack)) })
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		when := o.widen(slack)
+		return o.kind != drain && (r.mayBeSent(c, when) || r.lostLastCallee(c, when))
+	})
+}
+
+// lostLastCallee reports whether the last callee of a procedure left within a span, while a call waited for it. Like a
+// new call, that one then goes to the owner, who may know a callee that has just registered.
+func (r *run) lostLastCallee(c *call, when span) bool {
+	all := r.registrations[c.procedure]
+	return len(c.invocations) == 0 && slices.ContainsFunc(all, func(left *registration) bool {
+		end := around(left.life.to, transit)
+		stays := func(other *registration) bool { return other.life.from < end.from && other.life.to > end.to }
+		return when.has(left.life.to) && c.life.has(left.life.to) && !slices.ContainsFunc(all, stays)
+	})
 }
 
 // calleesOf returns the sessions that have registered a procedure, including those that have not read REGISTERED.

@@ -1,0 +1,41 @@
+package control
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Two of three are a majority. With a fourth router that has not stopped yet, the lost one may have had a majority too.
+func TestLostRouterKeepsItsLeaseThroughASurplusRouter(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	longAgo := now.Add(-2 * LeaseExpiry)
+	peer := func(name string) *Peer {
+		return &Peer{Member: &registry.Member{ID: member.ID(name), Replica: name}}
+	}
+	witness := peer("witness")
+	witness.Linked = true
+	witness.greeted = true
+	lost := peer("lost")
+	lost.DownSince = now
+	lost.unlinkedAt = map[member.ID]time.Time{"self": longAgo, "witness": longAgo}
+	m := &Machine{}
+	m.Now = now
+	m.Self = peer("self").Member
+	m.Table = &registry.Table{}
+	m.Table.Quorum.Store(3)
+
+	m.Peers = []*Peer{witness, lost}
+	if !m.hasLostMajority(lost) {
+		t.Error("with three routers, the lost one may still act")
+	}
+	surplus := peer("surplus")
+	lost.unlinkedAt[surplus.ID] = now
+	m.Peers = append(m.Peers, surplus)
+	if m.hasLostMajority(lost) {
+		t.Error("with four routers, the lost one is replaced while its lease may last")
+	}
+}

@@ -3,5 +3,5 @@
 // runs several in one process. Replicas share no global state.
 //
 // The goroutine of a connection reads a message (package session) and passes it to the session's
-// handler (internal/realms). The handler passes it to dealer or broker, which use router/cluster.
+// handler (internal/server/realms). The handler passes it to dealer or broker, which use router/cluster.
 package router

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
 // apply serves new documents. When they are invalid, the previous ones stay in use, and the state

@@ -10,7 +10,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
 // memoryLimit returns how many bytes the router may use for all its clients together: the

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/report"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/report"
 )
 
 // reports returns the paths of the administration port that admin.Source has no methods for.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/metrics"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/metrics"
 )
 
 // State implements admin.Source.

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/lines"
-	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/meta"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"

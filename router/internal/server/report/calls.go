@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/inspection"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 

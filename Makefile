@@ -46,7 +46,7 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
 	@bin/wamp-router dev
 
-CONFORMANCE := ./router/internal/conformance
+CONFORMANCE := ./router/internal/testing/conformance
 SIMULATION := ./router/cluster/internal/simulation
 
 # The slowest packages start first. Most tests wait, so more packages run at once than a small machine has cores.
@@ -90,7 +90,7 @@ GROWTH_RUN ?= .
 test-growth: ## Test that the work of routers does not grow with callees, calls, procedures and subscribers (GROWTH_RUN=Growth/standbys)
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
-		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/growth
+		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth
 	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -growth.parts=2 -growth.part=PART
 
 ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
@@ -110,7 +110,7 @@ sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 F
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
-	$(GO_TEST) ./router/internal/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
+	$(GO_TEST) ./router/internal/testing/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
 
 .PHONY: starts
 starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)

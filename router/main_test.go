@@ -3,7 +3,7 @@ package router_test
 import (
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
 func TestMain(m *testing.M) { suite.Main(m) }

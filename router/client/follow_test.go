@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 func TestFollow(t *testing.T) {

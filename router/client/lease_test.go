@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 const billingService = routertest.OpenRealm + `

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 // virtual returns the configuration of a client of the given routers, which run in virtual time.

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
 const (

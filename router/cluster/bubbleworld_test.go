@@ -14,7 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
 // A change of a list that was lost on its way is found by the next probe, although the links stand

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
 // logged keeps what a node logs.

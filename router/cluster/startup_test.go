@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
 func TestReplicaOwnsNothingBeforeItHasDeclarations(t *testing.T) {

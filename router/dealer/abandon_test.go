@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

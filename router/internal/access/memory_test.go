@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
-	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

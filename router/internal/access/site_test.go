@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/routertest"
-	"github.com/wamp-operator/wamp-operator/router/internal/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

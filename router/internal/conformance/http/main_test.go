@@ -1,9 +1,0 @@
-package http_test
-
-import (
-	"testing"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/conformance/suite"
-)
-
-func TestMain(m *testing.M) { suite.Main(m) }

@@ -1,0 +1,210 @@
+package access_test
+
+import (
+	"crypto/tls"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Whoever knows the secret gets in, under the declared name and role, on every replica.
+func TestRightSecretsGetIn(t *testing.T) {
+	t.Parallel()
+	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+		for i, c := range []struct {
+			name   string
+			login  *wamptest.Login
+			authID string
+			method string
+		}{
+			{"ticket", wamptest.WithTicket("alice", suite.Password), "alice", "ticket"},
+			{"wampcra", wamptest.WithCRA("alice", suite.Password), "alice", "wampcra"},
+			{"wampcra salted", wamptest.WithCRA("bob", suite.Password), "bob", "wampcra"},
+			{"scram argon2", wamptest.WithSCRAM("alice", suite.Password, ""), "alice", "wamp-scram"},
+			{"scram pbkdf2", wamptest.WithSCRAM("bob", suite.Password, ""), "bob", "wamp-scram"},
+			{"scram as Crossbar.io has it", wamptest.WithCrossbarSCRAM("dora", suite.Password), "dora", "scram"},
+			{"cryptosign", wamptest.WithCryptosign("alice", suite.AliceKey, ""), "alice", "cryptosign"},
+			{"cryptosign without a name", wamptest.WithCryptosign("", suite.AliceKey, ""), "alice", "cryptosign"},
+			{"second choice", wamptest.WithTicket("alice", suite.Password).Offering("tls", "kerberos", "ticket"), "alice", "ticket"},
+		} {
+			client, err := s.logIn(t, i, "gates", c.login)
+			if err != nil {
+				t.Errorf("%s: %v", c.name, err)
+				continue
+			}
+			w := client.Welcome
+			if w["authid"] != c.authID || w["authmethod"] != c.method || w["authrole"] != "user" || w["authprovider"] != "static" || w["realm"] != "gates" {
+				t.Errorf("%s: WELCOME %v", c.name, w)
+			}
+			if _, err := client.Subscribe("com.example.topic", nil); err != nil {
+				t.Errorf("%s: subscribing with the role: %v", c.name, err)
+			}
+		}
+	})
+}
+
+// A wrong secret, a name that nobody has, a method that the principal does not have, and a
+// principal whose Secret is missing: the same ABORT, word for word.
+func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
+	t.Parallel()
+	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+		refused := map[string][]string{}
+		for i, l := range []*wamptest.Login{
+			wamptest.WithTicket("alice", "open says me"), wamptest.WithTicket("mallory", suite.Password),
+			wamptest.WithTicket("bob", suite.Password), wamptest.WithTicket("carol", suite.Password), wamptest.WithTicket("alice", ""),
+			wamptest.WithCRA("alice", "open says me"), wamptest.WithCRA("bob", "open says me"), wamptest.WithCRA("mallory", suite.Password),
+			wamptest.WithCRA("carol", suite.Password),
+			wamptest.WithSCRAM("alice", "open says me", ""), wamptest.WithSCRAM("bob", "open says me", ""), wamptest.WithSCRAM("mallory", suite.Password, ""),
+			wamptest.WithCrossbarSCRAM("dora", "open says me"), wamptest.WithCrossbarSCRAM("mallory", suite.Password),
+			wamptest.WithCryptosign("alice", suite.MalloryKey, ""), wamptest.WithCryptosign("mallory", suite.AliceKey, ""), wamptest.WithCryptosign("", suite.MalloryKey, ""),
+		} {
+			_, err := s.logIn(t, i, "gates", l)
+			if err == nil {
+				t.Errorf("%s got in by %v", l.AuthID, l.Methods)
+				continue
+			}
+			refused[err.Error()] = append(refused[err.Error()], fmt.Sprint(l.AuthID, l.Methods))
+		}
+		if len(refused) != 1 {
+			t.Errorf("refused in different words: %v", refused)
+		}
+		for text := range refused {
+			if !strings.Contains(text, wamp.ErrAuthenticationDenied) {
+				t.Errorf("refused with %s", text)
+			}
+		}
+	})
+}
+
+func TestMethodsThatAreNotThere(t *testing.T) {
+	t.Parallel()
+	s := openGates(t, 1, false)
+	for _, c := range []struct {
+		login *wamptest.Login
+		uri   string
+	}{
+		{wamptest.WithTicket("alice", suite.Password).Offering("kerberos"), wamp.ErrNoMatchingAuthMethod},
+		{wamptest.WithTicket("", suite.Password), wamp.ErrAuthenticationRequired},
+		{wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},                                 // not even encrypted
+		{wamptest.WithSCRAM("alice", suite.Password, "").Offering("scram"), wamp.ErrAuthenticationDenied}, // dora has it
+	} {
+		_, err := s.logIn(t, 0, "gates", c.login)
+		if wamptest.URI(err) != c.uri {
+			t.Errorf("%v as %q: %v, want %s", c.login.Methods, c.login.AuthID, err, c.uri)
+		}
+	}
+}
+
+// What proved a name once proves nothing again.
+func TestSignaturesCannotBeReplayed(t *testing.T) {
+	t.Parallel()
+	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+		for i, l := range []*wamptest.Login{
+			wamptest.WithCRA("alice", suite.Password), wamptest.WithSCRAM("alice", suite.Password, ""), wamptest.WithCryptosign("alice", suite.AliceKey, ""),
+		} {
+			var signature string
+			var extra map[string]any
+			answer := l.Answer
+			l.Answer = func(conn transport.Conn, challenge *wamptest.Message) (string, map[string]any) {
+				if signature == "" {
+					signature, extra = answer(conn, challenge)
+				}
+				return signature, extra
+			}
+			if _, err := s.logIn(t, i, "gates", l); err != nil {
+				t.Fatalf("%v: %v", l.Methods, err)
+			}
+			if _, err := s.logIn(t, i+1, "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
+				t.Errorf("%v: the same signature again: %v", l.Methods, err)
+			}
+		}
+	})
+}
+
+// A signature is good on the one TLS connection that it was made for.
+func TestChannelBinding(t *testing.T) {
+	t.Parallel()
+	gatesEverywhere(t, true, func(t *testing.T, s *site) {
+		twelve := func(c *tls.Config) { c.MaxVersion = tls.VersionTLS12 }
+		for i, c := range []struct {
+			binding string
+			change  func(*tls.Config)
+			uri     string
+		}{
+			{"tls-exporter", nil, ""},
+			{"tls-exporter", twelve, ""},
+			{"tls-unique", twelve, ""},
+			{"tls-unique", nil, wamp.ErrAuthenticationFailed}, // TLS 1.3 has none
+			{"tls-server-end-point", nil, wamp.ErrAuthenticationFailed},
+		} {
+			for _, l := range []*wamptest.Login{
+				wamptest.WithCryptosign("alice", suite.AliceKey, c.binding), wamptest.WithSCRAM("alice", suite.Password, c.binding),
+			} {
+				_, err := wamptest.LogIn(t, s.secureDial(t, i, c.change), "gates", l)
+				if wamptest.URI(err) != c.uri {
+					t.Errorf("%v over %s: %v", l.Methods, c.binding, err)
+				}
+				if c.uri != "" {
+					continue
+				}
+				// Somebody in between passes the challenge on to the client, over a connection
+				// of its own.
+				other, answer := s.secureDial(t, i, c.change), l.Answer
+				l.Answer = func(_ transport.Conn, challenge *wamptest.Message) (string, map[string]any) {
+					return answer(other, challenge)
+				}
+				if _, err := wamptest.LogIn(t, s.secureDial(t, i, c.change), "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
+					t.Errorf("%v over %s through another connection: %v", l.Methods, c.binding, err)
+				}
+			}
+		}
+	})
+}
+
+// Without TLS there is nothing to bind to, and the client that wants it is not let in without.
+func TestChannelBindingNeedsTLS(t *testing.T) {
+	t.Parallel()
+	s := openGates(t, 1, false)
+	for _, l := range []*wamptest.Login{
+		wamptest.WithCryptosign("alice", suite.AliceKey, "tls-exporter"), wamptest.WithSCRAM("alice", suite.Password, "tls-unique"),
+	} {
+		if _, err := s.logIn(t, 0, "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
+			t.Errorf("%v: %v", l.Methods, err)
+		}
+	}
+}
+
+func TestClientCertificates(t *testing.T) {
+	t.Parallel()
+	gatesEverywhere(t, true, func(t *testing.T, s *site) {
+		for i, c := range []struct {
+			name  string
+			shown *suite.Certificate
+			login *wamptest.Login
+			uri   string
+		}{
+			{"subject", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("alice"), ""},
+			{"subject, no name", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate(""), ""},
+			{"subject, other name", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("bob"), wamp.ErrAuthenticationDenied},
+			{"fingerprint", s.alice, wamptest.WithCertificate(""), ""},
+			{"other subject", suite.NewCertificate(t, "mallory", s.authority), wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
+			{"none", nil, wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
+			{"none, but a ticket", nil, wamptest.WithTicket("alice", suite.Password).Offering("tls", "ticket"), ""},
+		} {
+			conn := s.secureDial(t, i, func(config *tls.Config) {
+				if c.shown != nil {
+					config.Certificates = []tls.Certificate{c.shown.Pair()}
+				}
+			})
+			client, err := wamptest.LogIn(t, conn, "gates", c.login)
+			if wamptest.URI(err) != c.uri || err == nil && client.Welcome["authid"] != "alice" {
+				t.Errorf("%s: %v", c.name, err)
+			}
+		}
+	})
+}

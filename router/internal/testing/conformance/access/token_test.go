@@ -1,0 +1,152 @@
+package access_test
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const tokenDocuments = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: shop}
+spec:
+  clusterRef: {name: any}
+  realm: shop
+  anonymous: {role: all}
+  roles: [{name: all, permissions: [{uri: "", match: prefix, allow: [call, register]}]}]
+  tokens: [{issuer: "https://login.example.com", audience: wamp, role: all, keysRef: {name: login, key: keys}}]
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: add}
+spec: {clusterRef: {name: any}, realm: shop, uri: com.shop.slow, hold: 1m}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: login}
+stringData:
+  keys: 'KEYS'
+`
+
+func startWithTokens(t *testing.T, replicas int, change ...func(*router.DevConfig)) *router.Dev {
+	t.Helper()
+	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "documents.yaml")
+	if err := os.WriteFile(path, []byte(strings.ReplaceAll(tokenDocuments, "KEYS", string(keys))), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return suite.Start(t, replicas, append(change, func(c *router.DevConfig) { c.Documents = []string{path} })...)
+}
+
+// The session of a callee ends with its token. The callee is back with a new one, and no call is lost.
+func TestSessionEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	dev := startWithTokens(t, 3)
+	ctx, cancel := context.WithTimeout(t.Context(), suite.Patience)
+	defer cancel()
+	var mu sync.Mutex
+	sessions := map[uint64]bool{}
+	callee, err := client.Dial(ctx, client.Config{
+		Addresses: []string{suite.WebSocket(dev.Routers[0])}, Realm: "shop",
+		Login: client.TicketFunc("", func() (string, error) { return suite.LoginToken(2 * time.Second) }),
+		OnConnect: func(s client.Session) {
+			mu.Lock()
+			defer mu.Unlock()
+			sessions[s.ID] = s.AuthID == "worker"
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer callee.Close()
+	slow := func(ctx context.Context, _ *client.Invocation) (any, error) {
+		select {
+		case <-time.After(20 * time.Millisecond): // so that calls are open when the token expires
+			return nil, nil
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	if _, err := callee.Register(ctx, "com.shop.slow", slow); err != nil {
+		t.Fatal(err)
+	}
+	caller, err := client.Dial(ctx, client.Config{Addresses: []string{suite.WebSocket(dev.Routers[1])}, Realm: "shop"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer caller.Close()
+	enough := func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(sessions) >= 3
+	}
+	for calls := 0; !enough(); calls++ {
+		if _, err := caller.Call(ctx, "com.shop.slow"); err != nil {
+			t.Fatalf("call %d: %v", calls, err)
+		}
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	for id, named := range sessions {
+		if !named {
+			t.Errorf("session %d does not have the name of the token", id)
+		}
+	}
+}
+
+// The log has the reason for which a token was refused.
+func TestRefusedTokenIsLogged(t *testing.T) {
+	t.Parallel()
+	var log suite.Logbook
+	dev := startWithTokens(t, 1, func(c *router.DevConfig) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	old, err := suite.LoginToken(-time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := wamptest.LogIn(t, suite.Dial(t, dev.Routers[0], wamp.JSON), "shop", wamptest.WithTicket("", old)); err == nil {
+		t.Error("an expired token is accepted")
+	}
+	suite.Eventually(t, "a line with the reason", func() bool { return log.Has("authentication failed", "realm=shop", "the token expired at") })
+}
+
+func TestTokenInTheHeader(t *testing.T) {
+	t.Parallel()
+	dev := startWithTokens(t, 1)
+	token, err := suite.LoginToken(time.Hour)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := &transport.Dialer{Header: http.Header{"Authorization": {"Bearer " + token}}}
+	conn, err := d.Dial(t.Context(), suite.WebSocket(dev.Routers[0]), wamp.JSON)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := conn.Send(wamptest.HelloWith("shop", wamp.JSON, nil)); err != nil {
+		t.Fatal(err)
+	}
+	m := wamptest.Read(t, conn)
+	if details := wamptest.Details(m); m.Type != wamp.Welcome || details["authid"] != "worker" || details["authprovider"] != "token" {
+		t.Errorf("%s %v", m.URI, details)
+	}
+}

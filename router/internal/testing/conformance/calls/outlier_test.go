@@ -1,0 +1,174 @@
+package calls_test
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// unsteady is a callee whose answers can be changed: to an error URI, to silence, or back to its name.
+type unsteady struct {
+	*wamptest.Client
+	answer atomic.Value
+	calls  atomic.Int64
+}
+
+const silence = "silence"
+
+func newUnsteady(t *testing.T, dev *router.Dev, i int, invoke string) *unsteady {
+	t.Helper()
+	c := &unsteady{Client: suite.Join(t, dev, i)}
+	c.answer.Store("")
+	if _, err := c.Register(suite.URI, map[string]any{"invoke": invoke}, func(m *wamptest.Message) {
+		c.calls.Add(1)
+		switch how := c.answer.Load().(string); how {
+		case "":
+			c.Yield(m, suite.Name(i))
+		case silence:
+		default:
+			c.Fail(m, how)
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// ejected returns the sessions that a router shows as ejected.
+func ejected(r *router.Router) map[uint64]bool {
+	out := map[uint64]bool{}
+	for _, c := range r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees {
+		if c.EjectedUntil != 0 {
+			out[c.Session] = true
+		}
+	}
+	return out
+}
+
+func everywhereEjected(t *testing.T, dev *router.Dev, want ...*unsteady) {
+	t.Helper()
+	for _, r := range dev.Routers {
+		suite.Eventually(t, "the ejected callees", func() bool {
+			now := ejected(r)
+			return len(now) == len(want) && !slices.ContainsFunc(want, func(c *unsteady) bool { return !now[uint64(c.ID)] })
+		})
+	}
+}
+
+// A callee that fails one call after another gets no more from any replica, whatever chooses the
+// callees, until its time is over.
+func TestFailingCalleeIsEjected(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		invoke, selection string
+		bad               int
+		failure           string
+	}{
+		{"first", "", 0, silence},
+		{"last", "", 2, wamp.ErrUnavailable},
+		{"roundrobin", "", 1, silence},
+		{"random", "", 1, wamp.ErrTimeout},
+		{"random", "selection: {by: Key, key: {argument: 0}}", 1, silence},
+		{"roundrobin", "selection: {by: LocalFirst}", 1, wamp.ErrUnavailable},
+		{"roundrobin", "selection: {by: LeastBusy}", 1, wamp.ErrUnavailable},
+	} {
+		t.Run(c.invoke+c.selection, func(t *testing.T) {
+			t.Parallel()
+			spec := []string{"invoke: " + c.invoke, "outlierDetection: {consecutiveFailures: 3, baseEjectionTime: 3s}"}
+			if c.failure == silence {
+				spec = append(spec, "timeout: 500ms")
+			}
+			if c.selection != "" {
+				spec = append(spec, c.selection)
+			}
+			suite.DeclaredVirtually(t, suite.Declaration(spec...), func(t *testing.T, dev *router.Dev, _ func(string)) {
+				var callees []*unsteady
+				for i := range 3 {
+					callees = append(callees, newUnsteady(t, dev, i, c.invoke))
+				}
+				bad := callees[c.bad]
+				var callers []*wamptest.Client
+				for i := range dev.Routers {
+					callers = append(callers, suite.Join(t, dev, i))
+				}
+				key := 0
+				call := func() (failed bool) {
+					key++
+					caller := callers[key%len(callers)]
+					_, answer := caller.StartOptions(suite.URI, nil, nil, key)
+					_, err := caller.Await(answer)
+					return err != nil
+				}
+				until := func(what string, condition func() bool) {
+					t.Helper()
+					suite.Eventually(t, what, func() bool { call(); return condition() })
+				}
+
+				bad.answer.Store("com.example.refused")
+				until("errors of the application", func() bool { return bad.calls.Load() > 10 })
+				if now := ejected(dev.Routers[0]); len(now) > 0 {
+					t.Fatalf("ejected for errors of the application: %v", now)
+				}
+				bad.answer.Store(c.failure)
+				until("ejected", func() bool { return len(ejected(dev.Routers[0])) == 1 })
+				everywhereEjected(t, dev, bad)
+				before := bad.calls.Load()
+				for range 30 {
+					if call() {
+						t.Error("a call failed")
+					}
+				}
+				if now := bad.calls.Load(); now != before {
+					t.Errorf("it got %d calls while it was ejected", now-before)
+				}
+
+				bad.answer.Store("")
+				until("calls again", func() bool { return bad.calls.Load() > before })
+			})
+		})
+	}
+}
+
+// When all callees are ejected, none is, and a single callee never is.
+func TestLastCalleeIsNotEjected(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: roundrobin", "outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 1h}"),
+		func(t *testing.T, dev *router.Dev, rewrite func(string)) {
+			a, b := newUnsteady(t, dev, 0, "roundrobin"), newUnsteady(t, dev, 1, "roundrobin")
+			caller := suite.Join(t, dev, 2)
+			for _, c := range []*unsteady{a, b} {
+				before := c.calls.Load()
+				c.answer.Store(wamp.ErrUnavailable)
+				suite.Eventually(t, "a failed call", func() bool { _, _ = caller.Call(suite.URI); return c.calls.Load() > before })
+				c.answer.Store("")
+				if c == a {
+					everywhereEjected(t, dev, a)
+				}
+			}
+			everywhereEjected(t, dev)
+			for _, c := range []*unsteady{a, b} {
+				before := c.calls.Load()
+				suite.Eventually(t, "calls", func() bool { suite.Who(t, caller); return c.calls.Load() > before })
+			}
+			third := newUnsteady(t, dev, 2, "roundrobin")
+			everywhereEjected(t, dev, a, b)
+			for range 10 {
+				if got := suite.Who(t, caller); got != suite.Name(2) {
+					t.Errorf("a call went to %s", got)
+				}
+			}
+			third.Kill()
+			everywhereEjected(t, dev)
+			suite.Who(t, caller)
+			newUnsteady(t, dev, 2, "roundrobin")
+			everywhereEjected(t, dev, a, b)
+			rewrite(suite.Declaration("invoke: roundrobin"))
+			everywhereEjected(t, dev)
+		})
+}

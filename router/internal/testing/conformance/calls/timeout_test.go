@@ -1,0 +1,130 @@
+package calls_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// ends checks how a call of a callee that does not answer ends, and that the callee is told to stop.
+func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]any, interrupts suite.Inbox, atLeast time.Duration) {
+	t.Helper()
+	began := time.Now()
+	_, answer := caller.StartOptions(uri, options, nil)
+	_, err := caller.Await(answer)
+	if wamptest.URI(err) != wamp.ErrTimeout {
+		t.Fatalf("%s with %v: %v", uri, options, err)
+	}
+	if took := time.Since(began); took < atLeast {
+		t.Errorf("%s with %v: ended after %v", uri, options, took)
+	}
+	if atLeast == 100*time.Millisecond && !strings.Contains(err.Error(), "100ms, the declared timeout") {
+		t.Errorf("the caller is told %v", err)
+	}
+	if m := interrupts.Next(t); wamptest.Details(m)["reason"] != wamp.ErrTimeout {
+		t.Errorf("INTERRUPT: %v", wamptest.Details(m))
+	}
+}
+
+// A declared timeout ends the calls of a procedure wherever caller and callee are, unless they ask for
+// a shorter one; a change holds from the next call on.
+func TestDeclaredTimeout(t *testing.T) {
+	t.Parallel()
+	suite.DeclaredVirtually(t, suite.Declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
+		callee := suite.Join(t, dev, 0)
+		other, _, interrupts := silent(t, callee, nil)
+		invocations := suite.NewInbox()
+		if _, err := callee.Register(suite.URI, nil, invocations.Put); err != nil {
+			t.Fatal(err)
+		}
+		for i := range dev.Routers {
+			caller := suite.Join(t, dev, i)
+			ends(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
+			ends(t, caller, suite.URI, map[string]any{"timeout": 60_000}, interrupts, 100*time.Millisecond)
+			ends(t, caller, suite.URI, map[string]any{"timeout": 20}, interrupts, 20*time.Millisecond)
+		}
+		for len(invocations) > 0 {
+			callee.Yield(invocations.Next(t)) // they cross their INTERRUPTs
+		}
+		caller := suite.Join(t, dev, 1)
+		unbound := caller.StartCall(other)
+
+		before := caller.StartCall(suite.URI)
+		invocations.Next(t)
+		rewrite(suite.Declaration("timeout: 24h"))
+		suite.Fails(t, caller, before, wamp.ErrTimeout)
+		interrupts.Next(t)
+		long := caller.StartCall(suite.URI)
+		invocation := invocations.Next(t)
+		rewrite(suite.Declaration("timeout: 100ms"))
+		ends(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
+		wamptest.Nothing(t, long, callee, caller)
+		callee.Yield(invocation)
+		if _, err := caller.Await(long); err != nil {
+			t.Errorf("a call that began under a longer timeout: %v", err)
+		}
+		wamptest.Nothing(t, unbound, callee, caller)
+	})
+}
+
+// With progressive results a declared timeout is the time for each gap.
+func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
+	t.Parallel()
+	suite.DeclaredVirtually(t, suite.Declaration("timeout: 1s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		callee, caller := suite.Join(t, dev, 1), suite.Join(t, dev, 0)
+		invocations, interrupts, progress := suite.NewInbox(), suite.NewInbox(), suite.NewInbox()
+		callee.On(wamp.Interrupt, interrupts.Put)
+		if _, err := callee.Register(suite.URI, nil, invocations.Put); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		_, answer := caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, progress.Put)
+		invocation := invocations.Next(t)
+		for range 3 {
+			time.Sleep(400 * time.Millisecond) // the callee works
+			callee.YieldOptions(invocation, map[string]any{"progress": true})
+			progress.Next(t)
+		}
+		suite.Fails(t, caller, answer, wamp.ErrTimeout)
+		if took := time.Since(began); took < 2200*time.Millisecond {
+			t.Errorf("after %v", took)
+		}
+		interrupts.Next(t)
+	})
+}
+
+// The declaration of a pattern bounds the calls that go to it, and no others. Calls that wait for a
+// callee are bounded as well.
+func TestDeclaredTimeoutOfAPattern(t *testing.T) {
+	t.Parallel()
+	pattern := strings.NewReplacer("com.example.whoami", "com.example.", "match: exact", "match: prefix")
+	suite.DeclaredVirtually(t, pattern.Replace(suite.Declaration("match: exact", "timeout: 100ms", "hold: 1m")), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		callee, caller := suite.Join(t, dev, 1), suite.Join(t, dev, 2)
+		began := time.Now()
+		suite.Fails(t, caller, caller.StartCall("com.example.held"), wamp.ErrTimeout)
+		if took := time.Since(began); took < 100*time.Millisecond {
+			t.Errorf("a call without a callee ended after %v", took)
+		}
+		invocations, interrupts, own := suite.NewInbox(), suite.NewInbox(), suite.NewInbox()
+		callee.On(wamp.Interrupt, interrupts.Put)
+		if _, err := callee.Register("com.example.", map[string]any{"match": "prefix"}, invocations.Put); err != nil {
+			t.Fatal(err)
+		}
+		ends(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
+		if _, err := callee.Register("com.example.own", nil, own.Put); err != nil {
+			t.Fatal(err)
+		}
+		unbound := caller.StartCall("com.example.own")
+		invocation := own.Next(t)
+		ends(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
+		callee.Yield(invocation)
+		if _, err := caller.Await(unbound); err != nil {
+			t.Errorf("a call that does not go to the pattern: %v", err)
+		}
+	})
+}

@@ -1,0 +1,145 @@
+package calls_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const trafficURI = "com.example.work"
+
+func trafficDocuments(fields, traffic string) string {
+	return routertest.OpenRealm + routertest.Procedure(trafficURI, fmt.Sprintf("enforcement: Override, %s, traffic: [%s]", fields, traffic))
+}
+
+// trafficInstance registers a callee that answers with its name after 10 ms. It returns the count of its calls.
+func trafficInstance(t *testing.T, c *routertest.Cluster, replica int, name string) *atomic.Int64 {
+	t.Helper()
+	calls := new(atomic.Int64)
+	callee := c.JoinWith(replica, map[string]any{"authextra": map[string]any{"instance": name}})
+	_, err := callee.Register(trafficURI, nil, func(m *wamptest.Message) {
+		calls.Add(1)
+		time.AfterFunc(10*time.Millisecond, func() { callee.Yield(m, name) })
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return calls
+}
+
+// callFromAllReplicas makes 1,000 calls at each of three replicas, with some of them open at a time.
+func callFromAllReplicas(t *testing.T, c *routertest.Cluster, open int) {
+	t.Helper()
+	var callers sync.WaitGroup
+	for replica := range 3 {
+		caller := c.Join(replica)
+		for range open {
+			callers.Go(func() {
+				for range 1000 / open {
+					if _, err := caller.Call(trafficURI); err != nil {
+						t.Error(err)
+						return
+					}
+				}
+			})
+		}
+	}
+	callers.Wait()
+}
+
+func TestCanaryGetsItsShare(t *testing.T) {
+	for name, fields := range map[string]string{
+		"roundrobin":              "invoke: roundrobin",
+		"random":                  "invoke: random",
+		"roundrobin with backlog": "invoke: roundrobin, concurrency: 1",
+		"random with backlog":     "invoke: random, concurrency: 1",
+		"least busy with backlog": "invoke: roundrobin, concurrency: 1, selection: {by: LeastBusy}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			documents := trafficDocuments(fields, "{instances: canary-*, percent: 5}")
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				canary := trafficInstance(t, c, 1, "canary-0")
+				var stable []*atomic.Int64
+				for i := range 3 {
+					stable = append(stable, trafficInstance(t, c, i, fmt.Sprint("stable-", i)))
+				}
+				callFromAllReplicas(t, c, 50)
+				if share := float64(canary.Load()) / 30; share < 3.5 || share > 6.5 {
+					t.Errorf("the canary got %.1f %% of the calls", share)
+				}
+				for i, calls := range stable {
+					if calls.Load() < 800 {
+						t.Errorf("stable-%d got only %d calls", i, calls.Load())
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestDrainUnderLoadFailsNoCall(t *testing.T) {
+	for _, fields := range []string{"invoke: roundrobin", "invoke: roundrobin, concurrency: 2", "invoke: first, concurrency: 4"} {
+		t.Run(fields, func(t *testing.T) {
+			t.Parallel()
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: trafficDocuments(fields, "")}, func(t *testing.T, c *routertest.Cluster) {
+				drained := trafficInstance(t, c, 0, "a")
+				trafficInstance(t, c, 1, "b")
+				var before atomic.Int64
+				time.AfterFunc(100*time.Millisecond, func() {
+					c.Declare(trafficDocuments(fields, "{instances: a, percent: 0}"))
+					time.Sleep(10 * time.Millisecond) // for invocations on their way to the callee
+					before.Store(drained.Load())
+				})
+				callFromAllReplicas(t, c, 10)
+				if before.Load() == 0 || drained.Load() != before.Load() {
+					t.Errorf("the instance had %d calls when it was drained, and %d in the end", before.Load(), drained.Load())
+				}
+			})
+		})
+	}
+}
+
+func TestCallsWhileAllInstancesAreDrained(t *testing.T) {
+	t.Parallel()
+	const fields = "invoke: roundrobin, hold: 5s"
+	documents := trafficDocuments(fields, "{instances: a, percent: 0}")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		trafficInstance(t, c, 0, "a")
+		caller := c.Join(1)
+		_, err := caller.Call(trafficURI)
+		if wamptest.URI(err) != wamp.ErrNoAvailableCallee || !strings.Contains(err.Error(), "drained") {
+			t.Errorf("after the hold: %v", err)
+		}
+		held := caller.StartCall(trafficURI)
+		time.Sleep(time.Second)
+		c.Declare(trafficDocuments(fields, ""))
+		allEndIn(t, "", held)
+	})
+}
+
+func TestReturnedCallIsDisclosedToANewCallee(t *testing.T) {
+	withLines(t, "invoke: random, concurrency: 1", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
+		newLineWorker(t, c, 1, neverAnswers, trafficURI)
+		answers := numberedCalls(c.Join(0), 11, 0, trafficURI)
+		time.Sleep(time.Second)
+		callee := c.Join(2)
+		_, err := callee.Register(trafficURI, map[string]any{"disclose_caller": true}, func(m *wamptest.Message) {
+			if _, named := m.Dict.Get("caller"); !named {
+				t.Errorf("call %v does not name its caller", m.Args[0])
+			}
+			callee.Yield(m)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		allEndIn(t, "", answers[1:]...)
+	})
+}

@@ -1,0 +1,250 @@
+package compat_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const crossbarRealm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: moved}
+spec:
+  clusterRef: {name: demo}
+  realm: realm1
+  dialect: Crossbar
+  anonymous: {role: web}
+  roles:
+  - name: web
+    permissions:
+    - {uri: "", match: prefix, allow: [call, register, publish, subscribe]}
+    - {uri: com.shop..private, match: wildcard, allow: []}
+    - {uri: com.shop.hr.private, allow: [call]}
+    - {uri: com.closed., match: prefix, allow: []}
+    - {uri: com.closed..open, match: wildcard, allow: [subscribe]}
+  eventHistory: [{uri: com.example.price}]
+  authenticators: [{methods: [ticket], procedure: com.example.authenticate, realm: realm1}]
+`
+
+// crossbarEverywhere runs a test in a realm with dialect: Crossbar, on one replica and on three.
+func crossbarEverywhere(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
+	for _, replicas := range []int{1, 3} {
+		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
+			test(t, suite.Start(t, replicas, suite.Documents(t, crossbarRealm)))
+		})
+	}
+}
+
+// Timeouts are in seconds, for the router and for a callee that minds them itself. Who may not be named is not refused.
+func TestCrossbarCalls(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		caller, callee := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
+		got := make(chan *wamptest.Message, 1)
+		register := map[string]any{"forward_timeout": true, "disclose_caller": true}
+		if _, err := callee.Register("com.example.work", register, func(m *wamptest.Message) {
+			got <- m
+			time.AfterFunc(20*time.Millisecond, func() { callee.Yield(m, "done") })
+		}); err != nil {
+			t.Fatal(err)
+		}
+		_, reply := caller.StartOptions("com.example.work", map[string]any{"timeout": 5, "disclose_me": true}, nil)
+		m, err := caller.Await(reply)
+		if err != nil || m.Args[0] != "done" {
+			t.Errorf("with a timeout of 5: %v", err)
+		}
+		details := wamptest.Details(<-got)
+		if details["timeout"] != int64(5) || details["caller"] != nil {
+			t.Errorf("the callee is told %v", details)
+		}
+	})
+}
+
+// Who publishes with disclose_me and may not is not refused; on_leave has the session id alone; the newest event of the
+// history comes first, in one list.
+func TestCrossbarEvents(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		watcher, leaver := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
+		left := watcher.Listen("wamp.session.on_leave", nil)
+		events := watcher.Listen("com.example.price", nil)
+		for i := range 12 {
+			if _, err := leaver.Publish("com.example.price", map[string]any{"disclose_me": true}, i); err != nil {
+				t.Fatal(err)
+			}
+			if m := <-events; wamptest.Details(m)["publisher"] != nil {
+				t.Errorf("the subscriber is told %v", wamptest.Details(m))
+			}
+		}
+		id, err := watcher.Call("wamp.subscription.lookup", "com.example.price")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for limit, want := range map[int]int{0: 10, 3: 3} {
+			args := []any{id.Args[0]}
+			if limit > 0 {
+				args = append(args, limit)
+			}
+			m, err := watcher.Call("wamp.subscription.get_events", args...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			list, _ := m.Args[0].([]any)
+			if len(list) != want || len(m.Args) != 1 {
+				t.Fatalf("with limit %d: %v", limit, m.Args)
+			}
+			for i, e := range list {
+				event := e.(map[string]any)
+				if args, _ := event["args"].([]any); len(args) != 1 || args[0] != int64(11-i) || event["topic"] != "com.example.price" {
+					t.Errorf("event %d is %v", i, event)
+				}
+			}
+		}
+		leaver.Kill()
+		if m := <-left; !slices.Equal(m.Args, []any{int64(leaver.ID)}) {
+			t.Errorf("on_leave has %v", m.Args)
+		}
+	})
+}
+
+// The exact permission decides, then the wildcard alone, then the longest prefix.
+func TestCrossbarPermissions(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		c := suite.Join(t, dev, 1)
+		for uri, want := range map[string]string{
+			"com.shop.it.private": wamp.ErrNotAuthorized, "com.closed.shop.open": "", "com.closed.shop": wamp.ErrNotAuthorized, "com.shop.it": "",
+		} {
+			if _, err := c.Subscribe(uri, nil); wamptest.URI(err) != want {
+				t.Errorf("%s: %v, want %q", uri, err, want)
+			}
+		}
+		if _, err := c.Call("com.shop.hr.private"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
+			t.Errorf("the exact permission does not decide: %v", err)
+		}
+		victim := suite.Join(t, dev, 1)
+		m, err := c.Call("wamp.session.kill_by_authrole", "web")
+		if err != nil || len(m.Args) != 1 {
+			t.Fatal(err)
+		}
+		if killed, _ := m.Args[0].([]any); !slices.Equal(killed, []any{int64(victim.ID)}) {
+			t.Errorf("killed %v", m.Args)
+		}
+	})
+}
+
+// Who flushes testaments is told how many there were.
+func TestCrossbarTestaments(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		c := suite.Join(t, dev, 0)
+		for range 2 {
+			if _, err := c.Call("wamp.session.add_testament", "com.example.gone", []any{}, map[string]any{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, want := range []int64{2, 0} {
+			if m, err := c.Call("wamp.session.flush_testaments"); err != nil || !slices.Equal(m.Args, []any{want}) {
+				t.Errorf("got %v, %v, want %d", m, err, want)
+			}
+		}
+	})
+}
+
+// The lists of registrations and subscriptions can be those of one session.
+func TestCrossbarListsOfASession(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		one, other := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
+		nothing := func(*wamptest.Message) {}
+		registration, err := one.Register("com.example.work", nil, nothing)
+		if err != nil {
+			t.Fatal(err)
+		}
+		subscription, err := one.Subscribe("com.example.price", nothing)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for list, id := range map[string]wamp.ID{"wamp.registration.list": registration, "wamp.subscription.list": subscription} {
+			for session, want := range map[wamp.ID][]any{one.ID: {int64(id)}, other.ID: {}} {
+				for _, args := range []struct {
+					list  []any
+					named map[string]any
+				}{{list: []any{session}}, {named: map[string]any{"session_id": session}}} {
+					m, err := other.CallWith(list, args.list, args.named)
+					if err != nil {
+						t.Fatal(err)
+					}
+					if exact, _ := m.Args[0].(map[string]any)["exact"].([]any); !slices.Equal(exact, want) {
+						t.Errorf("%s of %v: %v, want %v", list, args, exact, want)
+					}
+				}
+			}
+			if _, err := other.Call(list, 1); wamptest.URI(err) != wamp.ErrNoSuchSession {
+				t.Errorf("%s of nobody: %v", list, err)
+			}
+		}
+	})
+}
+
+// What a client or its authenticator says in authextra is told with the session.
+func TestCrossbarAuthExtra(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		watcher := suite.Join(t, dev, 0)
+		joined := watcher.Listen("wamp.session.on_join", nil)
+		if _, err := watcher.Register("com.example.authenticate", nil, func(m *wamptest.Message) {
+			watcher.Yield(m, map[string]any{"role": "web", "extra": map[string]any{"device": "till 8"}})
+		}); err != nil {
+			t.Fatal(err)
+		}
+		named := wamptest.WithTicket("dave", suite.Password)
+		named.Extra = map[string]any{"device": "mine"}
+		for _, c := range []struct {
+			login *wamptest.Login
+			want  any
+		}{
+			{&wamptest.Login{Extra: map[string]any{"device": "till 7"}}, "till 7"},
+			{&wamptest.Login{Extra: map[string]any{"device": strings.Repeat("x", 5000)}}, nil},
+			{named, "till 8"},
+		} {
+			client, err := wamptest.LogIn(t, suite.Dial(t, dev.Routers[len(dev.Routers)-1], wamp.JSON), "realm1", c.login)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := watcher.Call("wamp.session.get", client.ID)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for where, details := range map[string]any{"WELCOME": client.Welcome, "get": got.Args[0], "on_join": (<-joined).Args[0]} {
+				extra, _ := details.(map[string]any)["authextra"].(map[string]any)
+				if extra["device"] != c.want {
+					t.Errorf("%s has the authextra %v", where, extra)
+				}
+			}
+		}
+	})
+}
+
+// Who published a retained event gets it when it subscribes later.
+func TestCrossbarRetainedEvent(t *testing.T) {
+	t.Parallel()
+	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
+		c := suite.Join(t, dev, 1)
+		if _, err := c.Publish("com.example.price", map[string]any{"retain": true}, 7); err != nil {
+			t.Fatal(err)
+		}
+		m := <-c.Listen("com.example.price", map[string]any{"get_retained": true})
+		if wamptest.Details(m)["retained"] != true || !slices.Equal(m.Args, []any{int64(7)}) {
+			t.Errorf("got %v %v", wamptest.Details(m), m.Args)
+		}
+	})
+}

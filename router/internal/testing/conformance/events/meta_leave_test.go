@@ -1,0 +1,68 @@
+package events_test
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A session that is killed is gone at once, however long its client takes to answer GOODBYE.
+func TestKilledSessionIsGoneAtOnce(t *testing.T) {
+	t.Parallel()
+	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+		killer, heir := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
+		left := make(chan *wamptest.Message, 9)
+		if _, err := heir.Subscribe("wamp.session.on_leave", func(m *wamptest.Message) { left <- m }); err != nil {
+			t.Fatal(err)
+		}
+		conn := suite.Dial(t, dev.Routers[len(dev.Routers)-1], wamp.MessagePack)
+		victim := suite.Request(t, conn, wamptest.Hello("realm1", wamp.MessagePack)).ID
+		if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Register, Request: 1, URI: suite.URI}); m.Type != wamp.Registered {
+			t.Fatalf("got %v", m.Type)
+		}
+		if _, err := killer.Call("wamp.session.kill", victim); err != nil {
+			t.Fatal(err)
+		}
+		if m := wamptest.Receive(t, left); m.Args[0] != int64(victim) {
+			t.Errorf("%v left, want %d", m.Args[0], victim)
+		}
+		if _, err := heir.Register(suite.URI, nil, func(m *wamptest.Message) { heir.Yield(m, "heir") }); err != nil {
+			t.Errorf("its procedure is not free: %v", err)
+		}
+		if got := suite.Who(t, killer); got != "heir" {
+			t.Errorf("a call got %v", got)
+		}
+		select {
+		case <-conn.Done():
+			t.Error("the connection was closed before the client could answer")
+		default:
+		}
+		if m := wamptest.Read(t, conn); m.Type != wamp.Goodbye || m.URI != wamp.CloseKilled {
+			t.Errorf("the victim got %v %v", m.Type, m.URI)
+		}
+	})
+}
+
+// A client that says GOODBYE waits for the answer, and not for events about itself.
+func TestSessionIsNotToldOfItsOwnEnd(t *testing.T) {
+	t.Parallel()
+	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+		for i := range 20 {
+			conn := suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack)
+			own := suite.Request(t, conn, wamptest.Hello("realm1", wamp.MessagePack)).ID
+			if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "wamp.session.on_leave"}); m.Type != wamp.Subscribed {
+				t.Fatalf("got %v", m.Type)
+			}
+			m := suite.Request(t, conn, &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm})
+			for m.Type == wamp.Event && m.Args[0] != int64(own) { // one of those before it
+				m = wamptest.Read(t, conn)
+			}
+			if m.Type != wamp.Goodbye {
+				t.Fatalf("got %v %v, want GOODBYE", m.Type, m.Args)
+			}
+		}
+	})
+}

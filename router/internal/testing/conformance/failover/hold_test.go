@@ -1,0 +1,209 @@
+package failover_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A call of a procedure with a hold waits for a callee, wherever that registers, and other calls of
+// its session go on meanwhile. The calls come in their order, but in a rotation, whose owner may know
+// the callee a moment later than the caller's replica.
+func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"single", "roundrobin", "random"} {
+		t.Run(policy, func(t *testing.T) {
+			suite.Declared(t, suite.Declaration("invoke: "+policy, "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+				for at := range dev.Routers {
+					caller := suite.Join(t, dev, 0)
+					var answers []<-chan *wamptest.Message
+					for i := range 20 {
+						answers = append(answers, caller.StartCall(suite.URI, i))
+					}
+					if _, err := caller.Call("com.example.nobody"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
+						t.Errorf("a call that is not held: %v", err)
+					}
+					callee, box, _ := suite.Taker(t, dev, at, policy)
+					for i := range answers {
+						m := box.Next(t)
+						if m.Args[0] != int64(i) && policy != "roundrobin" {
+							t.Errorf("call %v came as number %d", m.Args[0], i)
+						}
+						callee.Yield(m, m.Args[0])
+					}
+					for i, answer := range answers {
+						if m, err := caller.Await(answer); err != nil || m.Args[0] != int64(i) {
+							t.Errorf("call %d: %v, %v", i, m, err)
+						}
+					}
+					callee.Kill()
+					for _, r := range dev.Routers {
+						suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(r)) == 0 })
+					}
+				}
+			})
+		})
+	}
+}
+
+// When the hold is over, the answer names it; a call with less time ends before, and a canceled one at
+// once.
+func TestHeldCallEnds(t *testing.T) {
+	t.Parallel()
+	const hold = 5 * time.Second
+	suite.Declared(t, suite.Declaration("invoke: single", "hold: 5s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		var callers []*wamptest.Client
+		for at := range dev.Routers {
+			callers = append(callers, suite.Join(t, dev, at))
+		}
+		began := time.Now()
+		var held []<-chan *wamptest.Message
+		for _, caller := range callers {
+			held = append(held, caller.StartCall(suite.URI))
+		}
+		for i, caller := range callers {
+			_, late := caller.StartOptions(suite.URI, map[string]any{"timeout": 100}, nil)
+			for _, mode := range []string{"kill", "killnowait", "skip"} {
+				request, canceled := caller.StartOptions(suite.URI, nil, nil)
+				caller.Cancel(request, map[string]any{"mode": mode})
+				suite.Fails(t, caller, canceled, wamp.ErrCanceled)
+			}
+			suite.Fails(t, caller, late, wamp.ErrTimeout)
+			if len(held[i]) > 0 {
+				t.Error("the call that is held ended before")
+			}
+		}
+		for i, caller := range callers {
+			_, err := caller.Await(held[i])
+			if said := fmt.Sprint(err); wamptest.URI(err) != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
+				t.Errorf("the call ended with %s", said)
+			}
+			if took := time.Since(began); took < hold {
+				t.Errorf("held for %v", took)
+			}
+		}
+	})
+}
+
+// What a session has left behind is not sent to the callee that comes.
+func TestHeldCallEndsWithItsSession(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		gone, stays := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
+		gone.StartCall(suite.URI, "gone")
+		suite.Metric(t, dev.Routers[0], `wamp_router_calls_held{realm="realm1"} 1`)
+		gone.Kill()
+		suite.Metric(t, dev.Routers[0], `wamp_router_calls_held{realm="realm1"} 0`)
+		answer := stays.StartCall(suite.URI, "stays")
+		callee, box, _ := suite.Taker(t, dev, 1, "single")
+		m := box.Next(t)
+		if m.Args[0] != "stays" {
+			t.Errorf("the callee got %v", m.Args)
+		}
+		callee.Yield(m)
+		if _, err := stays.Await(answer); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A hold of a pattern is for all that it matches, and a call that is sent on has all that it was made
+// with.
+func TestPatternHoldsACall(t *testing.T) {
+	t.Parallel()
+	content := strings.Replace(suite.Declaration("invoke: single", "match: prefix", "hold: 1m"), suite.URI, "com.example.", 1)
+	suite.Declared(t, content, func(t *testing.T, dev *router.Dev, _ func(string)) {
+		caller, parts := suite.Join(t, dev, 0), suite.NewInbox()
+		_, answer := caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, parts.Put, "this")
+		callee, box := suite.Join(t, dev, 1), suite.NewInbox()
+		if _, err := callee.Register("com.example", map[string]any{"match": "prefix"}, box.Put); err != nil {
+			t.Fatal(err)
+		}
+		m := box.Next(t)
+		if d := wamptest.Details(m); d["procedure"] != suite.URI || d["receive_progress"] != true || m.Args[0] != "this" {
+			t.Errorf("the callee got %v %v", d, m.Args)
+		}
+		callee.YieldOptions(m, map[string]any{"progress": true}, 1)
+		parts.Next(t)
+		callee.Yield(m, 2)
+		if m, err := caller.Await(answer); err != nil || m.Args[0] != int64(2) {
+			t.Errorf("the call ended with %v, %v", m, err)
+		}
+	})
+}
+
+// Calls that wait at a callee for its concurrency go to the next when it leaves, also when there is
+// none yet.
+func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		for at := range dev.Routers {
+			first, box := suite.Join(t, dev, at), suite.NewInbox()
+			id, err := first.Register(suite.URI, map[string]any{"concurrency": 1}, box.Put)
+			if err != nil {
+				t.Fatal(err)
+			}
+			caller := suite.Join(t, dev, 0)
+			served, queued := caller.StartCall(suite.URI, 1), caller.StartCall(suite.URI, 2)
+			m := box.Next(t)
+			suite.Metric(t, dev.Routers[0], `wamp_router_calls_queued{realm="realm1"} 1`)
+			if err := first.Unregister(id); err != nil {
+				t.Fatal(err)
+			}
+			first.Yield(m, "first")
+			if m, err := caller.Await(served); err != nil || m.Args[0] != "first" {
+				t.Errorf("the call in flight: %v, %v", m, err)
+			}
+			second, next, _ := suite.Taker(t, dev, at+1, "single")
+			second.Yield(next.Next(t), "second")
+			if m, err := caller.Await(queued); err != nil || m.Args[0] != "second" {
+				t.Errorf("the call that waited: %v, %v", m, err)
+			}
+			second.Kill()
+			for _, r := range dev.Routers {
+				suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(r)) == 0 })
+			}
+		}
+	})
+}
+
+// All replicas are restarted one after the other, and with them the connections of all callees: with a
+// hold no call fails.
+func TestRollingRestartFailsNoHeldCall(t *testing.T) {
+	t.Parallel()
+	for policy, callees := range map[string]int{"single": 1, "roundrobin": 2} {
+		t.Run(policy, func(t *testing.T) {
+			replicas := suite.Processes(t, 3, suite.Declaration("invoke: "+policy, "hold: 1m"))
+			serving, stopServing := context.WithCancel(t.Context())
+			calling, stopCalling := context.WithCancel(t.Context())
+			var servers, callers sync.WaitGroup
+			var calls atomic.Int64
+			for i := range callees {
+				servers.Go(func() { suite.NewVisitor(t, serving, replicas, i).Serve(policy) })
+			}
+			for i := range 6 {
+				callers.Go(func() { suite.NewVisitor(t, calling, replicas, i).Call(&calls) })
+			}
+			suite.Eventually(t, "calls under way", func() bool { return calls.Load() > 100 })
+			for i := range replicas {
+				before := calls.Load()
+				replicas[i].Restart(t, len(replicas))
+				suite.Eventually(t, "calls going on", func() bool { return calls.Load() > before+100 })
+			}
+			stopCalling()
+			callers.Wait() // before the callees, whose end would fail calls
+			stopServing()
+			servers.Wait()
+			t.Logf("%d calls", calls.Load())
+		})
+	}
+}

@@ -1,0 +1,216 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A call of an idempotent procedure whose callee is lost goes to the next one by the policy, as it
+// was, wherever caller and callees are connected; its turn is used.
+func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"first", "roundrobin", "random"} {
+		t.Run(policy, func(t *testing.T) {
+			suite.Declared(t, suite.Declaration("invoke: "+policy, "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+				for at := range dev.Routers {
+					clients, boxes := map[int]*wamptest.Client{}, map[int]suite.Inbox{}
+					for i := range 3 {
+						clients[i], boxes[i], _ = suite.Taker(t, dev, at+i, policy)
+					}
+					caller := suite.Join(t, dev, 0)
+					answer := caller.StartCall(suite.URI, "this", 1)
+					for len(clients) > 1 {
+						i, _ := invoked(t, boxes)
+						clients[i].Kill()
+						delete(clients, i)
+						delete(boxes, i)
+					}
+					i, m := invoked(t, boxes)
+					if len(m.Args) != 2 || m.Args[0] != "this" {
+						t.Errorf("the last callee got %v", m.Args)
+					}
+					clients[i].Yield(m, "done")
+					if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
+						t.Errorf("the call ended with %v, %v", m, err)
+					}
+					clients[i].Kill()
+					for _, r := range dev.Routers {
+						suite.Eventually(t, "no callee on the list", func() bool { return len(suite.Listed(r)) == 0 })
+					}
+				}
+			})
+		})
+	}
+}
+
+// invoked waits for an invocation at any of the callees.
+func invoked(t *testing.T, boxes map[int]suite.Inbox) (who int, m *wamptest.Message) {
+	t.Helper()
+	suite.Eventually(t, "an invocation", func() bool {
+		for i, box := range boxes {
+			select {
+			case m = <-box:
+				who = i
+				return true
+			default:
+			}
+		}
+		return false
+	})
+	return who, m
+}
+
+// A callee that registers after the only one was lost gets the call, too.
+func TestLostCallWaitsForACallee(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: single", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		for _, at := range []int{0, 1} {
+			first, box, _ := suite.Taker(t, dev, at, "single")
+			caller := suite.Join(t, dev, 0)
+			answer := caller.StartCall(suite.URI)
+			box.Next(t)
+			first.Kill()
+			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
+			time.Sleep(50 * time.Millisecond) // a restart takes a while
+			second, box, _ := suite.Taker(t, dev, at+1, "single")
+			second.Yield(box.Next(t), "done")
+			if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
+				t.Errorf("the call ended with %v, %v", m, err)
+			}
+			second.Kill()
+			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
+		}
+	})
+}
+
+// A callee that was told to leave answers too late: the answer of the next one counts, once.
+func TestLateAnswerOfALostCallee(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		for _, at := range []int{0, 1} {
+			first, box, _ := suite.Taker(t, dev, at, "first")
+			second, next, _ := suite.Taker(t, dev, at+1, "first")
+			caller := suite.Join(t, dev, 0)
+			answer := caller.StartCall(suite.URI)
+			late := box.Next(t)
+			if _, err := caller.Call("wamp.session.kill", first.ID); err != nil {
+				t.Fatal(err)
+			}
+			m := next.Next(t)
+			first.Yield(late, "late")
+			second.Yield(m, "done")
+			if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
+				t.Errorf("the call ended with %v, %v", m, err)
+			}
+			second.Kill()
+			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
+		}
+	})
+}
+
+// What is done to a call after it was sent again reaches the callee that has it.
+func TestCallThatWasSentAgainEnds(t *testing.T) {
+	t.Parallel()
+	suite.DeclaredVirtually(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		for at := range 3 {
+			for _, end := range []struct {
+				options map[string]any
+				end     func(caller *wamptest.Client, request wamp.ID)
+				reason  string
+			}{
+				{nil, func(c *wamptest.Client, request wamp.ID) { c.Cancel(request, map[string]any{"mode": "killnowait"}) }, wamp.ErrCanceled},
+				{nil, func(c *wamptest.Client, request wamp.ID) { c.Cancel(request, map[string]any{"mode": "kill"}) }, wamp.ErrCanceled},
+				{map[string]any{"timeout": 500}, func(*wamptest.Client, wamp.ID) {}, wamp.ErrTimeout},
+				{nil, func(c *wamptest.Client, _ wamp.ID) { c.Kill() }, ""},
+			} {
+				first, box, _ := suite.Taker(t, dev, at, "first")
+				second, next, interrupts := suite.Taker(t, dev, at+1, "first")
+				caller := suite.Join(t, dev, 0)
+				request, answer := caller.StartOptions(suite.URI, end.options, nil)
+				box.Next(t)
+				first.Kill()
+				m := next.Next(t)
+				end.end(caller, request)
+				if got := interrupts.Next(t); got.Request != m.Request {
+					t.Errorf("INTERRUPT of %d, want %d", got.Request, m.Request)
+				}
+				second.Fail(m, wamp.ErrCanceled)
+				if end.reason != "" {
+					suite.Fails(t, caller, answer, end.reason)
+				}
+				second.Kill()
+				suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
+			}
+		}
+	})
+}
+
+// When the caller has a part of the result, the whole of another callee is not for it.
+func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
+	t.Parallel()
+	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
+		for at := range 2 {
+			first, box, _ := suite.Taker(t, dev, at, "first")
+			second, next, _ := suite.Taker(t, dev, at+1, "first")
+			caller, parts := suite.Join(t, dev, 0), suite.NewInbox()
+			_, answer := caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, parts.Put)
+			first.YieldOptions(box.Next(t), map[string]any{"progress": true}, "a part")
+			parts.Next(t)
+			first.Kill()
+			suite.Fails(t, caller, answer, wamp.ErrCanceled)
+			_, answer = caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, parts.Put)
+			second.Yield(next.Next(t))
+			if _, err := caller.Await(answer); err != nil {
+				t.Error(err)
+			}
+			second.Kill()
+			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
+		}
+	})
+}
+
+// A replica is killed without a word, with calls in flight at its callees: no call of an idempotent
+// procedure fails.
+func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"first", "roundrobin"} {
+		t.Run(policy, func(t *testing.T) {
+			replicas := suite.Processes(t, 3, suite.Declaration("invoke: "+policy, "idempotent: true"))
+			for i := range 3 {
+				c := wamptest.Join(t, replicas[i].Address, "realm1", wamp.MessagePack)
+				if _, err := c.Register(suite.URI, map[string]any{"invoke": policy}, func(m *wamptest.Message) {
+					time.AfterFunc(time.Millisecond, func() { c.Yield(m, suite.Name(i)) }) // so that some are in flight
+				}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			ended := make(chan int)
+			for i := range 8 {
+				caller := wamptest.Join(t, replicas[1+i%2].Address, "realm1", wamp.MessagePack)
+				go func() {
+					n := 0
+					for end := time.Now().Add(2 * time.Second); time.Now().Before(end); n++ {
+						if _, err := caller.Call(suite.URI); err != nil {
+							t.Errorf("a call ended with %v", err)
+						}
+					}
+					ended <- n
+				}()
+			}
+			time.Sleep(500 * time.Millisecond) // calls are under way
+			if err := replicas[0].Process.Kill(); err != nil {
+				t.Fatal(err)
+			}
+			calls := 0
+			for range 8 {
+				calls += <-ended
+			}
+			t.Logf("%d calls", calls)
+		})
+	}
+}

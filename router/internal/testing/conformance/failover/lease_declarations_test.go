@@ -1,0 +1,184 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// serviceOf returns a WampService with the given entries of spec.procedures.
+func serviceOf(name, procedures string) string {
+	return fmt.Sprintf(`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: %s}
+spec: {clusterRef: {name: test}, realm: realm1, procedures: [%s]}
+`, name, procedures)
+}
+
+const (
+	belowSvc           = "{uri: svc., match: prefix}"
+	exclusiveProcedure = "invoke: first, failover: {exclusive: true}"
+)
+
+// declarationChanges are what follows the WampService svc, one declaration after the other.
+var declarationChanges = map[string][]string{
+	"renamed":            {serviceOf("renamed", belowSvc)},
+	"renamed and back":   {serviceOf("renamed", belowSvc), serviceOf("svc", belowSvc)},
+	"deleted":            {""},
+	"deleted and new":    {"", serviceOf("other", "{uri: svc.a}, {uri: svc.b}")},
+	"split":              {serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")},
+	"procedure moved":    {serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
+	"to WampProcedures":  {routertest.Procedure("svc.a", exclusiveProcedure) + routertest.Procedure("svc.b", exclusiveProcedure)},
+	"procedure added":    {serviceOf("svc", "{uri: svc.a}"), serviceOf("svc", belowSvc)},
+	"preference changed": {routertest.Service("svc", "failover: {prefer: [b], leaseDuration: 2s}")},
+}
+
+// declareInTurn gives each declaration to the routers in an order, with a pause after each router.
+func (s *standbyService) declareInTurn(declarations []string, order ...int) {
+	for _, documents := range declarations {
+		for _, replica := range order {
+			s.c.Declare(routertest.OpenRealm+majorityOfThree+documents, replica)
+			time.Sleep(150 * time.Millisecond)
+		}
+	}
+}
+
+// losesNothing checks that the lease is held, and has never ended without a release.
+func (h *leaseHolder) losesNothing(t *testing.T) {
+	t.Helper()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.losses > 0 || h.term == 0 {
+		t.Errorf("the lease was lost %d times, and has term %d", h.losses, h.term)
+	}
+}
+
+// hasNever checks that a callee has never had the lease.
+func (h *leaseHolder) hasNever(t *testing.T) {
+	t.Helper()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.first.IsZero() {
+		t.Errorf("a standby got the lease at %v", h.first)
+	}
+}
+
+func TestDeclarationDoesNotEndALease(t *testing.T) {
+	t.Parallel()
+	for name, declarations := range declarationChanges {
+		for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {
+			t.Run(fmt.Sprint(name, order), func(t *testing.T) {
+				withService(t, "first", "", func(t *testing.T, s *standbyService) {
+					holder := keepLease(s.start(0, "a"), 0)
+					second := s.start(1, "b")
+					s.must(s.register(second, "b", "svc.extra"))
+					standby := keepLease(second, 0)
+					time.Sleep(2 * time.Second)
+					stop := s.load(0, 2)
+					s.declareInTurn(declarations, order...)
+					newcomer := keepLease(s.start(2, "c"), 0)
+					stop()
+					time.Sleep(6 * time.Second)
+					s.answers(2, "a")
+					s.worked("a")
+					holder.losesNothing(t)
+					standby.hasNever(t)
+					newcomer.hasNever(t)
+					if terms := slices.DeleteFunc(s.terms, func(term int64) bool { return term == 0 }); len(slices.Compact(terms)) != 1 {
+						t.Errorf("the calls had the terms %v", terms)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
+	t.Parallel()
+	for name, declarations := range declarationChanges {
+		for _, successor := range []string{"standby", "newcomer"} {
+			t.Run(name+"/"+successor, func(t *testing.T) {
+				withService(t, "first", "", func(t *testing.T, s *standbyService) {
+					old := keepLease(s.start(0, "a"), 0)
+					if successor == "standby" {
+						keepLease(s.start(1, "b"), 0)
+					}
+					time.Sleep(2 * time.Second)
+					s.c.Kill(0)
+					time.Sleep(1200 * time.Millisecond)
+					s.declareInTurn(declarations, 1, 2)
+					if successor == "newcomer" {
+						keepLease(s.start(1, "b"), 0)
+					}
+					for _, uri := range s.uris {
+						s.c.Join(2).StartCall(uri, 0)
+					}
+					old.mu.Lock()
+					remaining := time.Until(old.until)
+					old.mu.Unlock()
+					time.Sleep(remaining)
+					s.worked()
+					time.Sleep(2 * time.Second)
+					s.answers(2, "b")
+				})
+			})
+		}
+	}
+}
+
+// Each of two services has another active instance with a lease. The one that loses the merged service finishes its
+// job first, and no procedure gets a smaller term than it had.
+func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"one", "two", "merged"} {
+		t.Run(name, func(t *testing.T) {
+			documents := majorityOfThree + serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")
+			withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
+				a := s.join(0, "a")
+				b := s.join(1, "b")
+				s.must(s.register(a, "a", "svc.a"))
+				time.Sleep(2 * time.Second)
+				s.must(s.register(b, "b"))
+				s.must(s.register(a, "a", "svc.b"))
+				holders := []*leaseHolder{keepLeaseOf(a, "svc.a", time.Second), keepLeaseOf(b, "svc.b", time.Second)}
+				time.Sleep(time.Second)
+				caller := s.c.Join(2)
+				callAll := func() (answered string) {
+					for _, uri := range s.uris {
+						result, err := caller.Call(uri, 0)
+						s.must(err)
+						answered += result.Args[0].(string)
+					}
+					return answered
+				}
+				if answered := callAll(); answered != "ab" {
+					t.Fatalf("the procedures were answered by %s", answered)
+				}
+				s.declareInTurn([]string{serviceOf(name, belowSvc)}, 0, 1, 2)
+				time.Sleep(8 * time.Second)
+				if answered := callAll(); answered != "aa" && answered != "bb" || !slices.IsSorted(s.terms) {
+					t.Errorf("the procedures were answered by %s, in the terms %v", answered, s.terms)
+				}
+				held := 0
+				for _, h := range holders {
+					h.mu.Lock()
+					if h.term != 0 {
+						held++
+					}
+					if h.losses > 0 {
+						t.Errorf("a lease was lost %d times", h.losses)
+					}
+					h.mu.Unlock()
+				}
+				if held != 1 {
+					t.Errorf("%d leases are held", held)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,279 @@
+package failover_test
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// leaseHolder renews the lease of a callee, as the helpers of the examples do.
+type leaseHolder struct {
+	mu sync.Mutex
+	// first is when it first had the lease, and until is when the last renewal runs out by its own clock.
+	first, until time.Time
+	recalledAt   time.Time
+	// term is that of the lease while it is held. losses counts the leases that ended without a release.
+	term   int64
+	losses int
+}
+
+// keepLease renews a lease until the session ends. When it is recalled, it is released after finishing.
+func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
+	return keepLeaseOf(callee, "svc.a", finishing)
+}
+
+func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Duration) *leaseHolder {
+	h := &leaseHolder{}
+	go func() {
+		for {
+			sent := time.Now()
+			result, err := callee.CallWith("wamp.service.lease", []any{procedure}, map[string]any{"wait": true})
+			if wamptest.URI(err) == wamp.ErrInvalidArgument { // nothing is declared
+				h.note(sent, nil, finishing)
+				time.Sleep(100 * time.Millisecond)
+				continue
+			}
+			if err != nil {
+				return
+			}
+			if h.note(sent, result.Args[0].(map[string]any), finishing) {
+				_, _ = callee.Call("wamp.service.release", procedure) // a failure ends the next renewal
+			}
+		}
+	}()
+	return h
+}
+
+func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.Duration) (release bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	term := wholeNumber(lease["term"])
+	if h.term != 0 && (term != h.term || time.Now().After(h.until)) {
+		h.losses++
+	}
+	h.term = term
+	if lease["held"] != true {
+		return false
+	}
+	if h.first.IsZero() {
+		h.first = time.Now()
+	}
+	h.until = sent.Add(time.Duration(wholeNumber(lease["duration"])) * time.Millisecond)
+	if lease["release"] == true && h.recalledAt.IsZero() {
+		h.recalledAt = time.Now()
+	}
+	release = lease["release"] == true && time.Since(h.recalledAt) >= finishing
+	if release {
+		h.until = time.Now()
+		h.term = 0
+	}
+	return release
+}
+
+// precedes checks that the next holder got the lease after this one had lost it.
+func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
+	t.Helper()
+	time.Sleep(100 * time.Millisecond)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	next.mu.Lock()
+	defer next.mu.Unlock()
+	if h.first.IsZero() || next.first.Before(h.until) {
+		t.Errorf("one lease lasted from %v until %v, the next one began at %v", h.first, h.until, next.first)
+	}
+}
+
+func TestStandbyWaitsForTheLease(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"callee killed", "callee frozen", "router killed", "router cut off"} {
+		t.Run(fault, func(t *testing.T) {
+			withService(t, "first", "", func(t *testing.T, s *standbyService) {
+				active, host := s.startOn("10.0.2.1", 0, "a")
+				old := keepLease(active, 0)
+				next := keepLease(s.start(1, "b"), 0)
+				time.Sleep(8 * time.Second)
+				s.answers(2, "a")
+				map[string]func(){
+					"callee killed": active.Kill, "callee frozen": host.Pause,
+					"router killed": func() { s.c.Kill(0) }, "router cut off": func() { s.c.Split(0) },
+				}[fault]()
+				time.Sleep(6500 * time.Millisecond)
+				if took := s.answers(2, "b"); took > 100*time.Millisecond {
+					t.Errorf("the standby served %v after leaseDuration + 1.5s", took)
+				}
+				old.precedes(t, next)
+			})
+		})
+	}
+}
+
+func TestPlannedChangeWaitsForTheLease(t *testing.T) {
+	t.Parallel()
+	for _, planned := range []string{"switchover", "failback", "drain"} {
+		t.Run(planned, func(t *testing.T) {
+			withService(t, "first", "failover: {returnWithin: 1s}", func(t *testing.T, s *standbyService) {
+				old := keepLease(s.start(0, "a"), 3*time.Second)
+				next := keepLease(s.start(1, "b"), 0)
+				time.Sleep(3 * time.Second)
+				switch planned {
+				case "switchover":
+					s.c.Join(2).StartCall(switchoverURI, "svc.a")
+				case "failback":
+					s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Service("svc", "failover: {prefer: [b], failbackAfter: 0s}"))
+				default:
+					s.c.Drain(0)
+				}
+				time.Sleep(2 * time.Second)
+				if took := s.answers(2, "a"); took > 100*time.Millisecond {
+					t.Errorf("a call waited %v for the lease", took)
+				}
+				time.Sleep(10 * time.Second)
+				s.answers(2, "b")
+				old.precedes(t, next)
+				if old.recalledAt.IsZero() || next.first.Sub(old.until) > 2*time.Second {
+					t.Errorf("recalled at %v, released at %v, taken at %v", old.recalledAt, old.until, next.first)
+				}
+			})
+		})
+	}
+}
+
+func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
+	withService(t, "first", "failover: {finishWithin: 2s}", func(t *testing.T, s *standbyService) {
+		old := keepLease(s.start(0, "a"), time.Hour)
+		next := keepLease(s.start(1, "b"), 0)
+		time.Sleep(3 * time.Second)
+		admin := s.c.Join(2)
+		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
+			t.Errorf("switchover: %v", err)
+		}
+		s.answers(2, "a")
+		s.meta(admin, switchoverURI, map[string]any{"force": true})
+		old.precedes(t, next)
+		if _, err := admin.Call("wamp.service.lease", "svc.a"); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
+			t.Errorf("the lease of a session that is no callee: %v", err)
+		}
+	})
+}
+
+// The role of a callee allows nothing below wamp., since a lease concerns only the callee's own registrations.
+func TestLeaseNeedsNoPermission(t *testing.T) {
+	t.Parallel()
+	const realm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  anonymous: {role: callee}
+  roles:
+  - {name: callee, permissions: [{uri: svc., match: prefix, allow: [register]}]}
+`
+	routertest.Run(t, routertest.Config{Documents: realm + routertest.Service("svc", "")}, func(t *testing.T, c *routertest.Cluster) {
+		s := &standbyService{t: t, c: c, invoke: "first", uris: []string{"svc.a"}}
+		callee := s.start(0, "a")
+		result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(err)
+		if lease := result.Args[0].(map[string]any); lease["held"] != true {
+			t.Errorf("lease: %v", lease)
+		}
+		_, err = callee.Call("wamp.service.release", "svc.a")
+		s.must(err)
+		if _, err := callee.Call("wamp.registration.get_active", "svc.a"); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("another meta procedure: %v", err)
+		}
+	})
+}
+
+func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
+	withService(t, "first", "", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		time.Sleep(2 * time.Second)
+		wait := map[string]any{"wait": true}
+		for range 2 {
+			began := time.Now()
+			taken, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, wait)
+			s.must(err)
+			open := active.Start(&wamp.Message{
+				Type: wamp.Call, URI: "wamp.service.lease", Payload: wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, wait),
+			})
+			_, err = active.Call("wamp.service.release", "svc.a")
+			s.must(err)
+			renewed, err := active.Await(open)
+			s.must(err)
+			if taken.Args[0].(map[string]any)["held"] != true || renewed.Args[0].(map[string]any)["held"] != false {
+				t.Errorf("the answers before and after the release are %v and %v", taken.Args, renewed.Args)
+			}
+			if took := time.Since(began); took > 100*time.Millisecond {
+				t.Errorf("taking and releasing the lease took %v", took)
+			}
+		}
+	})
+}
+
+// A holder whose router has lost the majority for a moment gets a new term. A call that wrote in that term would make
+// the fence refuse a job that still has the lease of the old one.
+func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
+	withService(t, "first", "failover: {leaseDuration: 20s}", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		time.Sleep(2 * time.Second)
+		result, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(err)
+		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
+		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
+
+		s.c.Pause(0)
+		time.Sleep(700 * time.Millisecond) // long enough to end the term, and too short to break the links
+		s.c.Resume(0)
+		time.Sleep(5 * time.Second)
+		if term := activeTerm(); term > leased {
+			t.Errorf("the term is %d while the lease of the term %d lasts", term, leased)
+		}
+
+		_, err = active.Call("wamp.service.release", "svc.a")
+		s.must(err)
+		if took := s.answers(2, "a"); took > time.Second {
+			t.Errorf("a call waited %v after the release", took)
+		}
+		if term := activeTerm(); term <= leased {
+			t.Errorf("the term is %d after the term %d was lost", term, leased)
+		}
+	})
+}
+
+// Autobahn|Python takes a RESULT after GOODBYE for a protocol error, and a standby always has an open request for the lease.
+func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
+	withService(t, "first", "", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		standby := s.c.DialFrom(s.c.ClientHost("10.9.0.1"), "ws://"+s.c.Address(1)+"/ws?instance=b", wamp.MessagePack)
+		defer standby.Close()
+		welcome := suite.Request(t, standby, wamptest.Hello(routertest.Realm, wamp.MessagePack))
+		first := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": "first"})
+		registered := suite.Request(t, standby, &wamp.Message{Type: wamp.Register, Request: 1, URI: "svc.a", Dict: first})
+		if registered.Type != wamp.Registered {
+			t.Fatalf("the answer to REGISTER is %v", registered.Type)
+		}
+		wait := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"wait": true})
+		s.must(standby.Send(&wamp.Message{Type: wamp.Call, Request: 2, URI: "wamp.service.lease", Payload: wait}))
+		synctest.Wait()
+
+		_, err := active.Call("wamp.session.kill", welcome.ID)
+		s.must(err)
+		farewell := wamptest.Read(t, standby)
+		if farewell.Type != wamp.Goodbye {
+			t.Fatalf("the standby got %v instead of GOODBYE", farewell.Type)
+		}
+		// The standby does not answer, so the router closes the connection after a while.
+		message, err := standby.ReadMessage()
+		if err == nil {
+			t.Errorf("the standby got %x after GOODBYE", message)
+		}
+	})
+}

@@ -1,0 +1,160 @@
+package failover_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
+	withService(t, "first", "", func(t *testing.T, s *standbyService) {
+		active := s.start(0, "a")
+		s.start(1, "b")
+		time.Sleep(2 * time.Second)
+		for replica := range 3 {
+			_, err := s.c.Join(replica).Subscribe("wamp.service.on_active", func(m *wamptest.Message) {
+				t.Errorf("replica %d published %v", replica, m.Args)
+			})
+			s.must(err)
+		}
+		registration, err := active.Register("svc.extra", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
+		s.must(err)
+		time.Sleep(time.Second)
+		s.must(active.Unregister(registration))
+		time.Sleep(time.Second)
+		s.answers(2, "a")
+	})
+}
+
+func TestWhatASwitchoverMoves(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, asked string
+		// incomplete makes the standby lack a procedure of the service svc.
+		incomplete bool
+		refusal    string
+		// active has the instances that then answer svc.a, other.a and plain; moved is the list in the result.
+		active, moved string
+	}{
+		{name: "service", asked: "svc.a", active: "baa", moved: "[svc.a]"},
+		{name: "refused service", asked: "svc.a", incomplete: true, refusal: wamp.ErrNoAvailableCallee, active: "aaa"},
+		{name: "procedure", asked: "plain", active: "bbb", moved: "[other.a plain svc.a]"},
+		{name: "procedure beside an incomplete service", asked: "plain", incomplete: true, active: "abb", moved: "[other.a plain]"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			documents := majorityOfThree + routertest.Service("svc", "invoke: first") + routertest.Service("other", "invoke: first")
+			withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
+				s.uris = []string{"svc.a", "other.a", "plain"}
+				active := s.start(0, "a")
+				if c.incomplete {
+					s.must(s.register(active, "a", "svc.extra"))
+				}
+				s.start(1, "b")
+				time.Sleep(2 * time.Second)
+				admin := s.c.Join(2)
+				result, err := admin.Call(switchoverURI, c.asked)
+				if c.refusal == "" {
+					s.must(err)
+					if moved := fmt.Sprint(result.Args[0].(map[string]any)["procedures"]); moved != c.moved {
+						t.Errorf("the result lists %s, want %s", moved, c.moved)
+					}
+				} else if wamptest.URI(err) != c.refusal {
+					t.Errorf("switchover: %v", err)
+				}
+				time.Sleep(time.Second)
+				answered := ""
+				for _, uri := range s.uris {
+					result, err := admin.Call(uri, 0)
+					s.must(err)
+					answered += result.Args[0].(string)
+				}
+				if answered != c.active {
+					t.Errorf("%v were answered by %s, want %s", s.uris, answered, c.active)
+				}
+			})
+		})
+	}
+}
+
+func TestTakeOverPrefersACompleteStandby(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"callee killed", "router killed", "callee killed after the older standby is complete"} {
+		t.Run(fault, func(t *testing.T) {
+			withService(t, "first", "", func(_ *testing.T, s *standbyService) {
+				active := s.start(0, "a")
+				older := s.join(1, "older")
+				s.must(s.register(older, "older", "svc.a"))
+				s.start(2, "younger")
+				time.Sleep(2 * time.Second)
+				want := "younger"
+				switch fault {
+				case "callee killed":
+					active.Kill()
+				case "router killed":
+					s.c.Kill(0)
+				default:
+					s.must(s.register(older, "older", "svc.b"))
+					time.Sleep(time.Second)
+					active.Kill()
+					want = "older"
+				}
+				time.Sleep(3 * time.Second)
+				s.answers(1, want)
+				s.answers(2, want)
+			})
+		})
+	}
+}
+
+func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
+	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
+		s.must(s.register(s.join(0, "a"), "a", "svc.b"))
+		s.start(1, "b")
+		fails := func(uri, want string) {
+			t.Helper()
+			for replica := range 3 {
+				if _, err := s.c.Join(replica).Call(uri, 0); wamptest.URI(err) != wamp.ErrNoSuchProcedure || !strings.Contains(err.Error(), want) {
+					t.Errorf("%s at replica %d: %v, want %q", uri, replica, err, want)
+				}
+			}
+		}
+		fails("svc.a", `has not registered "svc.a", and standbys get no calls`)
+		fails("svc.c", `no callee has registered "svc.c"`)
+
+		const drained = `hold: 1s, traffic: [{instances: "*", percent: 0}]`
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Service("svc", drained))
+		time.Sleep(time.Second)
+		fails("svc.b", "is drained")
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Procedure("svc.b", "invoke: first, "+drained))
+		time.Sleep(time.Second)
+		fails("svc.b", "is drained")
+	})
+}
+
+func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
+	documents := majorityOfThree + routertest.Service("svc", "timeout: 10s") + routertest.Procedure("svc.a", "invoke: first, timeout: 1s")
+	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
+		a := s.join(0, "a")
+		s.must(s.register(a, "a", "svc.b"))
+		s.start(1, "b") // the first callee of svc.a
+		s.must(s.register(a, "a", "svc.a"))
+		time.Sleep(2 * time.Second)
+		caller := s.c.Join(2)
+		if _, err := caller.Call("svc.a", 2000); wamptest.URI(err) != wamp.ErrTimeout {
+			t.Errorf("a call of 2 s with a timeout of 1 s: %v", err)
+		}
+		_, err := caller.Call("svc.b", 2000)
+		s.must(err)
+		s.meta(caller, switchoverURI, nil)
+		s.load(0, 2)()
+		s.worked("a", "b")
+		if len(s.terms) != 2 {
+			t.Errorf("two activations had the terms %v", s.terms)
+		}
+	})
+}

@@ -1,0 +1,258 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestSwitchoversUnderLoad(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ invoke, fields, more string }{
+		"undeclared":  {invoke: "first"},
+		"last":        {invoke: "last", fields: "failover: {}"},
+		"concurrency": {invoke: "first", fields: "concurrency: 1, failover: {prefer: [i0], failbackAfter: 0s}"},
+		"exclusive":   {"first", "failover: {exclusive: true}", majorityOfThree},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStandbys(t, tc.invoke, tc.fields, tc.more, func(t *testing.T, s *standbyService) {
+				callees := []*wamptest.Client{s.start(0, "i0"), s.start(1, "i1"), s.start(1, "i2")}
+				time.Sleep(100 * time.Millisecond)
+				s.meta(callees[0], switchoverURI, map[string]any{"to": "i0"})
+				stop, want, term := s.load(0, 0, 1, 2), []string{"i0"}, int64(0)
+				for i := 1; i <= 25; i++ {
+					want = append(want, fmt.Sprint("i", i%3))
+					got := s.meta(callees[i%2], switchoverURI, map[string]any{"to": want[i]})
+					if fmt.Sprint(got["procedures"]) != "[svc.a svc.b]" || wholeNumber(got["term"]) <= term {
+						t.Fatalf("switchover %d after term %d: %v", i, term, got)
+					}
+					term = wholeNumber(got["term"])
+					time.Sleep(100 * time.Millisecond)
+				}
+				stop()
+				s.worked(want...)
+			})
+		})
+	}
+}
+
+func TestSwitchoverWaitsForOpenCalls(t *testing.T) {
+	withStandbys(t, "first", "failover: {finishWithin: 2s}", "", func(t *testing.T, s *standbyService) {
+		s.start(0, "a")
+		s.start(1, "b")
+		admin := s.c.Join(2)
+		admin.StartCall("svc.a", 500, "svc.b") // the nested call must not wait for the switchover
+		time.Sleep(100 * time.Millisecond)
+		s.meta(admin, switchoverURI, nil)
+		admin.StartCall("svc.b", 10_000)
+		time.Sleep(100 * time.Millisecond)
+		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
+			t.Errorf("with a long call: %v", err)
+		}
+		s.answers(2, "b")
+		s.worked("a", "b")
+		s.meta(admin, switchoverURI, map[string]any{"timeout": 100, "force": true})
+		s.answers(2, "a")
+		s.changed(2, "a Registered", "b Switchover", "a Switchover")
+	})
+}
+
+func TestSwitchoverToAStandbyThatLeaves(t *testing.T) {
+	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
+		s.start(0, "a")
+		standby, admin := s.start(1, "b"), s.c.Join(2)
+		admin.StartCall("svc.a", 2000)
+		time.Sleep(100 * time.Millisecond)
+		time.AfterFunc(time.Second, standby.Kill)
+		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
+			t.Error(err)
+		}
+		s.answers(2, "a")
+	})
+}
+
+func TestSwitchoverRefusals(t *testing.T) {
+	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
+		callee := s.start(0, "a")
+		for _, invoke := range []string{"single", "random"} {
+			if _, err := callee.Register(invoke, map[string]any{"invoke": invoke}, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, tc := range []struct {
+			uri    any
+			kwargs map[string]any
+			want   string
+		}{
+			{"svc.a", nil, wamp.ErrNoAvailableCallee},
+			{"svc.a", map[string]any{"to": "x"}, wamp.ErrNoAvailableCallee},
+			{"svc.a", map[string]any{"to": callee.ID}, ""},
+			{"svc.a", map[string]any{"to": true}, wamp.ErrInvalidArgument},
+			{"svc.a", map[string]any{"timeout": 1 << 30}, wamp.ErrInvalidArgument},
+			{"svc.a", map[string]any{"match": "prefix"}, wamp.ErrNoSuchRegistration},
+			{"svc.a", map[string]any{"too": "x"}, wamp.ErrInvalidArgument},
+			{7, nil, wamp.ErrNoSuchRegistration},
+			{"single", nil, wamp.ErrInvalidArgument},
+			{"random", nil, wamp.ErrInvalidArgument},
+		} {
+			if _, err := s.c.Join(1).CallWith(switchoverURI, []any{tc.uri}, tc.kwargs); wamptest.URI(err) != tc.want {
+				t.Errorf("%v %v: %v, want %q", tc.uri, tc.kwargs, err, tc.want)
+			}
+		}
+	})
+}
+
+func TestPlannedChangesDoNotOverlap(t *testing.T) {
+	withStandbys(t, "last", "failover: {}", "", func(t *testing.T, s *standbyService) {
+		s.uris = s.uris[:1]
+		s.start(2, "a")
+		stop := s.load(0, 1, 2)
+		s.start(0, "b")
+		time.Sleep(time.Second)
+		newest := s.start(1, "c")
+		time.Sleep(time.Second)
+		if err := newest.Unregister(s.registration(newest)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		<-s.c.Drain(0)
+		stop()
+		s.worked("a", "b", "c", "b", "a")
+		s.changed(2, "a Registered", "b Registered", "c Registered", "b CalleeLeft", "a Drain")
+	})
+}
+
+func TestFailback(t *testing.T) {
+	withStandbys(t, "first", "failover: {prefer: [x@worker, a, b], failbackAfter: 2s}", "", func(t *testing.T, s *standbyService) {
+		admin := s.start(2, "x") // not of that principal
+		stop := s.load(0, 2)
+		preferred := s.start(0, "a")
+		s.start(1, "b")
+		time.Sleep(1500 * time.Millisecond)
+		s.worked("x")
+		time.Sleep(time.Second)
+		s.meta(admin, switchoverURI, nil)
+		time.Sleep(3 * time.Second)
+		s.worked("x", "a", "b")
+		preferred.Kill()
+		slow := s.join(0, "a") // its procedures fail back together, however slowly it registers them
+		for _, uri := range s.uris {
+			if err := s.register(slow, "a", uri); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(500 * time.Millisecond)
+		}
+		time.Sleep(3 * time.Second)
+		stop()
+		s.worked("x", "a", "b", "a")
+		s.changed(2, "x Registered", "a Failback", "b Switchover", "a Failback")
+	})
+}
+
+func TestOnActive(t *testing.T) {
+	t.Parallel()
+	for name, fields := range map[string]string{"undeclared": "", "failover": "failover: {}"} {
+		t.Run(name, func(t *testing.T) {
+			withStandbys(t, "first", fields, "", func(t *testing.T, s *standbyService) {
+				s.uris = s.uris[:1]
+				watcher := s.c.Join(2)
+				events := watcher.Listen("wamp.registration.on_active", nil)
+				a, b := s.start(0, "a"), s.start(1, "b")
+				for _, callee := range []*wamptest.Client{a, b} {
+					e := wamptest.Receive(t, events)
+					if wholeNumber(e.Args[0]) == 0 && callee == b {
+						e = wamptest.Receive(t, events)
+					}
+					if got := s.meta(watcher, "wamp.registration.get_active", nil); wholeNumber(e.Args[0]) != int64(callee.ID) || fmt.Sprint(got) != fmt.Sprint(e.Args[2]) {
+						t.Errorf("on_active has %v and get_active %v, want session %d", e.Args, got, callee.ID)
+					}
+					callee.Kill()
+				}
+				if e := wamptest.Receive(t, events); wholeNumber(e.Args[0]) != 0 {
+					t.Errorf("without callees: %v", e.Args)
+				}
+			})
+		})
+	}
+}
+
+func TestFailoverIsDeclaredAndRemovedUnderLoad(t *testing.T) {
+	withStandbys(t, "first", "", majorityOfThree, func(_ *testing.T, s *standbyService) {
+		s.start(0, "a")
+		s.start(1, "b")
+		stop := s.load(0, 1, 2)
+		for _, fields := range []string{"failover: {}", "failover: {exclusive: true}", "failover: {}", "hold: 1s"} {
+			s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+fields))
+			time.Sleep(500 * time.Millisecond)
+		}
+		stop()
+		s.worked("a")
+	})
+}
+
+func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ invoke, fields, inMinority string }{
+		"single":           {"single", "", "a"},
+		"first":            {"first", "failover: {}", "a"},
+		"exclusive single": {"single", "failover: {exclusive: true}", wamp.ErrUnavailable},
+		"exclusive first":  {"first", "failover: {exclusive: true}", wamp.ErrUnavailable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStandbys(t, tc.invoke, tc.fields, majorityOfThree, func(t *testing.T, s *standbyService) {
+				old := s.start(0, "a")
+				var revoked atomic.Bool
+				old.On(wamp.Unregistered, func(*wamptest.Message) { revoked.Store(true) })
+				s.answers(2, "a")
+				s.c.Split(0)
+				time.Sleep(time.Second)
+				s.answers(0, tc.inMinority)
+				exclusive := tc.inMinority != "a"
+				if got := s.meta(old, "wamp.registration.get_active", nil); exclusive != (wholeNumber(got["session"]) == 0) {
+					t.Errorf("get_active in the minority: %v", got)
+				}
+				time.Sleep(2 * time.Second)
+				s.start(1, "b")
+				s.uris = s.uris[:1]
+				stop := s.load(0, 2)
+				s.c.Heal()
+				s.c.Settle()
+				time.Sleep(4 * time.Second)
+				s.answers(0, "b")
+				stop()
+				s.worked("a", "b")
+				if exclusive {
+					if end := old.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
+						t.Errorf("the minority's callee was not sent away: %v", end)
+					}
+				} else if revoked.Load() != (tc.invoke == "single") {
+					t.Errorf("the minority's callee is revoked: %v", revoked.Load())
+				}
+				if exclusive && (len(s.terms) != 2 || s.terms[0] == 0 || !slices.IsSorted(s.terms)) {
+					t.Errorf("terms: %v", s.terms)
+				}
+			})
+		})
+	}
+}
+
+func TestIsolatedStandbyDoesNotReplaceTheActiveCallee(t *testing.T) {
+	withStandbys(t, "first", "failover: {}", "", func(_ *testing.T, s *standbyService) {
+		s.start(0, "a")
+		s.meta(s.start(1, "b"), switchoverURI, nil)
+		stop := s.load(0, 2)
+		s.c.Split(0)
+		time.Sleep(3 * time.Second)
+		s.c.Heal()
+		s.c.Settle()
+		stop()
+		s.answers(0, "b")
+		s.worked("b")
+	})
+}

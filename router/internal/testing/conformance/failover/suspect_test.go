@@ -1,0 +1,148 @@
+package failover_test
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const countURI = "com.example.count"
+
+var countDocuments = routertest.OpenRealm + routertest.Procedure(countURI, "invoke: roundrobin, idempotent: true")
+
+// logText collects the log of all routers.
+type logText struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *logText) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *logText) count(part string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Count(l.text.String(), part)
+}
+
+func startCounter(t *testing.T, callee *wamptest.Client, handle func(*wamptest.Message)) {
+	t.Helper()
+	if _, err := callee.Register(countURI, map[string]any{"invoke": "roundrobin"}, handle); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A call that ends the session of each callee is given up early. The calls that were open beside it are answered.
+func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		argument string
+		work     time.Duration // of the other calls
+		ends     int32
+		cause    string
+	}{
+		"too large": {strings.Repeat("x", 1_200_000), 50 * time.Millisecond, 2, "larger than their library accepts"},
+		"crash":     {"crash", 0, 3, "crash them"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := &logText{}
+			cfg := routertest.Config{Replicas: 3, Documents: countDocuments, Logger: slog.New(slog.NewTextHandler(log, nil))}
+			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+				var ended atomic.Int32
+				for i := range 5 {
+					callee := c.Join(i)
+					startCounter(t, callee, func(m *wamptest.Message) {
+						if m.Args[0] == test.argument {
+							ended.Add(1)
+							go callee.Kill()
+							return
+						}
+						time.AfterFunc(test.work, func() { callee.Yield(m) })
+					})
+				}
+				caller := c.Join(0)
+				other := c.Join(1)
+				var fatal <-chan *wamptest.Message
+				var others []<-chan *wamptest.Message
+				for i := range 200 {
+					if i == 20 {
+						fatal = caller.StartCall(countURI, test.argument)
+					}
+					others = append(others, other.StartCall(countURI, "x"))
+					time.Sleep(10 * time.Millisecond)
+				}
+				_, err := caller.Await(fatal)
+				if wamptest.URI(err) != wamp.ErrCanceled || !strings.Contains(err.Error(), countURI) || !strings.Contains(err.Error(), test.cause) {
+					t.Errorf("the call ended with %v", err)
+				}
+				if ended.Load() != test.ends {
+					t.Errorf("%d sessions ended, want %d", ended.Load(), test.ends)
+				}
+				for i, answer := range others {
+					if _, err := other.Await(answer); err != nil {
+						t.Errorf("call %d of another caller: %v", i, err)
+					}
+				}
+				if n := log.count("realm=realm1 procedure=" + countURI + " bytes="); n != 1 {
+					t.Errorf("%d log lines name the call, want 1", n)
+				}
+			})
+		})
+	}
+}
+
+// A long call whose callees are killed one after the other, as in a rollout, is not the cause of that.
+func TestLongCallSurvivesManyCallees(t *testing.T) {
+	t.Parallel()
+	routertest.Everywhere(t, routertest.Config{Documents: countDocuments}, func(t *testing.T, c *routertest.Cluster) {
+		const kills = 6
+		var deliveries atomic.Int32
+		for i := range kills + 1 {
+			callee := c.Join(i)
+			startCounter(t, callee, func(m *wamptest.Message) {
+				if deliveries.Add(1) > kills {
+					callee.Yield(m)
+					return
+				}
+				time.AfterFunc(1100*time.Millisecond, callee.Kill)
+			})
+		}
+		if _, err := c.Join(0).Call(countURI, "x"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestIgnoredCallOptionsAreLoggedOnce(t *testing.T) {
+	t.Parallel()
+	log := &logText{}
+	cfg := routertest.Config{Documents: countDocuments, Logger: slog.New(slog.NewTextHandler(log, nil))}
+	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		callee := c.Join(0)
+		startCounter(t, callee, func(m *wamptest.Message) { callee.Yield(m) })
+		for range 3 {
+			caller := c.Join(0)
+			options := map[string]any{"eligible": []any{1}, "runon": "all", "exclude": nil}
+			_, answer := caller.StartOptions(countURI, options, nil)
+			if _, err := caller.Await(answer); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for option, want := range map[string]int{"eligible": 1, "runon": 1, "exclude": 0} {
+			if n := log.count("option=" + option + " procedure=" + countURI); n != want {
+				t.Errorf("%d log lines for %s, want %d", n, option, want)
+			}
+		}
+	})
+}

@@ -1,0 +1,154 @@
+package failover_test
+
+import (
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func force(invoke string) map[string]any {
+	return map[string]any{"invoke": invoke, "force_reregister": true}
+}
+
+// callees are the sessions on the list of a procedure.
+func callees(t *testing.T, c *wamptest.Client, uri string) []any {
+	t.Helper()
+	id := suite.Call(t, c, "wamp.registration.lookup", []any{uri}, nil)
+	if id == nil {
+		return nil
+	}
+	return suite.Call(t, c, "wamp.registration.list_callees", []any{id}, nil).([]any)
+}
+
+// A service that comes back, before anybody noticed that its connection was lost, takes its procedure
+// over, wherever it was; who had it is told.
+func TestForceReregister(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "roundrobin", "first"} {
+		t.Run(invoke, func(t *testing.T) {
+			suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+				caller := suite.Join(t, dev, 0)
+				for at := range dev.Routers {
+					uri := suite.FreshURI()
+					_, before, revoked := suite.Answering(t, dev, at)
+					if err := before(uri, map[string]any{"invoke": invoke}); err != nil {
+						t.Fatal(err)
+					}
+					next, after, _ := suite.Answering(t, dev, at+1)
+					if err := after(uri, force(invoke)); err != nil {
+						t.Fatal(err)
+					}
+					if d := wamptest.Details(revoked.Next(t)); d["reason"] != wamp.ErrProcedureAlreadyExists {
+						t.Errorf("UNREGISTERED.Details %v", d)
+					}
+					for range 3 {
+						if got := suite.Call(t, caller, uri, nil, nil); got != int64(next.ID) {
+							t.Errorf("the call went to %v", got)
+						}
+					}
+					if err := after(uri, force(invoke)); err != nil { // from itself
+						t.Error(err)
+					}
+					if got := callees(t, caller, uri); !slices.Equal(got, suite.IDs(next.ID)) {
+						t.Errorf("callees %v", got)
+					}
+				}
+			})
+		})
+	}
+}
+
+// Another policy may come with it, unless one is declared: then nobody is taken anything from.
+func TestForceReregisterWithAnotherPolicy(t *testing.T) {
+	t.Parallel()
+	documents := filepath.Join(t.TempDir(), "docs.yaml")
+	(&suite.Served{T: t, Path: documents}).Write(suite.RealmYAML("realm1", suite.Everything) + suite.ProcedureYAML("roundrobin", "Require"))
+	dev := suite.Start(t, 3, func(c *router.DevConfig) { c.Documents = []string{filepath.Dir(documents)} })
+	const declared, free = "com.example.whoami", "com.example.free"
+	old, before, _ := suite.Answering(t, dev, 0)
+	next, after, _ := suite.Answering(t, dev, 1)
+	for _, uri := range []string{declared, free} {
+		if err := before(uri, map[string]any{"invoke": "roundrobin"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := after(free, force("single")); err != nil {
+		t.Error(err)
+	}
+	if err := after(declared, force("single")); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
+		t.Errorf("REGISTER with another policy than the declared one: %v", err)
+	}
+	if got := callees(t, next, free); !slices.Equal(got, suite.IDs(next.ID)) {
+		t.Errorf("callees %v", got)
+	}
+	if got := callees(t, next, declared); !slices.Equal(got, suite.IDs(old.ID)) {
+		t.Errorf("callees of the declared procedure %v", got)
+	}
+}
+
+// It needs the permission for what it does.
+func TestForceReregisterIsForThoseWhoMay(t *testing.T) {
+	t.Parallel()
+	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, `apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: dev}
+  realm: realm1
+  anonymous: {role: guest}
+  roles: [{name: guest, permissions: [{uri: com., match: prefix, allow: [call, register]}]}]
+`).Router}}
+	_, register, _ := suite.Answering(t, dev, 0)
+	uri := suite.FreshURI()
+	if err := register(uri, force("single")); wamptest.URI(err) != wamp.ErrNotAuthorized {
+		t.Errorf("force_reregister of a role that may not remove callees: %v", err)
+	}
+	if err := register(uri, map[string]any{"force_reregister": "yes"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
+		t.Errorf("force_reregister of the wrong type: %v", err)
+	}
+	if err := register(uri, map[string]any{"force_reregister": false}); err != nil {
+		t.Error(err)
+	}
+}
+
+// Of many who take over at the same instant one is left in the end, and every one was told that it
+// had the procedure.
+func TestForceReregisterAtOnce(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "roundrobin"} {
+		t.Run(invoke, func(t *testing.T) {
+			suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
+				caller, uri := suite.Join(t, dev, 0), suite.FreshURI()
+				var all sync.WaitGroup
+				var lost []suite.Inbox
+				for i := range 4 {
+					_, register, revoked := suite.Answering(t, dev, i)
+					lost = append(lost, revoked)
+					all.Go(func() {
+						if err := register(uri, force(invoke)); err != nil {
+							t.Errorf("client %d: %v", i, err)
+						}
+					})
+				}
+				all.Wait()
+				suite.Eventually(t, "one is left", func() bool { return len(callees(t, caller, uri)) == 1 })
+				if _, err := caller.Call(uri); err != nil {
+					t.Error(err)
+				}
+				suite.Eventually(t, "all but one were told that they lost it", func() bool {
+					told := 0
+					for _, revoked := range lost {
+						told += len(revoked)
+					}
+					return told == len(lost)-1
+				})
+			})
+		})
+	}
+}

@@ -1,0 +1,148 @@
+package http_test
+
+import (
+	"context"
+	"flag"
+	"io"
+	"net"
+	"net/http"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+)
+
+var curlRequests = flag.Int("http.curl", 0, "how many requests curl makes while routers are replaced; 0: some by Go's client")
+
+// service forwards connections to replicas, as a Service of Kubernetes does.
+type service struct {
+	net.Listener
+	mu   sync.Mutex
+	all  []string
+	out  map[int]bool // replicas that get no further connections
+	next int
+}
+
+func newService(t *testing.T, replicas []suite.Process) *service {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &service{Listener: ln, out: map[int]bool{}}
+	for _, r := range replicas {
+		s.all = append(s.all, strings.TrimPrefix(r.Address, "tcp://"))
+	}
+	var connections sync.WaitGroup
+	connections.Go(func() {
+		for client, err := ln.Accept(); err == nil; client, err = ln.Accept() {
+			connections.Go(func() { s.forward(client) })
+		}
+	})
+	t.Cleanup(func() {
+		_ = ln.Close()
+		connections.Wait()
+	})
+	return s
+}
+
+func (s *service) forward(client net.Conn) {
+	defer client.Close()
+	router, err := net.Dial("tcp", s.choose())
+	if err != nil {
+		return
+	}
+	defer router.Close()
+	go func() {
+		_, _ = io.Copy(router, client)
+		_ = router.(*net.TCPConn).CloseWrite()
+	}()
+	_, _ = io.Copy(client, router)
+}
+
+func (s *service) choose() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for {
+		s.next = (s.next + 1) % len(s.all)
+		if !s.out[s.next] {
+			return s.all[s.next]
+		}
+	}
+}
+
+func (s *service) set(i int, out bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.out[i] = out
+}
+
+// curl posts with a new connection, and returns the status and the body.
+func curl(ctx context.Context, url, body string) (string, error) {
+	out, err := exec.CommandContext(ctx, "curl", "-sS", "-w", " %{http_code}", "-d", body, url).CombinedOutput()
+	return string(out), err
+}
+
+func postOnce(ctx context.Context, url, body string) (string, error) {
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	answer, err := client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	raw, err := io.ReadAll(answer.Body)
+	return string(raw) + " " + answer.Status[:3], err
+}
+
+// All replicas are replaced one after the other, and with them the connections of the only callee. No HTTP
+// request fails, although none is repeated by its client.
+func TestReplacedRoutersFailNoRequest(t *testing.T) {
+	t.Parallel()
+	replicas := suite.Processes(t, 3, suite.Declaration("invoke: single", "hold: 1m", "idempotent: true"))
+	service := newService(t, replicas)
+	serving, stopServing := context.WithCancel(t.Context())
+	var callee, callers sync.WaitGroup
+	callee.Go(func() { suite.NewVisitor(t, serving, replicas, 0).Serve("single") })
+
+	post, wanted := postOnce, int64(0)
+	if *curlRequests > 0 {
+		post, wanted = curl, int64(*curlRequests)
+	}
+	var calls, failed atomic.Int64
+	var stop atomic.Bool
+	for range 4 {
+		callers.Go(func() {
+			for !stop.Load() || calls.Load() < wanted {
+				got, err := post(t.Context(), "http://"+service.Addr().String()+"/realm1/call/"+suite.URI, "[7]")
+				if err != nil || got != "{\"args\":[7]}\n 200" {
+					failed.Add(1)
+					t.Errorf("request %d: %q, %v", calls.Load(), got, err)
+				}
+				calls.Add(1)
+			}
+		})
+	}
+	rounds := 0
+	for ; rounds == 0 || calls.Load() < wanted; rounds++ {
+		for i := range replicas {
+			before := calls.Load()
+			suite.Eventually(t, "requests going on", func() bool { return calls.Load() > before+20 })
+			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // a Service follows later
+			replicas[i].Restart(t, len(replicas))
+			late.Stop()
+			service.set(i, false)
+		}
+	}
+	stop.Store(true)
+	callers.Wait() // before the callee, whose end would hold calls
+	stopServing()
+	callee.Wait()
+	t.Logf("%d of %d requests failed while each router was replaced %d times", failed.Load(), calls.Load(), rounds)
+}

@@ -1,0 +1,247 @@
+package limits_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// proxyPiece and proxyPieces are the buffer of a proxy. It accepts more only when that is nearly empty, as a
+// socket is writable again only when much of its buffer is free.
+const (
+	proxyPiece  = 32 << 10
+	proxyPieces = 48
+)
+
+// line is the way from a router to a client that reads at a limited rate.
+type line struct {
+	net.Conn
+	rate    int // bytes a second
+	proxied bool
+	frozen  atomic.Bool // the client reads nothing any more
+	closed  chan struct{}
+
+	buffered []byte // in the proxy
+}
+
+func (l *line) Read(b []byte) (int, error) {
+	n, err := l.receive(b[:min(len(b), l.rate/4)])
+	time.Sleep(time.Duration(n) * time.Second / time.Duration(l.rate))
+	if l.frozen.Load() {
+		<-l.closed
+		return 0, net.ErrClosed
+	}
+	return n, err
+}
+
+func (l *line) receive(b []byte) (int, error) {
+	if !l.proxied {
+		return l.Conn.Read(b)
+	}
+	if len(l.buffered) == 0 {
+		if err := l.fillProxy(); len(l.buffered) == 0 {
+			return 0, err
+		}
+	}
+	n := copy(b, l.buffered)
+	l.buffered = l.buffered[n:]
+	return n, nil
+}
+
+// fillProxy waits for data, and then reads for as long as more comes and fits.
+func (l *line) fillProxy() error {
+	piece := make([]byte, proxyPiece)
+	_ = l.SetReadDeadline(time.Time{})
+	for len(l.buffered) < proxyPieces*proxyPiece {
+		n, err := l.Conn.Read(piece)
+		if err != nil {
+			return err
+		}
+		l.buffered = append(l.buffered, piece[:n]...)
+		_ = l.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
+	}
+	return nil
+}
+
+// join returns a session at a replica over the line.
+func (l *line) join(t *testing.T, c *routertest.Cluster, replica int) *wamptest.Client {
+	t.Helper()
+	l.closed = make(chan struct{})
+	dialer := transport.Dialer{Config: transport.Config{KeepAlive: -1}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
+		var err error
+		l.Conn, err = c.NetDial(ctx, network, address)
+		return l, err
+	}}
+	conn, err := dialer.Dial(t.Context(), "ws://"+c.Address(replica)+"/ws", wamp.MessagePack)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := wamptest.Enter(t, conn, wamptest.HelloWith(routertest.Realm, wamp.MessagePack, nil), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		close(l.closed)
+		conn.Abort()
+	})
+	return client
+}
+
+// serveDownload registers a procedure with a result of a size.
+func serveDownload(t *testing.T, callee *wamptest.Client, size int) {
+	t.Helper()
+	if _, err := callee.Register("com.example.download", nil, func(m *wamptest.Message) { callee.Yield(m, strings.Repeat("x", size)) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// slowTransfer is a client on a line, and the channel that is closed or gets a value when all has arrived.
+type slowTransfer struct {
+	name   string
+	client *wamptest.Client
+	done   <-chan *wamptest.Message
+}
+
+// Clients that read steadily stay connected, with the default limits, though they accept nothing for minutes
+// and their pings wait behind the data.
+func TestSlowReadersStay(t *testing.T) {
+	t.Parallel()
+	const size = 2_400_000 // more than the proxy and the network hold
+	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+		sender := c.Join(0)
+		serveDownload(t, sender, size)
+		var transfers []slowTransfer
+		for _, rate := range []int{10_000, 32_000, 125_000, 1_000_000} {
+			for replica := range 2 {
+				for _, proxied := range []bool{false, true} {
+					l := &line{rate: rate, proxied: proxied}
+					client := l.join(t, c, replica)
+					name := fmt.Sprintf("result at %d B/s, replica %d, proxy %v", rate, replica, proxied)
+					transfers = append(transfers, slowTransfer{name, client, client.StartCall("com.example.download")})
+				}
+			}
+		}
+		transfers = append(transfers, slowSubscriber(t, c, sender, size), slowCallee(t, c, sender, size))
+		deadline := time.After(size/10_000*time.Second + time.Minute)
+		for _, transfer := range transfers {
+			select {
+			case m := <-transfer.done:
+				if m == nil || m.Type == wamp.Error {
+					t.Errorf("%s: got %v", transfer.name, m)
+				}
+			case <-deadline:
+				t.Fatalf("%s: not complete", transfer.name)
+			}
+		}
+		// A client that was dropped can have read all of the data from the proxy.
+		for _, transfer := range transfers {
+			if _, err := transfer.client.Call("wamp.session.count"); err != nil {
+				t.Errorf("%s: the session has ended: %v", transfer.name, err)
+			}
+		}
+	})
+}
+
+// slowSubscriber sends many small events to a subscriber behind a proxy.
+func slowSubscriber(t *testing.T, c *routertest.Cluster, publisher *wamptest.Client, size int) slowTransfer {
+	t.Helper()
+	const each = 8000
+	client := (&line{rate: 10_000, proxied: true}).join(t, c, 1)
+	done := make(chan *wamptest.Message, 1)
+	left := size / each
+	if _, err := client.Subscribe("com.example.feed", func(m *wamptest.Message) {
+		if left--; left == 0 {
+			done <- m
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for range size / each {
+		if err := publisher.Tell("com.example.feed", strings.Repeat("x", each)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return slowTransfer{"events", client, done}
+}
+
+// slowCallee sends a large call to a callee behind a proxy.
+func slowCallee(t *testing.T, c *routertest.Cluster, caller *wamptest.Client, size int) slowTransfer {
+	t.Helper()
+	client := (&line{rate: 10_000, proxied: true}).join(t, c, 1)
+	if _, err := client.Register("com.example.upload", nil, func(m *wamptest.Message) { client.Yield(m) }); err != nil {
+		t.Fatal(err)
+	}
+	return slowTransfer{"invocation", client, caller.StartCall("com.example.upload", strings.Repeat("x", size))}
+}
+
+// The time that a client has earned by reading does not keep it for long when it freezes.
+func TestFrozenReadersAreDropped(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		callee bool
+		within time.Duration // the network holds 512 KiB, which earn 64 s
+	}{
+		"callee":     {true, 100 * time.Second},
+		"subscriber": {false, 160 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+				l := &line{rate: 100_000_000}
+				client := l.join(t, c, 0)
+				sender := c.Join(0)
+				blob := strings.Repeat("x", 100_000)
+				send := func() { _ = sender.Tell("com.example.feed", blob) }
+				_, err := client.Subscribe("com.example.feed", func(*wamptest.Message) {})
+				if test.callee {
+					send = func() { sender.StartCall("com.example.work", blob) }
+					_, err = client.Register("com.example.work", nil, func(m *wamptest.Message) { client.Yield(m) })
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				for i := range 80 { // 6 MB are read, which would earn 12 minutes
+					l.frozen.Store(i >= 63)
+					send()
+					time.Sleep(time.Second)
+				}
+				time.Sleep(test.within - 17*time.Second)
+				if n := c.Router(0).State().Sessions; n != 1 {
+					t.Errorf("%d sessions are left, want that of the sender", n)
+				}
+			})
+		})
+	}
+}
+
+// The answer to an HTTP call may take longer than limits.writeTimeout.
+func TestSlowHTTPClientGetsItsAnswer(t *testing.T) {
+	t.Parallel()
+	const size = 2_400_000
+	documents := strings.Replace(routertest.OpenRealm, "  roles:", "  http: {}\n  roles:", 1)
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		serveDownload(t, c.Join(0), size)
+		conn, err := c.NetDial(t.Context(), "tcp", c.Address(0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		_, err = io.WriteString(conn, "POST /realm1/call/com.example.download HTTP/1.0\r\nHost: router\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, err := io.ReadAll(&line{Conn: conn, rate: 10_000, proxied: true})
+		if len(answer) < size {
+			t.Errorf("got %d bytes of %d: %v: %.200s", len(answer), size, err, answer)
+		}
+	})
+}

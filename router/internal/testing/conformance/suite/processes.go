@@ -1,0 +1,237 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// childConfig makes the test binary a replica: it names the configuration.
+const childConfig = "ROUTER_TEST_CHILD"
+
+// serveAsChild is what a replica that is a process of its own does.
+func serveAsChild(path string) error {
+	cfg, err := config.LoadRouter(path)
+	if err != nil {
+		return err
+	}
+	r, err := router.Start(router.Config{Configuration: cfg, Version: "test", Logger: Logger()})
+	if err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	return r.Run(ctx)
+}
+
+// Process is a replica that can be killed.
+type Process struct {
+	Address string
+	Metrics string
+	Path    string // of the configuration
+	Process *os.Process
+	Exited  chan struct{}
+}
+
+func (r *Process) Start(t *testing.T) {
+	t.Helper()
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = append(os.Environ(), childConfig+"="+r.Path)
+	cmd.Stderr = os.Stderr
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	r.Process, r.Exited = cmd.Process, make(chan struct{})
+	go func(exited chan struct{}) {
+		_ = cmd.Wait()
+		close(exited)
+	}(r.Exited)
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		<-r.Exited
+	})
+}
+
+// Restart stops the replica gently and starts it again.
+func (r *Process) Restart(t *testing.T, replicas int) {
+	t.Helper()
+	if err := r.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	<-r.Exited
+	r.Start(t)
+	Eventually(t, "the replica ready", func() bool { return ReadyWith(r.Metrics, replicas) })
+}
+
+// Processes starts replicas as processes of their own, with a key, and waits until all are ready. They
+// serve realm1 and the documents.
+func Processes(t *testing.T, n int, documents ...string) []Process {
+	t.Helper()
+	dir := t.TempDir()
+	write := func(name, content string) string {
+		t.Helper()
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	write("docs.yaml", RealmYAML("realm1", Everything)+strings.Join(documents, ""))
+	write("key", "MDEyMzQ1Njc4OWFiY2RlZg==")
+	ports := FreePorts(t, 4*n)
+	var join string
+	for i := range n {
+		join += fmt.Sprintf("\n  - 127.0.0.1:%d", ports[4*i+2])
+	}
+	var replicas []Process
+	for i := range n {
+		p := ports[4*i:]
+		path := write(fmt.Sprintf("router-%d.yaml", i), fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
+kind: RouterConfiguration
+listen: 127.0.0.1:%d
+admin: {listen: "127.0.0.1:%d"}
+documents: [docs.yaml]
+cluster:
+  name: %s
+  replica: replica-%d
+  gossip: 127.0.0.1:%d
+  links: 127.0.0.1:%d
+  advertise: 127.0.0.1
+  keyFile: key
+  join:%s
+`, p[0], p[1], wamptest.Cluster(t), i, p[2], p[3], join))
+		replicas = append(replicas, Process{
+			Address: "tcp://127.0.0.1:" + strconv.Itoa(p[0]), Metrics: fmt.Sprintf("http://127.0.0.1:%d/metrics", p[1]), Path: path,
+		})
+		replicas[i].Start(t)
+	}
+	for i := range n {
+		Eventually(t, "the replicas ready", func() bool { return ReadyWith(replicas[i].Metrics, n) })
+	}
+	return replicas
+}
+
+// takenPorts has the ports that freePorts has returned. They look free while a replica restarts.
+var takenPorts sync.Map
+
+// FreePorts finds ports that are free now, below those that systems give to connections and to listeners that
+// ask for any: a process that starts a moment later finds them free, too.
+func FreePorts(t *testing.T, n int) []int {
+	t.Helper()
+	ports := make([]int, n)
+	for i, tries := 0, 0; i < n; tries++ {
+		ports[i] = 16_000 + rand.IntN(16_000)
+		if _, taken := takenPorts.LoadOrStore(ports[i], nil); taken && tries <= 1000 {
+			continue
+		}
+		ln, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[i])))
+		if err == nil {
+			defer ln.Close()
+			i++
+		} else if tries > 1000 {
+			t.Fatal(err)
+		}
+	}
+	return ports
+}
+
+// Visitor is a client that goes to the next replica when its session ends.
+type Visitor struct {
+	t        *testing.T
+	ctx      context.Context
+	replicas []Process
+	next     int
+}
+
+// NewVisitor returns a Visitor that begins with the replica next, and stops when ctx ends.
+func NewVisitor(t *testing.T, ctx context.Context, replicas []Process, next int) *Visitor {
+	return &Visitor{t, ctx, replicas, next}
+}
+
+// session opens a session somewhere; nil when the test is over.
+func (v *Visitor) session() transport.Conn {
+	for ; v.ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		v.next++
+		conn, err := transport.Dial(v.ctx, v.replicas[v.next%len(v.replicas)].Address, wamp.MessagePack)
+		if err != nil {
+			continue
+		}
+		context.AfterFunc(v.ctx, conn.Abort)
+		if conn.Send(wamptest.Hello("realm1", wamp.MessagePack)) == nil {
+			if m := v.read(conn); m != nil && m.Type == wamp.Welcome {
+				return conn
+			}
+		}
+		conn.Abort()
+	}
+	return nil
+}
+
+// read gives the next message; nil when the session is over.
+func (v *Visitor) read(conn transport.Conn) *wamp.Message {
+	frame, err := conn.ReadMessage()
+	m := &wamp.Message{}
+	if err != nil || wamp.Decode(conn.Format(), append([]byte{}, frame...), m) != nil {
+		return nil
+	}
+	if m.Type == wamp.Goodbye {
+		_ = conn.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
+		return nil
+	}
+	return m
+}
+
+// Serve is a callee.
+func (v *Visitor) Serve(policy string) {
+	for conn := v.session(); conn != nil; conn = v.session() {
+		_ = conn.Send(&wamp.Message{Type: wamp.Register, Request: 1, URI: URI, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": policy})})
+		for m := v.read(conn); m != nil; m = v.read(conn) {
+			switch m.Type {
+			case wamp.Invocation:
+				_ = conn.Send(&wamp.Message{Type: wamp.Yield, Request: m.Request, Payload: m.Payload})
+			case wamp.Error: // the router is stopping
+				conn.Abort()
+			}
+		}
+		conn.Abort()
+	}
+}
+
+// Call is a caller. A call that crosses the end of its session is made again.
+func (v *Visitor) Call(calls *atomic.Int64) {
+	for conn := v.session(); conn != nil; conn = v.session() {
+		for request := wamp.ID(1); ; request++ {
+			if conn.Send(&wamp.Message{Type: wamp.Call, Request: request, URI: URI}) != nil {
+				break
+			}
+			m := v.read(conn)
+			if m == nil {
+				break
+			}
+			if m.Type != wamp.Result {
+				args, _, _ := m.Payload.Decode()
+				v.t.Errorf("a call ended with %v %s %v", m.Type, m.URI, args)
+			}
+			calls.Add(1)
+		}
+		conn.Abort()
+	}
+}

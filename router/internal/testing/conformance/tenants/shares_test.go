@@ -1,0 +1,148 @@
+package tenants_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
+	t.Parallel()
+	held := strings.ReplaceAll(routertest.Procedure("com.held", "invoke: single, hold: 1m"), routertest.Realm, noisy)
+	documents := twoRealms + held + routertest.Procedure("com.charge", "invoke: single, idempotent: true")
+	routertest.Run(t, routertest.Config{Documents: documents, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {
+		if got, err := subscribeUntilRefused(c, 0, join(t, c, 0, noisy)); got < smallMemory/2*9/10 {
+			t.Errorf("a realm alone got %d bytes: %v", got, err)
+		}
+		for range 3 {
+			caller := join(t, c, 0, noisy)
+			for range 200 {
+				caller.StartCall("com.held", strings.Repeat("x", 24<<10))
+			}
+		}
+		time.Sleep(time.Second)
+		if used := c.Metrics().Sum("client_memory_bytes"); used < smallMemory {
+			t.Fatalf("only %v bytes are used", used)
+		}
+
+		callee := c.Join(0)
+		if _, err := callee.Register("com.charge", nil, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if _, err := c.Join(0).Call("com.charge", strings.Repeat("x", 200<<10)); err != nil || time.Since(began) > 100*time.Millisecond {
+			t.Errorf("an idempotent call took %v: %v", time.Since(began), err)
+		}
+		if got, err := subscribeUntilRefused(c, 0, c.Join(0)); got < smallMemory/8*9/10 {
+			t.Errorf("the second realm got %d bytes: %v", got, err)
+		}
+	})
+}
+
+const capped = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec:
+  realmLimits:
+    - {realm: "*", sessions: 3, memory: 1Mi}
+    - {realm: realm1}
+`
+
+func TestRealmLimits(t *testing.T) {
+	t.Parallel()
+	routertest.Everywhere(t, routertest.Config{Documents: twoRealms + capped}, func(t *testing.T, c *routertest.Cluster) {
+		var clients []*wamptest.Client
+		for i := range 3 {
+			clients = append(clients, join(t, c, i, noisy))
+		}
+		time.Sleep(time.Second)
+		if _, err := tryJoin(t, c, 0, noisy); wamptest.URI(err) != wamp.ErrUnavailable {
+			t.Errorf("a fourth session: %v", err)
+		}
+		for range 4 {
+			c.Join(0)
+		}
+
+		got, err := subscribeUntilRefused(c, 0, clients[0])
+		if got < 500<<10 || got > 520<<10 || !strings.Contains(err.Error(), "realmLimits") {
+			t.Errorf("subscriptions took %d bytes, want half of the cap: %v", got, err)
+		}
+		for i := range 20 {
+			if _, err := clients[0].Publish("com.state"+strings.Repeat("x", i), map[string]any{"retain": true}, strings.Repeat("x", 100<<10)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if used := c.Metrics(0).Sum("client_memory_bytes"); used > 1<<20 {
+			t.Errorf("with retained events the realm has %v bytes", used)
+		}
+
+		clients[2].Kill()
+		time.Sleep(time.Second)
+		join(t, c, 0, noisy)
+		c.Declare(twoRealms)
+		time.Sleep(time.Second)
+		if _, err := join(t, c, 0, noisy).Subscribe("com."+strings.Repeat("y", 4000), ignore); err != nil {
+			t.Errorf("without the limits: %v", err)
+		}
+	})
+}
+
+func TestHeldCallEndsWhenItsAuthorizerRefuses(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: noisy}
+spec:
+  clusterRef: {name: test}
+  realm: noisy
+  anonymous: {role: asks}
+  roles: [{name: asks, authorizer: {procedure: com.decide, realm: realm1}}]
+` + strings.ReplaceAll(routertest.Procedure("com.held", "invoke: single, hold: 1m"), routertest.Realm, noisy)
+	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		authorizer := c.Join(0)
+		calls := 0
+		if _, err := authorizer.Register("com.decide", nil, func(m *wamptest.Message) {
+			if m.Args[2] == "call" {
+				calls++
+			}
+			authorizer.Yield(m, m.Args[2] != "call" || calls == 1)
+		}); err != nil {
+			t.Fatal(err)
+		}
+		caller := join(t, c, 1, noisy)
+		reply := caller.StartCall("com.held")
+		time.Sleep(time.Second)
+		if _, err := authorizer.Publish("com.decide.clear", nil); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		callee := join(t, c, 2, noisy)
+		if _, err := callee.Register("com.held", nil, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("the held call ended with %v", err)
+		}
+	})
+}
+
+func TestCallerCannotSetTheTerm(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		callee := c.Join(0)
+		if _, err := callee.Register("com.pay", nil, func(m *wamptest.Message) { callee.Yield(m, wamptest.Details(m)["_term"]) }); err != nil {
+			t.Fatal(err)
+		}
+		caller := c.Join(0)
+		_, reply := caller.StartOptions("com.pay", map[string]any{"_term": 7}, nil)
+		if result, err := caller.Await(reply); err != nil || result.Args[0] != nil {
+			t.Errorf("the callee got the term %v: %v", result, err)
+		}
+	})
+}

@@ -1,0 +1,262 @@
+package growth
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// situation is a load that depends on a size.
+type situation struct {
+	name string
+	// n is the smaller size.
+	n  int
+	at func(size int) load
+	// grows has the single events whose work grows with the size, each with the reason.
+	grows exceptions
+}
+
+// The smaller sizes. A session takes longer to set up than a call or a registration.
+const (
+	sessions = 30
+	entries  = 150
+	// patterns is large enough that the depth of a heap of 10 n queues is well below twice that of n.
+	patterns = 60
+)
+
+const (
+	roundRobin = "invoke: roundrobin"
+	leastBusy  = "invoke: roundrobin, selection: {by: LeastBusy}"
+	localFirst = "invoke: roundrobin, selection: {by: LocalFirst}"
+	byKey      = "invoke: roundrobin, selection: {by: Key}"
+	keyWaits   = "invoke: roundrobin, selection: {by: Key, whenBusy: Wait}"
+	standby    = "invoke: first, failover: {}"
+	oneAtATime = ", concurrency: 1"
+)
+
+// exception lets the work of one event grow as n log n.
+type exception struct {
+	reason string
+	// packages are the only ones in which the work may grow. Nil means all.
+	packages []string
+	// butNot are functions in these packages whose work must not grow.
+	butNot []string
+}
+
+// covers reports whether the work of a function may grow.
+func (e exception) covers(function string) bool {
+	pkg, _, _ := strings.Cut(function, ".")
+	return slices.Contains(e.packages, pkg) && !slices.Contains(e.butNot, function)
+}
+
+// exceptions has the exceptions of a situation, by operation.
+type exceptions map[string]exception
+
+// and returns the exceptions with one more, for some operations.
+func (e exceptions) and(added exception, operations ...string) exceptions {
+	all := exceptions{}
+	maps.Copy(all, e)
+	for _, name := range operations {
+		all[name] = added
+	}
+	return all
+}
+
+var (
+	listIsCopied = exception{
+		reason:   "a change copies and reads the list of callees, which is immutable so that calls read it without a lock",
+		packages: []string{"registry", "control", "standing"},
+		butNot: []string{
+			"control.Machine.dueCallees", "control.Machine.reconcileDue", "control.watch.takePending",
+			"registry.CalleeList.Holder", "registry.CalleeList.bySession",
+		},
+	}
+	roomIsChecked = exception{reason: "after a change of the list, the ticket and the room of each callee are checked once"}
+	keyIsWeighed  = exception{
+		reason:   "rendezvous hashing weighs a key for each callee, and routers of all releases must agree on the result",
+		packages: []string{"registry"},
+	}
+	barsAreRead = exception{
+		reason:   "a key is weighed for each callee, and the recall after a returned call reads the bar of each full one",
+		packages: []string{"registry", "waiting"},
+	}
+)
+
+// forEach returns the exception for an event that concerns a share of all calls or subscribers.
+func forEach(reason string, operations ...string) exceptions {
+	return exceptions{}.and(exception{reason: reason}, operations...)
+}
+
+var (
+	listChanges    = exceptions{}.and(listIsCopied, calleeJoins, calleeLeaves, oldestLeaves)
+	keyedCallees   = listChanges.and(keyIsWeighed, calls)
+	changedStandby = listChanges.and(listIsCopied, switchesOver)
+	changedService = changedStandby.and(listIsCopied, procedureRegisters)
+	saturated      = exceptions{}.and(roomIsChecked, calleeJoins, calleeLeaves, oldestLeaves)
+	saturatedKeys  = saturated.and(barsAreRead, calls)
+	lostCalls      = forEach("each call that the callee had is answered or sent again", oldestLeaves)
+	movedKeys      = forEach("a share of the keys moves to or from the callee", calleeJoins, calleeLeaves, oldestLeaves)
+	endedHold      = forEach("each held call is routed when its hold ends", calleeJoins)
+	divertedCalls  = forEach("each call of the pattern may be for the new procedure", procedureRegisters)
+	eventsToAll    = forEach("each subscriber gets the event", publishes)
+)
+
+var situations = []situation{
+	{"idle callees", sessions, callees(load{fields: roundRobin}, 0), listChanges},
+	{"idle callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 0), listChanges},
+	{"idle callees, LocalFirst", sessions, callees(load{fields: localFirst}, 0), listChanges},
+	{"idle callees, keys", sessions, callees(load{fields: byKey, keys: true}, 0), keyedCallees},
+	{"standbys", sessions, callees(load{fields: standby, failover: true}, 0), changedStandby},
+	{"standbys with names", sessions, callees(load{fields: standby, failover: true, named: true}, 0), changedStandby},
+	{"standbys, service", sessions, callees(load{fields: "invoke: last", service: true, failover: true, named: true}, 0), changedService},
+	{"working callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 2), listChanges},
+	{"saturated callees", sessions, callees(load{fields: roundRobin + oneAtATime}, 3), saturated},
+	{"saturated callees, LeastBusy", sessions, callees(load{fields: leastBusy + oneAtATime}, 3), saturated},
+	{"saturated callees, keys", sessions, callees(load{fields: byKey + oneAtATime, keys: true}, 3), saturatedKeys},
+	{"saturated callees, keys that wait", sessions, callees(load{fields: keyWaits + oneAtATime, keys: true}, 3), saturatedKeys},
+
+	{"open calls", entries, backlog(load{fields: roundRobin}), lostCalls},
+	{"open calls, idempotent", entries, backlog(load{fields: "invoke: first, idempotent: true"}), lostCalls},
+
+	{"waiting calls", entries, backlog(load{fields: roundRobin + oneAtATime}), nil},
+	{"waiting calls, standbys", entries, backlog(load{fields: standby + oneAtATime, failover: true}), nil},
+	{"waiting calls, service", entries, backlog(load{fields: "concurrency: 1", service: true, failover: true}), nil},
+	{"waiting calls, full connection", entries, behindFullConnection, nil},
+	{"waiting calls, keys", entries, backlog(load{fields: byKey + oneAtATime, keys: true}), nil},
+	{"waiting calls, keys that wait", entries, backlog(load{fields: keyWaits + oneAtATime, keys: true}), movedKeys},
+	{"waiting calls of a pattern", entries, backlog(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), divertedCalls},
+	{"held calls", entries, held(load{fields: roundRobin + oneAtATime}), endedHold},
+	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
+	{"callers with waiting calls", sessions, waitingCallers, nil},
+	{"procedures with waiting calls", entries, beside(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
+	{"patterns with waiting calls", patterns, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
+
+	{"procedures", entries, beside(registrations("many.p%d", "")), nil},
+	{"declared procedures", entries, declaredProcedures, nil},
+	{"prefix registrations", entries, beside(registrations("many.p%d.", "prefix")), nil},
+	{"wildcard registrations", entries, beside(registrations("many..p%d", "wildcard")), nil},
+
+	{"subscribers", sessions, subscribers, eventsToAll},
+	{"topics", entries, beside(subscriptions("many.t%d", "")), nil},
+	{"prefix subscriptions", entries, beside(subscriptions("many.t%d.", "prefix")), nil},
+	{"wildcard subscriptions", entries, beside(subscriptions("many..t%d", "wildcard")), nil},
+}
+
+// fewCallees is the number of callees where that is not the size.
+const fewCallees = 3
+
+// callees has some calls for each callee. With calls, work that grows with the product of both is quadratic.
+func callees(l load, callsPerCallee int) func(int) load {
+	return func(size int) load {
+		l.callees = size
+		l.calls = callsPerCallee * size
+		return l
+	}
+}
+
+func backlog(l load) func(int) load {
+	return func(size int) load {
+		l.callees = fewCallees
+		l.calls = size
+		return l
+	}
+}
+
+// held has calls that wait for the first callee.
+func held(l load) func(int) load {
+	l.fields += ", hold: 1m"
+	return func(size int) load {
+		l.calls = size
+		return l
+	}
+}
+
+// behindFullConnection has calls that wait for a callee that does not read.
+func behindFullConnection(size int) load {
+	return load{fields: "invoke: first", calls: size, background: func(w *world) {
+		callee := w.cluster.Join(w.calleeRouter)
+		_, err := callee.Register(procedure, nil, func(*wamptest.Message) { <-w.t.Context().Done() })
+		w.must(err)
+		for range 30 {
+			w.other.StartCall(procedure, strings.Repeat("x", 100_000))
+			w.settle()
+		}
+		if w.cluster.Metrics().Sum("calls_queued") == 0 {
+			w.t.Fatal("the connection of the callee is not full")
+		}
+	}}
+}
+
+// waitingCallers has sessions that each have a waiting call.
+func waitingCallers(size int) load {
+	return load{fields: roundRobin + oneAtATime, callees: fewCallees, background: func(w *world) {
+		w.restore()
+		for range size {
+			w.call(w.cluster.Join(w.callerRouter), nil)
+		}
+	}}
+}
+
+func subscribers(size int) load {
+	return load{fields: roundRobin, callees: fewCallees, subscribers: size}
+}
+
+// beside returns a small load beside a background of the size.
+func beside(background func(w *world, size int)) func(int) load {
+	return func(size int) load {
+		return load{fields: roundRobin, callees: fewCallees, background: func(w *world) { background(w, size) }}
+	}
+}
+
+// registerMany registers a URI for each number below size.
+func (w *world) registerMany(size int, format string, options map[string]any) {
+	var answers []<-chan *wamptest.Message
+	for i := range size {
+		answers = append(answers, w.provider.StartRegister(fmt.Sprintf(format, i), options, ignore))
+	}
+	for _, answer := range answers {
+		w.await(call{answer: answer}, "")
+	}
+}
+
+func registrations(format, match string) func(*world, int) {
+	return func(w *world, size int) { w.registerMany(size, format, matching(match)) }
+}
+
+// waitingRegistrations gives each of many registrations an open call and a waiting one.
+func waitingRegistrations(format, match, callFormat string) func(*world, int) {
+	options := map[string]any{"concurrency": 1}
+	maps.Copy(options, matching(match))
+	return func(w *world, size int) {
+		w.registerMany(size, format, options)
+		for i := range 2 * size {
+			w.other.StartCall(fmt.Sprintf(callFormat, i%size))
+		}
+	}
+}
+
+func declaredProcedures(size int) load {
+	var documents strings.Builder
+	for i := range size {
+		documents.WriteString(routertest.Procedure(fmt.Sprintf("many.p%d", i), "timeout: 1m, hold: 1s, concurrency: 5"))
+	}
+	l := beside(registrations("many.p%d", ""))(size)
+	l.documents = documents.String()
+	return l
+}
+
+func subscriptions(format, match string) func(*world, int) {
+	return func(w *world, size int) {
+		var answers []<-chan *wamptest.Message
+		for i := range size {
+			answers = append(answers, w.provider.StartSubscribe(fmt.Sprintf(format, i), matching(match), ignore))
+		}
+		for _, answer := range answers {
+			w.await(call{answer: answer}, "")
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package oracle
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	ms = time.Millisecond
+	// forever is the time of what has not happened, and the work of a call that ends only by INTERRUPT.
+	forever = judge.Forever
+)
+
+// span is an interval, measured from the start of the application.
+type span struct{ from, to time.Duration }
+
+func (s span) overlaps(o span) bool        { return s != span{} && s.from <= o.to && o.from <= s.to }
+func (s span) has(t time.Duration) bool    { return s.overlaps(span{t, t}) }
+func (s span) widen(by time.Duration) span { return span{s.from - by, s.to + by} }
+func around(t, margin time.Duration) span  { return span{t, t}.widen(margin) }
+
+// plan is an application, and the faults of its third run.
+type plan struct {
+	seed       uint64
+	programs   []*program
+	procedures []*procedure
+	jobs       []*job
+	faults     []fault
+	memory     int64 // limits.memory; 0 is the default
+	roster     bool  // programs subscribe to on_join, on_leave and lastWords
+}
+
+// program is a client. It connects again when the router ends its session.
+type program struct {
+	number, replica int
+	format          wamp.Format
+	joins, leaves   time.Duration // 0: before the start, never
+	crashes         bool          // it leaves without GOODBYE
+	floods          bool          // it goes on calling when memory is used up, so it may not be read
+	reconnect       time.Duration
+	stalls          span // it does not read
+	offers          []offer
+}
+
+// offer is a registration of a program.
+type offer struct {
+	procedure   *procedure
+	from, until time.Duration // 0: when it joins, never
+}
+
+type procedure struct {
+	uri, invoke, selection string
+	concurrency            int
+	calleeLimits           bool // concurrency is an option of REGISTER, and is not declared
+	hold, timeout          time.Duration
+	idempotent, outliers   bool
+	localRotation          bool
+	keyWaits               bool
+	prefix                 bool // it is a pattern, and calls use several URIs
+	discloses              bool // its callees ask for the caller
+	failover               bool
+	callees                []*program
+}
+
+// job is a call that a program makes, and what its callee does with it.
+type job struct {
+	number    int
+	procedure *procedure
+	caller    *program // nil if it is nested
+	at        time.Duration
+	size      int
+	key       string
+	pieces    int // further pieces of the call
+	timeout   time.Duration
+	cancel    time.Duration // after the CALL; 0 is never
+	mode      string
+
+	work   time.Duration
+	stream int  // size of the progressive results during the work; 0 is none
+	nested *job // called after the work, and awaited
+	fails  bool
+	// declines is how many callees answer wamp.error.unavailable before one accepts it.
+	declines int
+}
+
+type faultKind string
+
+const (
+	drain faultKind = "drain"
+	kill  faultKind = "kill"
+	pause faultKind = "pause"
+	split faultKind = "split"
+)
+
+type fault struct {
+	kind    faultKind
+	replica int
+	after   time.Duration // the start, or the end of the previous fault
+	lasts   time.Duration
+}
+
+// shared reports whether any callee may get a call.
+func (p *procedure) shared() bool { return p.invoke == "roundrobin" || p.invoke == "random" }
+
+// stable reports whether the callees are the same from start to end.
+func (p *procedure) stable() bool {
+	for _, callee := range p.callees {
+		for _, o := range callee.offers {
+			if o.procedure == p && o.from+o.until+callee.leaves > 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// deadline returns the timeout that applies to the call, or forever.
+func (j *job) deadline() time.Duration {
+	return min(orForever(j.timeout), orForever(j.procedure.timeout))
+}
+
+func (j *job) uri() string {
+	if j.procedure.prefix {
+		return fmt.Sprintf("%s.%d", j.procedure.uri, j.number%3)
+	}
+	return j.procedure.uri
+}
+
+func orForever(d time.Duration) time.Duration {
+	if d == 0 {
+		return forever
+	}
+	return d
+}
+
+func (p *procedure) fields() string {
+	fields := []string{"invoke: " + p.invoke}
+	add := func(when bool, field string) {
+		if when {
+			fields = append(fields, field)
+		}
+	}
+	selection := p.selection
+	if p.keyWaits {
+		selection += ", whenBusy: Wait"
+	}
+	add(p.selection != "", "selection: {by: "+selection+"}")
+	add(p.concurrency > 0 && !p.calleeLimits, fmt.Sprint("concurrency: ", p.concurrency))
+	add(p.hold > 0, "hold: "+p.hold.String())
+	add(p.timeout > 0, "timeout: "+p.timeout.String())
+	add(p.idempotent, "idempotent: true")
+	add(p.outliers, "outlierDetection: {}")
+	add(p.localRotation, "rotation: Replica")
+	add(p.prefix, "match: prefix")
+	add(p.failover, "failover: {}")
+	return strings.Join(fields, ", ")
+}
+
+func (p *plan) documents() string {
+	documents := routertest.OpenRealm
+	for _, procedure := range p.procedures {
+		documents += routertest.Procedure(procedure.uri, procedure.fields())
+	}
+	return documents
+}
+
+func (p *plan) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d calls, limits.memory %d\n", len(p.jobs), p.memory)
+	for _, procedure := range p.procedures {
+		fmt.Fprintf(&b, "%s: %s", procedure.uri, procedure.fields())
+		if procedure.calleeLimits && procedure.concurrency > 0 {
+			fmt.Fprintf(&b, "; REGISTER with concurrency %d", procedure.concurrency)
+		}
+		b.WriteString("\n")
+	}
+	for _, program := range p.programs {
+		if len(program.offers) == 0 && program.stalls == (span{}) {
+			continue
+		}
+		fmt.Fprintf(&b, "p%d@r%d: leaves %v, stalls %v-%v, serves", program.number, program.replica, program.leaves, program.stalls.from, program.stalls.to)
+		for _, o := range program.offers {
+			fmt.Fprintf(&b, " %s", o.procedure.uri)
+			if o.from+o.until > 0 {
+				fmt.Fprintf(&b, "(%v-%v)", o.from, o.until)
+			}
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}

@@ -1,0 +1,136 @@
+package routertest
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// ClientIP is the address from which NetDial, Dial and Join connect.
+const ClientIP = "10.0.1.1"
+
+// ClientHost adds a machine for clients that a test pauses or cuts off by themselves.
+func (c *Cluster) ClientHost(ip string) *memnet.Host {
+	defer c.Net.Withdraw(ip)
+	return c.Net.Host(ip)
+}
+
+// Address returns host and port at which a replica serves clients.
+func (c *Cluster) Address(i int) string { return c.IP(i) + clientPort }
+
+// NetDial connects to an address of the network in memory.
+func (c *Cluster) NetDial(ctx context.Context, _, address string) (net.Conn, error) {
+	return c.clients.Dial(ctx, address)
+}
+
+// Dial connects to a replica by WebSocket. The connection is closed at the end of the test.
+func (c *Cluster) Dial(i int, f wamp.Format) transport.Conn {
+	c.t.Helper()
+	return c.DialFrom(c.clients, "ws://"+c.Address(i)+"/ws", f)
+}
+
+// DialFrom is Dial from any machine to any URL.
+func (c *Cluster) DialFrom(from *memnet.Host, url string, f wamp.Format) transport.Conn {
+	c.t.Helper()
+	dialer := transport.Dialer{NetDial: func(ctx context.Context, _, address string) (net.Conn, error) { return from.Dial(ctx, address) }}
+	conn, err := dialer.Dial(c.t.Context(), url, f)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() {
+		conn.Abort()
+		<-conn.Done()
+	})
+	return conn
+}
+
+// Join returns an anonymous session of Realm at a replica.
+func (c *Cluster) Join(i int) *wamptest.Client {
+	c.t.Helper()
+	return c.JoinWith(i, nil)
+}
+
+// JoinWith is Join with details for HELLO.
+func (c *Cluster) JoinWith(i int, details map[string]any) *wamptest.Client {
+	c.t.Helper()
+	client, err := wamptest.Enter(c.t, c.Dial(i, wamp.MessagePack), wamptest.HelloWith(Realm, wamp.MessagePack, details), nil)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return client
+}
+
+// HTTP returns a client for the network in memory.
+func (c *Cluster) HTTP() *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: c.NetDial, DisableKeepAlives: true, DisableCompression: true}}
+}
+
+// Admin returns the body of a path of the administration port.
+func (c *Cluster) Admin(i int, path string) string {
+	c.t.Helper()
+	response, err := c.HTTP().Get("http://" + c.IP(i) + adminPort + path)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		c.t.Fatalf("GET %s: %s, %s, %v", path, response.Status, body, err)
+	}
+	return string(body)
+}
+
+// Metrics has the value of each series, named without wamp_router_: sessions{realm="realm1"}.
+type Metrics map[string]float64
+
+// Metrics returns the sums over some replicas, by default over all that run.
+func (c *Cluster) Metrics(replicas ...int) Metrics {
+	c.t.Helper()
+	if len(replicas) == 0 {
+		replicas = c.Running()
+	}
+	sums := Metrics{}
+	for _, i := range replicas {
+		if err := sums.Add(c.Admin(i, "/metrics")); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	return sums
+}
+
+// Add adds the values of a router's page of metrics.
+func (m Metrics) Add(page string) error {
+	for line := range strings.SplitSeq(page, "\n") {
+		line, ok := strings.CutPrefix(line, "wamp_router_")
+		if !ok {
+			continue
+		}
+		space := strings.LastIndexByte(line, ' ')
+		value, err := strconv.ParseFloat(line[space+1:], 64)
+		if err != nil {
+			return err
+		}
+		m[line[:space]] += value
+	}
+	return nil
+}
+
+// Sum adds up the series of a metric whose labels contain all the given texts.
+func (m Metrics) Sum(name string, having ...string) (sum float64) {
+	for series, value := range m {
+		of, labels, _ := strings.Cut(series, "{")
+		if of == name && !slices.ContainsFunc(having, func(text string) bool { return !strings.Contains(labels, text) }) {
+			sum += value
+		}
+	}
+	return sum
+}

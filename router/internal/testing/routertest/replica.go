@@ -1,0 +1,156 @@
+package routertest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+)
+
+const (
+	clientPort = ":8080"
+	adminPort  = ":9090"
+)
+
+// replica is one run of a router.
+type replica struct {
+	*router.Router
+	host          *host
+	ended, paused atomic.Bool
+}
+
+// host is the network and the documents of a router.
+type host struct {
+	*memnet.Host
+	first *config.Documents
+	apply func(*config.Documents, error)
+}
+
+// WatchDocuments is called by router.Start.
+func (h *host) WatchDocuments(apply func(*config.Documents, error)) {
+	h.apply = apply
+	apply(h.first, nil)
+}
+
+func (c *Cluster) replica(i int) *replica {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.replicas[i%c.Size()]
+}
+
+// Router returns the latest run of a replica. Its name is r0, r1 and so on.
+func (c *Cluster) Router(i int) *router.Router { return c.replica(i).Router }
+
+// IP returns the address of a replica.
+func (c *Cluster) IP(i int) string { return fmt.Sprintf("10.0.0.%d", i%c.Size()+1) }
+
+func (c *Cluster) start(i int) {
+	c.t.Helper()
+	name := fmt.Sprintf("r%d", i)
+	configuration := &v1alpha1.RouterConfiguration{
+		Listen: clientPort, Admin: v1alpha1.RouterAdmin{Listen: adminPort}, EventLoop: v1alpha1.EventLoopDisabled,
+		Cluster: &v1alpha1.RouterClusterConfiguration{Name: "test", Replica: name, Advertise: c.IP(i), Join: []string{memnet.RoutersName}},
+	}
+	if c.cfg.Configure != nil {
+		c.cfg.Configure(i, configuration)
+	}
+	h := &host{Host: c.Net.Host(c.IP(i)), first: c.parseDocuments()}
+	r, err := router.Start(router.Config{Configuration: configuration, Version: "test", Fabric: h, Logger: c.cfg.Logger.With("replica", name)})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.replicas[i] = &replica{Router: r, host: h}
+}
+
+// Start starts a replica again that was drained or killed, and waits until it is ready.
+func (c *Cluster) Start(i int) {
+	c.t.Helper()
+	if !c.replica(i).ended.Load() {
+		c.t.Fatalf("replica %d is still running", i)
+	}
+	c.start(i % c.Size())
+	c.Eventually("the replica is ready", func() bool { return len(c.Router(i).Missing()) == 0 })
+}
+
+// Drain stops a replica as SIGTERM does. The channel is closed when it has exited.
+func (c *Cluster) Drain(i int) <-chan struct{} {
+	r, exited := c.replica(i), make(chan struct{})
+	signal, send := context.WithCancel(context.Background())
+	send()
+	c.running.Go(func() {
+		defer close(exited)
+		if err := r.Run(signal); err != nil {
+			c.t.Errorf("replica %d: %v", i, err)
+		}
+		r.ended.Store(true)
+	})
+	return exited
+}
+
+// Restart drains a replica and starts it again.
+func (c *Cluster) Restart(i int) {
+	c.t.Helper()
+	<-c.Drain(i)
+	c.Start(i)
+}
+
+// Kill ends a replica as SIGKILL does: its connections are reset.
+func (c *Cluster) Kill(i int) { c.kill(i, false) }
+
+// PowerOff ends a replica with its machine: its connections fall silent.
+func (c *Cluster) PowerOff(i int) { c.kill(i, true) }
+
+func (c *Cluster) kill(i int, silently bool) {
+	r := c.replica(i)
+	r.ended.Store(true)
+	r.host.Kill(silently)
+	c.running.Go(r.Close)
+}
+
+// Pause delays everything that a replica sends and receives until Resume. To replicas and clients
+// it looks like SIGSTOP. Unlike with SIGSTOP, its own timers continue.
+func (c *Cluster) Pause(i int) {
+	r := c.replica(i)
+	r.paused.Store(true)
+	r.host.Pause()
+}
+
+// Resume ends a pause.
+func (c *Cluster) Resume(i int) {
+	r := c.replica(i)
+	r.host.Resume()
+	r.paused.Store(false)
+}
+
+// Split cuts some replicas off from the others until Heal. Clients reach both sides.
+func (c *Cluster) Split(side ...int) {
+	var these, others []string
+	for i := range c.Size() {
+		if slices.Contains(side, i) {
+			these = append(these, c.IP(i))
+		} else {
+			others = append(others, c.IP(i))
+		}
+	}
+	c.Net.Split(these, others)
+}
+
+// Heal ends all splits and cuts.
+func (c *Cluster) Heal() { c.Net.Heal() }
+
+// LinkBytes returns how many bytes the replicas have sent to each other on connections.
+func (c *Cluster) LinkBytes() (n int) {
+	for from := range c.Size() {
+		for to := range c.Size() {
+			n += c.Net.Sent(c.IP(from), c.IP(to))
+		}
+	}
+	return n
+}

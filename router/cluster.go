@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/cpulimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cpulimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
 )
 

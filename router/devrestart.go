@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/hostguard"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/hostguard"
 )
 
 // restart is a request to stop a router of a development cluster and to start it again.

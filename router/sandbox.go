@@ -1,8 +1,8 @@
 package router
 
 import (
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
 )
 
 // warnOfSandbox logs that silent callees are not detected where the kernel hides the state of TCP connections.

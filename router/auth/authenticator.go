@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -3,7 +3,7 @@ package broker
 import (
 	"context"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
 // backpressure is how the subscribers on this replica keep up with an event. It implements cluster.Waiter, for

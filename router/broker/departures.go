@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -1,6 +1,6 @@
 package broker
 
-import "github.com/wamp-operator/wamp-operator/router/internal/budget"
+import "github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 
 // Limits bounds what clients can make a broker store. Zero fields have defaults.
 type Limits struct {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/position"
-	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

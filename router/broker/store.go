@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 // storeShare is the part of the router's memory for stored events: a quarter.

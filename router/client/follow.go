@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 )
 
 var errFollowed = errors.New("a client that follows a topic can have no other subscription to it")

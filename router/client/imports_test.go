@@ -11,8 +11,8 @@ func TestImports(t *testing.T) {
 	const own = "github.com/wamp-operator/wamp-operator/router/"
 	allowed := []string{
 		own + "client", own + "transport", own + "wamp",
-		own + "internal/backlog", own + "internal/budget", own + "internal/password", own + "internal/socket", own + "internal/turns",
-		own + "internal/eventloop", own + "internal/scan", own + "internal/position", own + "internal/liveness",
+		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket", own + "internal/base/turns",
+		own + "internal/base/eventloop", own + "internal/base/scan", own + "internal/base/position", own + "internal/base/liveness",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",
 		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/ring"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"

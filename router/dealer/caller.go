@@ -9,10 +9,10 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
-	"github.com/wamp-operator/wamp-operator/router/internal/ring"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/ring"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"

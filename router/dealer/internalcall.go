@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

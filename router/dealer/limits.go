@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

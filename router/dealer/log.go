@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 )
 
 // callLog writes the log lines that calls cause.

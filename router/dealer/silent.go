@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

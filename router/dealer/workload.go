@@ -1,7 +1,7 @@
 package dealer
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

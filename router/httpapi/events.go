@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

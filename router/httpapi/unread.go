@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 // errNoMemory is why a request ends whose answer or events do not fit in the router's memory.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"io"
 	"math/bits"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/webhooksig"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/tracecontext"
-	"github.com/wamp-operator/wamp-operator/router/internal/webhooksig"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/webhooksig"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -3,7 +3,7 @@ package session
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // GoClient is the agent in the HELLO of this project's Go client.

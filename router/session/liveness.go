@@ -1,6 +1,6 @@
 package session
 
-import "github.com/wamp-operator/wamp-operator/router/internal/liveness"
+import "github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 
 // Liveness returns the connection for checks of liveness, or nil if it supports none.
 func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }

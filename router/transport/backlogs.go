@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 // Messages that wait for slow peers are also taken from the router's memory, Config.Memory, in

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -1,6 +1,6 @@
 package transport
 
-import "github.com/wamp-operator/wamp-operator/router/internal/backlog"
+import "github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 
 // Flush implements backlog.Flusher.
 func (p *conn) Flush(now bool) {

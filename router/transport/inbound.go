@@ -10,8 +10,8 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
-	"github.com/wamp-operator/wamp-operator/router/internal/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
 // requestBody is the body of a request, with the memory that it has taken from the router's budget.

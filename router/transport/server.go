@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
 // Server accepts WebSocket and RawSocket connections, and long-poll sessions if they are enabled.

@@ -3,7 +3,7 @@ package transport
 import (
 	"errors"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
 // A connection asks to be solo (see eventloop.Conn.BeginSolo) after a streak of messages that are all large, or

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
 // ErrSuspended is returned by ReadOrSuspend in place of a wait.

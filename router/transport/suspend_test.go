@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

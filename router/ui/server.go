@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/httpwrite"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpwrite"
 )
 
 //go:embed assets

@@ -8,7 +8,7 @@ import (
 	"math/bits"
 	"runtime"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 )
 
 // ErrTooLarge is wrapped by the error of a conversion whose result would exceed its limit.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/scan"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
 )
 
 // msgpackSyntax reads and writes MessagePack (github.com/msgpack/msgpack, spec.md). The

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

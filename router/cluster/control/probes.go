@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

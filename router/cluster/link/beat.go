@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // kindBeat is the first byte of a heartbeat. Heartbeats are sent between the control messages.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // A replica knows until when the other one has heard it, and is not told too much when only its own

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 const (

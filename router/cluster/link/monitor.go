@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // A replica that is short of CPU cannot send its heartbeats in time. It announces that in those that it does

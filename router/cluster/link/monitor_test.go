@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // kernelConn is a connection with a TCP state, on which nothing arrives any more after stop.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // moveWait is how long the reader of a stream waits for the connection that the other side already

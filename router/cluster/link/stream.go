@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 const (

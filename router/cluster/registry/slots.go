@@ -6,7 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/namehash"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/namehash"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

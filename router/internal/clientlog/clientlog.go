@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
 const (

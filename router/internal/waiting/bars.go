@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
 // BarLife is how long a bar lasts after the last call that it was raised for. Its recall may be lost.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -2,7 +2,7 @@ package calls
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 

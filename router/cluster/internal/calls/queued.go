@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // answerStream keeps the answers of one call in order: if one must wait for the links, the later

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	loglines "github.com/wamp-operator/wamp-operator/router/internal/lines"
-	"github.com/wamp-operator/wamp-operator/router/internal/turns"
+	loglines "github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 )
 
 // TickInterval is how often a driver passes the time to the machine.

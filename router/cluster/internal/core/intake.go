@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

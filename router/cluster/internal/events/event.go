@@ -2,8 +2,8 @@ package events
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
 // maxSlowTime is how long a subscriber is reported as slow at most.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
 // Each mechanism of the call path is switched off in turn, and the generated load must then break the rule that the

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

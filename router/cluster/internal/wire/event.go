@@ -1,7 +1,7 @@
 package wire
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -15,7 +15,7 @@ import (
 	"unsafe"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

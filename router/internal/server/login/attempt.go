@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 )
 
 // A storm of failed log-ins is counted whole and logged in part, and no line is lost without being

@@ -9,8 +9,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/meta"
 	"github.com/wamp-operator/wamp-operator/router/session"

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
-	"github.com/wamp-operator/wamp-operator/router/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/login"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
 // When all calls take the same time, histogram_quantile puts their median in the middle of the bucket.

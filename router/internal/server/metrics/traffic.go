@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
 var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}

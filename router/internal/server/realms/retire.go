@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

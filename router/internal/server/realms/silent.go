@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/lines"
-	"github.com/wamp-operator/wamp-operator/router/internal/liveness"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

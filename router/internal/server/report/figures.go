@@ -9,7 +9,7 @@ import (
 	durations "github.com/wamp-operator/wamp-operator/router/admin/times"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

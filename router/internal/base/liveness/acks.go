@@ -3,7 +3,7 @@ package liveness
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 const (

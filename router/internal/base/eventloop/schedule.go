@@ -3,7 +3,7 @@ package eventloop
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // schedule decides whose step is next. Connections with new input take turns with those that had

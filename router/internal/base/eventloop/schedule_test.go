@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
 // turnOf runs a turn whose steps take the given time each, and returns the ids of its connections.

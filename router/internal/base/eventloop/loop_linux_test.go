@@ -15,9 +15,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop/looptest"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }

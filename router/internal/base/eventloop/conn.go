@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // ErrWouldBlock is the error of Conn.Read when no input has arrived. It is a temporary net.Error, so

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/socket"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // maxPending bounds pending output. Writers wait long before, but TLS answers some messages by

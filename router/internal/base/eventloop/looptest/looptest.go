@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
 // Enabled reports whether the servers of tests use an event loop. ROUTER_TEST_EVENT_LOOP=off runs the

@@ -30,14 +30,14 @@ linters:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/registry, desc: links and gossip know nothing of the protocol that they carry}
             - {pkg: github.com/wamp-operator/wamp-operator/router/wamp, desc: links and gossip know nothing of WAMP}
         routing: # calls and events are routed without sockets, so that the simulation can run them
-          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go", "**/router/cluster/internal/core/*.go", "**/router/internal/waiting/*.go"]
+          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go", "**/router/cluster/internal/core/*.go", "**/router/internal/shared/waiting/*.go"]
           deny:
             - {pkg: net, desc: only the node does I/O}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: the node imports its parts}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/link, desc: frames are sent through package peer}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/membership, desc: only the node knows gossip}
         calls: # calls never wait for control, and know nothing of events
-          files: ["**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/peer/*.go", "**/router/internal/waiting/*.go"]
+          files: ["**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/peer/*.go", "**/router/internal/shared/waiting/*.go"]
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/control, desc: calls only read the registry}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/core, desc: imports point from the node to the frames}

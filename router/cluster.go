@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cpulimit"
-	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
 // join starts the replica's part of the cluster.

@@ -2,7 +2,7 @@ package router
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
-	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
 // warnOfSandbox logs that silent callees are not detected where the kernel hides the state of TCP connections.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

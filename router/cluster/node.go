@@ -26,7 +26,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
 // tickInterval is the interval between ticks of the machine.

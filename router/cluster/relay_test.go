@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 )
 
 // A call can wait for a long time. If an authorizer allowed it and clears its answers meanwhile, the router asks

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
-	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 )
 
 // callLog writes the log lines that calls cause.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 )
 
 // whereabouts returns whether a call that has timed out was running at a callee, and for how long. Otherwise

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

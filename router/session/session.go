@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // The methods here verify the invariants that stand at the fields of Router and its parts. They are not safe for

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // This file decides which callee gets a call, whether the call waits or not. The rules themselves are those of

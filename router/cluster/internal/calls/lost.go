@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // LinkDown answers the calls that a member had when the links to it broke, up to the call

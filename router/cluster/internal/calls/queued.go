@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // A routing in stateQueued is a waiting.Request. Its methods are called under the lock of its realm's queues.

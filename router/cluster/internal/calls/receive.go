@@ -3,7 +3,7 @@ package calls
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // Receive handles a frame from the link for calls. It never blocks: calls that cannot be delivered

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/ordering"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // checkInterval is how often delayed calls are checked. The member that should forward a mark may be gone.

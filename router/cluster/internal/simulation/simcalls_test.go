@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // Package judge has the rules for calls. This file has what the simulation knows about their exceptions, and the

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

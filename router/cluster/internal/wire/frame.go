@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

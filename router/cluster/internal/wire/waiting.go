@@ -3,7 +3,7 @@ package wire
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
 // Ticket goes from a caller's router to the arbiter of a callee that its calls wait for.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
-	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 

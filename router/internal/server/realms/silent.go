@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

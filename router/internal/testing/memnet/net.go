@@ -16,7 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
-	"github.com/wamp-operator/wamp-operator/router/internal/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
 const (

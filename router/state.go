@@ -33,8 +33,11 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		Lookup:    r.lookup(),
 
 		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
-		Features:         []v1alpha1.RouterFeature{v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic},
 		CPUShortage:      r.cpu.Shortage(),
+		Features: []v1alpha1.RouterFeature{
+			v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
+			v1alpha1.FeatureOptionalProcedures,
+		},
 	}
 }
 

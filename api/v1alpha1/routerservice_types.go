@@ -12,6 +12,8 @@ const (
 	FeaturePreferPatterns RouterFeature = "preferPatterns"
 	// FeatureTraffic is the field traffic.
 	FeatureTraffic RouterFeature = "traffic"
+	// FeatureOptionalProcedures is optional in an entry of a WampService's procedures.
+	FeatureOptionalProcedures RouterFeature = "optionalProcedures"
 )
 
 // MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.

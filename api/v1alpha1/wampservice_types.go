@@ -115,6 +115,10 @@ type ServiceProcedure struct {
 	// +optional
 	// +kubebuilder:default=exact
 	Match MatchPolicy `json:"match,omitempty"`
+	// optional marks the selected procedures as ones that a successor need not have. An instance without them can
+	// become active, and its pod passes the readiness gate. Set it before a release that removes a procedure.
+	// +optional
+	Optional bool `json:"optional,omitempty"`
 	// idempotent overrides spec.idempotent.
 	// +optional
 	Idempotent *bool `json:"idempotent,omitempty"`

@@ -21,21 +21,24 @@ func outdated(o observation) *conditions.State {
 	}
 	for _, use := range []struct {
 		feature     v1alpha1.RouterFeature
+		release     string
 		used        bool
 		consequence string
 	}{
-		{v1alpha1.FeatureServices, o.service != nil,
+		{v1alpha1.FeatureServices, "0.4.0", o.service != nil,
 			"WampServices, so the declared policy, one active instance for all procedures, terms, leases and traffic do not hold"},
-		{v1alpha1.FeatureTraffic, len(spec.Traffic.Shares()) > 0,
+		{v1alpha1.FeatureTraffic, "0.4.0", len(spec.Traffic.Shares()) > 0,
 			"spec.traffic, so the shares do not hold and drained instances can get calls"},
-		{v1alpha1.FeatureLeases, failover.LeaseDuration != nil,
+		{v1alpha1.FeatureLeases, "0.4.0", failover.LeaseDuration != nil,
 			"failover.leaseDuration, so its callees get no lease"},
-		{v1alpha1.FeaturePreferPatterns, slices.ContainsFunc(failover.Prefer, instances.IsPattern),
+		{v1alpha1.FeaturePreferPatterns, "0.4.0", slices.ContainsFunc(failover.Prefer, instances.IsPattern),
 			"patterns in failover.prefer, so they do not apply to its callees"},
+		{v1alpha1.FeatureOptionalProcedures, "0.5.0", o.hasOptional,
+			"optional in spec.procedures, so a successor needs those procedures too"},
 	} {
 		if use.used && o.lacks(use.feature) {
 			return new(conditions.False(ReasonRoutersOutdated, fmt.Sprintf(
-				"A router ignores %s: upgrade the routers of WampCluster %s to 0.4.0 or later.", use.consequence, o.Cluster)))
+				"A router ignores %s: upgrade the routers of WampCluster %s to %s or later.", use.consequence, o.Cluster, use.release)))
 		}
 	}
 	return nil

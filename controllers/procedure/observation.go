@@ -16,6 +16,8 @@ type observation struct {
 	live      routerstate.Procedure
 	// service is set for a WampService only. live is then its Procedure.
 	service *routerstate.Service
+	// hasOptional reports that an entry of a WampService's procedures is optional.
+	hasOptional bool
 	// These are set for a declaration with spec.failover: a router does not know that field, and the cluster
 	// has partitionPolicy Majority.
 	failoverIgnored, majority bool

@@ -2,6 +2,7 @@ package procedure
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -59,6 +60,7 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	o := observation{Facts: facts, procedure: asProcedure(service), service: &routerstate.Service{}}
+	o.hasOptional = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return entry.Optional })
 	if facts.Accepted.IsTrue() && facts.Reachability == routerstate.Reachable {
 		*o.service, _ = r.Watcher.Service(facts.Cluster, service.ID())
 		o.live = o.service.Procedure

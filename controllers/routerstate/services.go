@@ -55,6 +55,7 @@ func (r *report) foldServices(line *v1alpha1.RouterState) (changed []string) {
 // features are those that the status of a declaration can depend on.
 var features = []v1alpha1.RouterFeature{
 	v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
+	v1alpha1.FeatureOptionalProcedures,
 }
 
 // MissingFeatures returns the features that at least one serving router lacks.

@@ -2,6 +2,7 @@ package services
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -71,6 +72,15 @@ func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v
 		refine(&spec, &procedure.Spec)
 	}
 	return service, spec
+}
+
+// Optional reports whether a registration is selected by an entry with optional: true. A successor need not have
+// such a procedure. The cost is that of Lookup.
+func (x *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) bool {
+	if x == nil {
+		return false
+	}
+	return slices.ContainsFunc(x.realms[realm].selecting(match, uri), func(e entry) bool { return e.Optional })
 }
 
 // override applies an entry of spec.procedures.

@@ -55,13 +55,13 @@ SLOWEST := ./controllers/envtest $(SIMULATION) ./router/cluster $(CONFORMANCE)/.
 .PHONY: test
 test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
 	@$(WITH_KUBERNETES) $(GO_TEST) -p 4 $(SLOWEST) ./...
-	@$(MAKE) --no-print-directory test-released
+	@$(MAKE) --no-print-directory test-released test-docs
 
 .PHONY: test-all
 test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-mixed test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-unit
-test-unit: test-released ## Run the part of make test that needs no API server
+test-unit: test-released test-docs ## Run the part of make test that needs no API server
 	$(GO_TEST) -p 4 $(SIMULATION) ./router/cluster ./...
 
 .PHONY: test-race

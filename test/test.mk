@@ -106,6 +106,10 @@ test-mixed: ## Run the oracle's applications on routers of the previous release 
 test-released: ## Check that the interfaces of all releases still work (part of make test)
 	@cd test/released && $(GO_TEST) -count=1 ./...
 
+.PHONY: test-docs
+test-docs: ## Check links, manifests and excerpts of the documentation (part of make test)
+	@cd test/docs && $(GO_TEST) -count=1 ./...
+
 .PHONY: test-manifests
 test-manifests: test-oldest test-monitoring test-gateway ## Check manifests with the code of other projects
 

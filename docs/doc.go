@@ -1,2 +1,0 @@
-// Package docs holds the documentation, and the tests that keep it true.
-package docs

@@ -1,0 +1,2 @@
+// Package docs holds the tests that keep the documentation true.
+package docs

@@ -54,7 +54,6 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 		s.operatorsReady(t, ctx)
 	}
 	upgradeOperator()
-	s.kubectl(t, ctx, "get", "wampservices") // the previous chart has no such CRD
 	s.Command("helm rollback " + demo.Release)
 	_, err = b.Cluster.Helm(ctx, "rollback", demo.Release, "-n", demo.OperatorNamespace, "--wait", "--timeout=90s")
 	must(t, err)

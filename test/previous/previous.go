@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "3c1fcba4773dda18536eb090585537d1fb6c9bc6"
+	Commit = "06eabda155fd0b57900603b86972d54f5fb45e92"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.3.0"
+	Tag = "0.4.0"
 )
 
 // Image is an image of that version, and the file that has it.

@@ -1,6 +1,8 @@
 // Package controllers wires the reconcilers of all kinds into one manager. A reader starts with
 // the packages cluster, realm and procedure; resource and snapshot are the pure functions that
 // they rest on, routerstate is what they hear from the routers.
+//
+// This package is importable only for compatibility: its released names keep working, and none are added.
 package controllers
 
 import (

@@ -5,4 +5,6 @@
 // /v1/figures, what became of the calls of declared procedures. The page of router/ui reads
 // /v1/activity, /v1/realms and /v1/realm: counters and turns, sessions and topics. The router
 // adds /v1/problems, /v1/declarations and /v1/calls as [Config.Reports].
+//
+// This package is importable only for compatibility: its released names keep working, and none are added.
 package admin

@@ -3,6 +3,8 @@
 // events to it, and it sends them to the routers that need them. It does not handle WAMP sessions: the dealer
 // implements [Callee] and [Caller] for them.
 //
+// This package is importable only for compatibility: its released names keep working, and none are added.
+//
 // In exported names, a replica is a router by its stable name, and a member is one run of its process.
 //
 // This package has the sockets, the goroutines and the exported names. The protocols are in the packages below it,

@@ -1,6 +1,8 @@
 // Package pattern indexes patterns of URIs: those of registrations, subscriptions and permissions. It
 // finds the prefix and wildcard patterns that match a URI. Its cost does not depend on the number of
 // patterns.
+//
+// This package is importable only for compatibility: its released names keep working, and none are added.
 package pattern
 
 import (

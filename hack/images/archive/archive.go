@@ -2,6 +2,8 @@
 // program expects of any system. Write makes docker-archive tars of one image for this machine,
 // WriteOCI an OCI layout of one image for several architectures. No container tool is involved, and the
 // same input gives the same bytes, hence the same digest.
+//
+// This package is importable only for compatibility: its released names keep working, and none are added.
 package archive
 
 import (

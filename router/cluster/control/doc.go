@@ -3,6 +3,8 @@
 // a request or the time. It leaves an [Output] that the caller must act on. So a simulation can run
 // whole clusters of machines on its own clock.
 //
+// This package is importable only for compatibility: its released names keep working, and none are added.
+//
 // Its invariants, and where they are implemented:
 //
 //   - Only a replica itself changes the list of its own sessions and their registrations. The others

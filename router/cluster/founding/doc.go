@@ -2,6 +2,8 @@
 // existing dealer. If there is none, enough replicas must have started to found one together. The
 // decision depends only on what is known about the others, and does no I/O.
 //
+// This package is importable only for compatibility: its released names keep working, and none are added.
+//
 // The aim is one dealer, whatever DNS answers. A group that founds one has more than half of the expected replicas,
 // or half of them including number 0. Any two such groups share a replica, and so learn of each other through its
 // links. [Candidate.MayServe] has the rules, and those for a cluster whose size is not known.

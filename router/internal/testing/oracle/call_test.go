@@ -181,10 +181,7 @@ func (inv *invocation) checkDetails(details wamp.Dict) {
 	if uri, _ := details.Str("procedure"); c.procedure.prefix && uri != c.uri() {
 		r.failf("details", "the procedure is %q: %v", uri, c)
 	}
-	caller, named := details.Uint("caller")
-	if !named && r.previousMayOmitCaller(inv) {
-		return
-	}
+	caller, _ := details.Uint("caller")
 	if c.procedure.discloses && wamp.ID(caller) != c.from.id {
 		r.failf("details", "the caller is %d: %v", caller, c)
 	}

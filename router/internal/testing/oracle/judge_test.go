@@ -53,7 +53,7 @@ func (r *run) newJudge() *judge.Judge {
 		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {
-			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split) || r.previousMayReorder(inv)
+			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
 		// Clients cannot see whether a call has waited. The simulation can, and checks the order across procedures.
 		Waited: func(*judge.Invocation, *judge.Call) bool { return true },

@@ -14,6 +14,29 @@ linters:
   settings:
     depguard:
       rules:
+        base: # router/internal is ordered: base, shared, server. Of the router's other packages, base knows only wamp.
+          files: ["**/router/internal/base/**", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/wamp-operator/wamp-operator/router/internal/base
+            - github.com/wamp-operator/wamp-operator/router/wamp
+          deny:
+            - {pkg: github.com/wamp-operator/wamp-operator/router, desc: base imports only base and router/wamp}
+        shared: # dealer, broker and cluster import shared
+          files: ["**/router/internal/shared/**", "!$test"]
+          deny:
+            - {pkg: github.com/wamp-operator/wamp-operator/router$, desc: shared is below the router}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/dealer, desc: shared is below the dealer}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/broker, desc: shared is below the broker}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: shared is below the node}
+        server: # the top layer
+          files: ["**/router/*/**", "!**/router/internal/server/**", "!**/router/internal/testing/**", "!$test"]
+          deny:
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/server, desc: only package router imports the top layer}
+        testing:
+          files: ["$all", "!**/router/internal/testing/**", "!$test"]
+          deny:
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/testing, desc: only tests import test support}
         control: # the protocol of the cluster does no I/O
           files: ["**/router/cluster/control/*.go", "**/router/cluster/founding/*.go", "**/router/cluster/registry/*.go"]
           deny:

@@ -1,0 +1,59 @@
+package succession
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestChoose(t *testing.T) {
+	at := func(place uint64) Instance { return Instance{ID: int(place), Stamp: place, Place: place} }
+	with := func(i Instance, change func(*Instance)) Instance {
+		change(&i)
+		return i
+	}
+	incomplete := func(i *Instance) { i.Incomplete = true }
+	preferred := func(i *Instance) {
+		i.Rank = 1
+		i.Settled = true
+	}
+	returned := func(i *Instance) { i.Stamp = 9 }
+	drained := &Active{Instance: with(at(1), func(i *Instance) { i.Health = Leaving }), Drained: true}
+	for _, test := range []struct {
+		name     string
+		last     bool
+		active   *Active
+		standbys []Instance
+		want     int
+		reason   Reason
+	}{
+		{"the first takes a vacancy", false, nil, []Instance{at(2), at(1)}, 1, Vacant},
+		{"the last takes a vacancy", true, nil, []Instance{at(2), at(1)}, 2, Vacant},
+		{"completeness precedes rank", false, nil, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Vacant},
+		{"an earlier place is no reason", false, &Active{Instance: at(2), Horizon: 2}, []Instance{at(1)}, 0, Stay},
+		{"a part does not keep out the whole", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 2, MoreComplete},
+		{"a drain goes to an incomplete standby", false, drained, []Instance{with(at(2), incomplete)}, 2, Drained},
+		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, Stay},
+		{"a newcomer replaces the last", true, &Active{Instance: at(1), Horizon: 1}, []Instance{at(2)}, 2, Newer},
+		{"an old version that returns stays a standby", true, &Active{Instance: at(2), Horizon: 2}, []Instance{with(at(1), returned)}, 0, Stay},
+		{"a new version that returns becomes active", true, &Active{Instance: at(1), Horizon: 2}, []Instance{with(at(2), returned)}, 2, Newer},
+		{"a switchover outlasts a return", true, &Active{Instance: at(1), Horizon: 2, Pinned: true}, []Instance{with(at(2), returned)}, 0, Stay},
+		{"failback", false, &Active{Instance: at(1), Horizon: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
+		{"a switchover precedes a failback", false, &Active{Instance: at(1)},
+			[]Instance{with(at(2), preferred), with(at(3), func(i *Instance) { i.Requested = true })}, 3, Requested},
+	} {
+		got, reason := Choose(test.active, slices.Values(test.standbys), test.last)
+		if got.ID != test.want || reason != test.reason {
+			t.Errorf("%s: got instance %d for reason %d, want %d for reason %d", test.name, got.ID, reason, test.want, test.reason)
+		}
+	}
+}
+
+func TestMissingLeavesOutOptionalProcedures(t *testing.T) {
+	wanted := slices.Values([]string{"refund", "charge", "export", "refund", "balance"})
+	got := Missing(wanted, func(p string) bool { return p == "charge" }, func(p string) bool { return p == "export" }, strings.Compare)
+	want := []string{"balance", "refund"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -14,6 +14,16 @@ func Match(pattern, instance, authID string) bool {
 	return MatchName(namePattern, instance)
 }
 
+// Principal returns the authid that the part "@authid" of a pattern is compared with. It is empty for an anonymous
+// session, whose authid proves nothing, unless an authenticator has named the session.
+func Principal(authID, method, provider string) string {
+	named := provider == "dynamic" && !strings.HasPrefix(authID, "anonymous-")
+	if method == "anonymous" && !named {
+		return ""
+	}
+	return authID
+}
+
 // MatchName reports whether a name matches a pattern without the part "@authid".
 func MatchName(pattern, name string) bool {
 	head, pattern, found := strings.Cut(pattern, "*")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -59,8 +60,8 @@ func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 		if figures == nil {
 			return
 		}
-		for instances, counts := range figures.counts {
-			if !yield(instances, counts) {
+		for pattern, counts := range figures.counts {
+			if !yield(pattern, counts) {
 				return
 			}
 		}
@@ -73,7 +74,8 @@ func (cl *Client) entryCounts(id wamp.ID) *ServedCounts {
 	if figures == nil {
 		return nil
 	}
-	rule := figures.traffic.Match(cl.session.Identity.Instance, cl.session.Identity.AuthID)
+	who := &cl.session.Identity
+	rule := figures.traffic.Match(who.Instance, instances.Principal(who.AuthID, who.Method, who.Provider))
 	if rule < 0 {
 		return figures.counts[""]
 	}

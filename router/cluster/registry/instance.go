@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -48,18 +49,19 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 }
 
 // InstanceOf returns the instance of a session, its authid if that was authenticated, and a hash of instance
-// and principal. Anonymous sessions of one role are one principal, unless an authenticator has named them. All
-// are zero for a session without a name.
+// and principal. Anonymous sessions of one role are one principal, unless an authenticator has named them. The
+// hash is 0 for a session without a name. The patterns of prefer and traffic are matched with the first two results.
 func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity uint64) {
 	s, ok := t.Sessions.Get(session)
 	if !ok {
 		return "", "", 0
 	}
 	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
-	if instance, _ = details.Str("instance"); instance == "" {
-		return "", "", 0
-	}
+	instance, _ = details.Str("instance")
 	authID = authenticatedID(&s.SessionInfo)
+	if instance == "" {
+		return "", authID, 0
+	}
 	return instance, authID, xxhash.Sum64String(strconv.Quote(s.AuthRole)+strconv.Quote(authID)+instance) | 1
 }
 
@@ -79,11 +81,7 @@ func authenticatedID(s *SessionInfo) string {
 	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
 	method, _ := details.Str("authmethod")
 	provider, _ := details.Str("authprovider")
-	named := provider == "dynamic" && !strings.HasPrefix(s.AuthID, "anonymous-")
-	if method == "anonymous" && !named {
-		return ""
-	}
-	return s.AuthID
+	return instances.Principal(s.AuthID, method, provider)
 }
 
 // Instance identifies a named callee across its sessions.

@@ -1,11 +1,11 @@
 package registry
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/instances"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // spec.traffic divides the callees of a roundrobin or random procedure into groups: one for each rule, and
@@ -59,16 +59,8 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 	if traffic == nil {
 		return -1
 	}
-	s, ok := t.Sessions.Get(e.Session)
-	if !ok {
-		return traffic.Match(e.Standing().Instance, "")
-	}
-	details := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}
-	instance, _ := details.Str("instance")
-	if method, _ := details.Str("authmethod"); method == "anonymous" {
-		return traffic.Match(instance, "")
-	}
-	return traffic.Match(instance, s.AuthID)
+	instance, authID, _ := t.InstanceOf(e.Session)
+	return traffic.Match(cmp.Or(instance, e.Standing().Instance), authID) // the standing outlasts the session
 }
 
 // division is a list in groups. Group i+1 is that of rule i, and the last one has the rest.

@@ -214,29 +214,3 @@ func runExample(t *testing.T, commands map[string][]string) {
 		t.Error("the service printed a traceback after it was frozen")
 	}
 }
-
-func TestCalleeOfTheREADME(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, code, _ := strings.Cut(string(page), "```python\n")
-	code, _, _ = strings.Cut(code, "```")
-	if !strings.Contains(code, "ws://localhost:8080/ws") {
-		t.Fatalf("the README's callee does not connect to make dev:\n%s", code)
-	}
-	_, declaration, _ := strings.Cut(string(page), "```yaml\n")
-	declaration, _, _ = strings.Cut(declaration, "```")
-	file := filepath.Join(t.TempDir(), "greet.yaml")
-	if err := os.WriteFile(file, []byte(declaration), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	routers := startExampleProcess(t, []string{program, "dev", "--listen", "127.0.0.1:0", "-f", file})
-	routers.prints("ws://")
-	url := "ws://" + routers.prints(" ")
-	interpreter := exampleCommands(t, "python")["service"][0]
-	startExampleProcess(t, []string{interpreter, "-c", strings.Replace(code, "ws://localhost:8080/ws", url, 1)})
-	caller := startExampleProcess(t, []string{interpreter, "-B", "../../examples/python/caller.py"}, "WAMP_ADDRESS="+url, "WAMP_REALM=realm1")
-	caller.prints("Hello world")
-}

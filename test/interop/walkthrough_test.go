@@ -1,0 +1,162 @@
+package interop
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// walkthrough follows the pages as a reader does: it saves the files that they show, and runs their commands in a
+// shell. Only the ports differ, and Python is that of the other tests.
+type walkthrough struct {
+	t    *testing.T
+	page string
+	dir  string
+	env  []string
+	// ports holds pairs of a port in the pages and the port that the routers have instead.
+	ports []string
+}
+
+func newWalkthrough(t *testing.T) *walkthrough {
+	t.Helper()
+	w := &walkthrough{t: t, dir: t.TempDir()}
+	bin := filepath.Dir(buildCommand(t))
+	if err := os.Symlink(program, filepath.Join(bin, "wamp-router")); err != nil {
+		t.Fatal(err)
+	}
+	w.env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "WAMP_CONFIG=" + filepath.Join(w.dir, "no-contexts")}
+	w.createVirtualenv()
+	return w
+}
+
+// createVirtualenv stands in for the commands of pip, which need the network. It hides the serializers that
+// `pip install autobahn` does not install on Python 3.10.
+func (w *walkthrough) createVirtualenv() {
+	w.t.Helper()
+	interpreter := os.Getenv("EXAMPLES_PYTHON")
+	var err error
+	if interpreter == "" {
+		interpreter, err = python()
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	packages, err := filepath.Abs("../../clients/python")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	for _, module := range []string{"cbor2", "cbor", "msgpack", "umsgpack", "ubjson"} {
+		w.write(".venv/hidden/"+module+".py", "raise ImportError\n")
+	}
+	w.write(".venv/bin/python", fmt.Sprintf("#!/bin/sh\nPYTHONPATH='.venv/hidden:%s' exec '%s' -B \"$@\"\n", packages, interpreter))
+}
+
+// open makes a page the source of the following files and commands.
+func (w *walkthrough) open(page string) {
+	w.t.Helper()
+	text, err := os.ReadFile(filepath.Join("../..", page))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.page = string(text)
+}
+
+func (w *walkthrough) write(name, content string) {
+	w.t.Helper()
+	path := filepath.Join(w.dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		w.t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), 0o700); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// find returns the first group of the first match in the page.
+func (w *walkthrough) find(pattern string) string {
+	w.t.Helper()
+	found := regexp.MustCompile(pattern).FindStringSubmatch(w.page)
+	if found == nil {
+		w.t.Fatalf("the page has nothing that matches %s", pattern)
+	}
+	return found[1]
+}
+
+// save writes the block of code that follows "`name`:".
+func (w *walkthrough) save(name string) {
+	w.t.Helper()
+	w.write(name, w.find("(?s)`"+regexp.QuoteMeta(name)+"`:\n\n```\\w+\n(.*?)```"))
+}
+
+// line returns the command that begins with prefix, without its comment and with the ports of the routers.
+func (w *walkthrough) line(prefix string) string {
+	w.t.Helper()
+	line := w.find(`(?m)^    (` + regexp.QuoteMeta(prefix) + `.*?)(?: +#.*)?$`)
+	return strings.NewReplacer(w.ports...).Replace(line)
+}
+
+// terminal starts a command line. Unless that is a loop, signals reach the program and not its shell.
+func (w *walkthrough) terminal(line string) *exampleProcess {
+	w.t.Helper()
+	if !strings.HasPrefix(line, "while ") {
+		line = "exec env " + line
+	}
+	return startExampleProcess(w.t, []string{"sh", "-c", "cd '" + w.dir + "' && " + line}, w.env...)
+}
+
+func (w *walkthrough) output(line string) (string, error) {
+	command := exec.CommandContext(w.t.Context(), "sh", "-c", line)
+	command.Dir = w.dir
+	command.Env = append(os.Environ(), w.env...)
+	out, err := command.CombinedOutput()
+	return string(out), err
+}
+
+// run runs the page's command that begins with prefix, and returns its output.
+func (w *walkthrough) run(prefix string) string {
+	w.t.Helper()
+	line := w.line(prefix)
+	out, err := w.output(line)
+	if err != nil {
+		w.t.Fatalf("%s: %v\n%s", line, err, out)
+	}
+	return out
+}
+
+// startRouters runs the page's wamp-router dev on free ports.
+func (w *walkthrough) startRouters() *exampleProcess {
+	w.t.Helper()
+	routers := w.terminal(w.line("wamp-router dev") + " --listen 127.0.0.1:0")
+	w.ports = nil
+	var admins []string
+	for i := range 3 {
+		routers.prints("ws://127.0.0.1:")
+		client := routers.prints("/ws")
+		routers.prints("http://127.0.0.1:")
+		admin := routers.prints("\n")
+		w.ports = append(w.ports, strconv.Itoa(8080+10*i), client, strconv.Itoa(8081+10*i), admin)
+		admins = append(admins, "127.0.0.1:"+admin)
+	}
+	w.env = append(w.env, "WAMP_ADMIN="+strings.Join(admins, ","))
+	return routers
+}
+
+// awaitCallee waits until the routers list an instance as a callee in a role, active or standby.
+func (w *walkthrough) awaitCallee(instance, role string) {
+	w.t.Helper()
+	listed := regexp.MustCompile(`(?m)\b` + instance + `\b.*\b` + role + `\b|\b` + role + `\b.*\b` + instance + `\b`)
+	var out string
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+		out, _ = w.output("wamp callees com.example.greet") // fails until a callee has registered
+		if listed.MatchString(out) {
+			return
+		}
+	}
+	w.t.Fatalf("%s is not listed as %s:\n%s", instance, role, out)
+}

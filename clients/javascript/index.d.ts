@@ -1,0 +1,195 @@
+/** WAMP services that fail over: reconnects, leases, terms and safe repeats on top of Autobahn. */
+
+export type Match = 'exact' | 'prefix' | 'wildcard';
+export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
+export type Kwargs = Record<string, any>;
+
+export interface Logger {
+  info(message: string): void;
+  warn(message: string): void;
+  error(message: string): void;
+}
+
+/** A setting that is left out is read from the environment variable in its comment. */
+export interface ServiceOptions {
+  /** WAMP_ADDRESS */
+  address?: string | string[];
+  /** WAMP_REALM */
+  realm?: string;
+  /** INSTANCE */
+  instance?: string;
+  /** WAMP_AUTHID */
+  authid?: string;
+  /** WAMP_AUTHMETHOD */
+  authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
+  /** WAMP_TICKET_FILE */
+  ticketFile?: string;
+  /** WAMP_SECRET_FILE */
+  secretFile?: string;
+  /** WAMP_CA_FILE */
+  caFile?: string;
+  /** WAMP_CERT_FILE */
+  certFile?: string;
+  /** WAMP_KEY_FILE */
+  keyFile?: string;
+  /** WAMP_SERVER_NAME */
+  serverName?: string;
+  /** In milliseconds. WAMP_SILENCE_TIMEOUT is in seconds. */
+  silenceTimeout?: number;
+  /** In milliseconds. WAMP_REDIAL_AFTER is in seconds. */
+  redialAfter?: number;
+  /** With false, addresses are tried in their order instead of a random one. */
+  spread?: boolean;
+  /** The default writes to standard error. */
+  logger?: Logger;
+}
+
+export interface ProcedureOptions {
+  match?: Match;
+  invoke?: Policy;
+}
+
+export interface SubscribeOptions {
+  match?: Match;
+  /** Also delivers the events of the topic's history that were missed during a reconnect. A saved Event.position begins there. */
+  resume?: boolean | string;
+  /** Called if events may be missing. It needs resume. */
+  onGap?: () => unknown;
+}
+
+export interface CallOptions {
+  kwargs?: Kwargs;
+  /** Also repeats a call whose callee or router was lost. */
+  idempotent?: boolean;
+  /** In milliseconds, for all attempts together; null for none. The default is 10,000 for call, and null for stream. */
+  timeout?: number | null;
+  /** Lets the callee recognize a repeat. The default is random. */
+  transactionHash?: string;
+}
+
+/** The call that a handler is answering. */
+export interface Invocation {
+  /** The URI that was called, also if the handler has registered a pattern. */
+  readonly procedure: string;
+  /** The term in which the router delivered the call, or 0 if the procedure has none. */
+  readonly term: number;
+  /** The same in each repeat of a call. */
+  readonly transactionHash: string | undefined;
+  /** Aborted when nobody waits for the answer any more. */
+  readonly signal: AbortSignal;
+  /** All details of the INVOCATION, such as caller_authid. */
+  readonly details: Kwargs;
+}
+
+/** The event that a handler is processing. */
+export interface Event {
+  /** The topic of the publication, also if the handler has subscribed to a pattern. */
+  readonly topic: string;
+  /** With resume: pass it to subscribe after a restart, to continue behind this event. */
+  readonly position: string | undefined;
+  /** All details of the EVENT, such as publisher_authid. */
+  readonly details: Kwargs;
+}
+
+/** The right of the active instance to run its jobs. */
+export interface Lease {
+  /** The fencing token: pass it to the database with each write. */
+  readonly term: number;
+  /** Whether the job has to return. Unless the lease is lost, it is renewed until then. */
+  readonly finishing: boolean;
+  /** Whether the job has to stop at once. */
+  readonly lost: boolean;
+  /** Aborted when the lease is lost. */
+  readonly signal: AbortSignal;
+  /** Sleeps for some milliseconds, but only until the job has to return. */
+  sleep(milliseconds?: number): Promise<void>;
+}
+
+/** A generator function streams its items as partial results. */
+export type Handler<Args extends any[] = any> = (args: Args, kwargs: Kwargs, invocation: Invocation) => unknown;
+export type EventHandler<Args extends any[] = any> = (args: Args, kwargs: Kwargs, event: Event) => unknown;
+export type Job = (lease: Lease) => unknown;
+
+/** Autobahn's session. Cast it to the Session of `@types/autobahn` for all its members. */
+export interface AutobahnSession {
+  readonly id: number;
+  readonly isOpen: boolean;
+  call(procedure: string, args?: any[], kwargs?: Kwargs, options?: Kwargs): PromiseLike<any>;
+  publish(topic: string, args?: any[], kwargs?: Kwargs, options?: Kwargs): PromiseLike<any> | undefined;
+  register(procedure: string, endpoint: (...args: any[]) => unknown, options?: Kwargs): PromiseLike<any>;
+  subscribe(topic: string, handler: (...args: any[]) => unknown, options?: Kwargs): PromiseLike<any>;
+}
+
+/** Autobahn's class for a result with several values or with keyword arguments. */
+export class Result {
+  constructor(args?: any[], kwargs?: Kwargs);
+  args: any[];
+  kwargs: Kwargs;
+}
+
+/** Throw it in a handler to answer with an error URI of your own. */
+export class ApplicationError extends Error {
+  constructor(error: string, args?: any[], kwargs?: Kwargs);
+  /** The URI. */
+  error: string;
+  args: any[];
+  kwargs: Kwargs;
+}
+
+/** A call or publication has failed. */
+export class CallError extends ApplicationError {
+  /** True only if it is certain that no callee has received the call. */
+  notExecuted: boolean;
+}
+
+/**
+ * One instance of a service, or a caller: a connection to the routers with its procedures, subscriptions and jobs.
+ * The jobs of a Service share one lease, so create a Service for each WampService that has jobs.
+ */
+export class Service {
+  /** Throws if a setting is bad. */
+  constructor(options?: ServiceOptions);
+  /** The name of this instance in the status of its WampService. */
+  readonly instance: string;
+  /** The fencing token of the call or job that is asking, or 0 for a procedure without terms. It throws elsewhere. */
+  readonly term: number;
+  /** Autobahn's session, or null while there is none. What you register with it ends with it. */
+  readonly session: AutobahnSession | null;
+  /** Whether the service has begun to stop. */
+  readonly stopping: boolean;
+
+  /** Registers a handler in each session. */
+  procedure<Args extends any[] = any>(uri: string, handler: Handler<Args>, options?: ProcedureOptions): void;
+  /** Subscribes a handler in each session. The handler gets one event at a time. */
+  subscribe<Args extends any[] = any>(topic: string, handler: EventHandler<Args>, options?: SubscribeOptions): void;
+  /**
+   * Runs a job while this instance is active in the WampService of its first procedure. The job has to return when
+   * lease.finishing is true. A job that fails or returns by itself is started again after a pause.
+   */
+  job(job: Job): void;
+
+  /** Calls a procedure, or rejects with CallError. A call that was not executed is repeated until the timeout. */
+  call<T = any>(uri: string, args?: any[], options?: CallOptions): Promise<T>;
+  /**
+   * Calls a procedure, and yields its partial results and then its result, unless that is null. The call is not repeated
+   * once it has yielded. Leaving the loop cancels the call.
+   */
+  stream<T = any>(uri: string, args?: any[], options?: CallOptions): AsyncGenerator<T, void>;
+  /** Publishes an event and resolves when a router has accepted it, or rejects with CallError. It is not repeated. */
+  publish(topic: string, args?: any[], options?: { kwargs?: Kwargs }): Promise<void>;
+
+  /** Runs the service like the function run. */
+  run(main?: () => unknown): Promise<void>;
+  /** Starts the service. It does not wait for a router, and handles no signals. */
+  start(): void;
+  /** Resolves when the service is connected, and has registered and subscribed everything, or is stopping. */
+  ready(): Promise<void>;
+  /** Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Runs services until SIGTERM or Ctrl-C, or until main has returned. If something else keeps the process alive after a
+ * signal, the process exits 5 s after the services have stopped. A second signal ends it at once.
+ */
+export function run(services: Service[], main?: () => unknown): Promise<void>;

@@ -1,0 +1,63 @@
+// Checks of arguments, so that a mistake is reported where it is made.
+'use strict';
+const { text } = require('./errors');
+
+// The longest delay of a timer.
+const MAX_MILLISECONDS = 2 ** 31 - 1;
+
+/**
+ * @param {unknown} uri
+ * @param {string} match
+ */
+function isUri(uri, match = 'exact') {
+  return typeof uri === 'string' && (match === 'exact' ? /^[^\s.#]+(\.[^\s.#]+)*$/ : /^[^\s#]*$/).test(uri);
+}
+
+/**
+ * @param {unknown} uri
+ * @param {string} match
+ */
+function checkUri(uri, match = 'exact') {
+  checkChoice('match', match, ['exact', 'prefix', 'wildcard']);
+  if (!isUri(uri, match)) throw new TypeError(`"${text(uri)}" is not a URI such as com.example.name`);
+}
+
+/**
+ * @param {string} name
+ * @param {string} value
+ * @param {string[]} choices
+ */
+function checkChoice(name, value, choices) {
+  if (!choices.includes(value)) throw new TypeError(`${name}: "${value}" is not one of ${choices.join(', ')}`);
+}
+
+/**
+ * @param {object} options
+ * @param {string[]} known
+ */
+function checkOptions(options, known) {
+  for (const name of Object.keys(options)) checkChoice('option', name, known);
+}
+
+/** @param {unknown} handler */
+function checkFunction(handler) {
+  if (typeof handler !== 'function') throw new TypeError(`expected a function, got ${text(handler)}`);
+}
+
+/**
+ * @param {unknown} args
+ * @param {unknown} kwargs
+ */
+function checkPayload(args, kwargs) {
+  if (!Array.isArray(args)) throw new TypeError(`the arguments must be an array, got ${text(args)}`);
+  if (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs)) {
+    throw new TypeError(`kwargs must be an object, got ${text(kwargs)}`);
+  }
+}
+
+/** @param {unknown} milliseconds */
+function isDuration(milliseconds) {
+  return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_MILLISECONDS;
+}
+
+module.exports = { checkChoice, checkFunction, checkOptions, checkPayload, checkUri, isDuration, isUri };

@@ -1,0 +1,50 @@
+// A condition that tasks can wait for.
+'use strict';
+
+/** Unlike a promise in Promise.race, a Flag keeps nothing of a wait that has ended. */
+class Flag {
+  isSet = false;
+  /** @type {Set<() => void>} */
+  waiters = new Set();
+
+  set() {
+    this.isSet = true;
+    for (const wake of [...this.waiters]) wake();
+  }
+
+  clear() {
+    this.isSet = false;
+  }
+}
+
+/**
+ * Resolves when one of the flags is set, or the timeout has passed.
+ * @param {Flag[]} flags
+ * @param {number} milliseconds
+ * @returns {Promise<void>}
+ */
+function waitAny(flags, milliseconds = Infinity) {
+  if (flags.some((flag) => flag.isSet)) return Promise.resolve();
+  return new Promise((resolve) => {
+    const timer = milliseconds < 2 ** 31 ? setTimeout(wake, Math.max(0, Math.ceil(milliseconds))) : undefined;
+    function wake() {
+      clearTimeout(timer);
+      for (const flag of flags) flag.waiters.delete(wake);
+      resolve();
+    }
+    for (const flag of flags) flag.waiters.add(wake);
+  });
+}
+
+/**
+ * Returns a flag that is set when a promise settles.
+ * @param {Promise<unknown>} promise
+ */
+function settled(promise) {
+  const flag = new Flag();
+  const set = () => flag.set();
+  promise.then(set, set);
+  return flag;
+}
+
+module.exports = { Flag, settled, waitAny };

@@ -1,0 +1,58 @@
+// Log-in methods. Autobahn computes the signatures.
+'use strict';
+const { pbkdf2Sync } = require('node:crypto');
+const { readFileSync } = require('node:fs');
+const autobahn = require('autobahn');
+const { checkChoice } = require('./checks');
+
+/** @import { Kwargs } from '..' */
+/** @typedef {{authextra?: Kwargs, sign?: (challenge: Kwargs) => string}} Authenticator */
+
+/** @type {Record<string, (secret: string) => Authenticator>} */
+const WITH_SECRET = {
+  ticket: (secret) => ({ sign: () => secret }),
+  wampcra: (secret) => ({
+    sign({ challenge, salt, iterations, keylen }) {
+      // Not Autobahn's derive_key, whose hash function depends on the version of crypto-js.
+      const key = salt ? pbkdf2Sync(secret, salt, iterations, keylen, 'sha256').toString('base64') : secret;
+      return autobahn.auth_cra.sign(key, challenge);
+    },
+  }),
+  cryptosign(secret) {
+    if (!/^[0-9a-f]{64}$/i.test(secret)) throw new TypeError('WAMP_SECRET_FILE must have 32 bytes in hex for cryptosign');
+    const pair = autobahn.nacl.sign.keyPair.fromSeed(new Uint8Array(Buffer.from(secret, 'hex')));
+    return {
+      authextra: { pubkey: Buffer.from(pair.publicKey).toString('hex') },
+      sign: (challenge) => autobahn.auth_cryptosign.sign_challenge(pair, challenge),
+    };
+  },
+};
+
+class Login {
+  #secretFile;
+
+  /**
+   * @param {string} method
+   * @param {string | undefined} authid
+   * @param {string | undefined} secretFile
+   */
+  constructor(method, authid, secretFile) {
+    checkChoice('WAMP_AUTHMETHOD', method, ['anonymous', 'tls', ...Object.keys(WITH_SECRET)]);
+    if (method in WITH_SECRET && !secretFile) throw new TypeError(`WAMP_AUTHMETHOD ${method} needs WAMP_SECRET_FILE`);
+    this.method = method;
+    this.authid = authid;
+    this.#secretFile = secretFile;
+    this.authenticator(); // reports a bad secret now
+  }
+
+  /**
+   * Reads the secret each time, because tokens are rotated.
+   * @returns {Authenticator}
+   */
+  authenticator() {
+    if (!this.#secretFile || !(this.method in WITH_SECRET)) return {};
+    return WITH_SECRET[this.method](readFileSync(this.#secretFile, 'utf8').trim());
+  }
+}
+
+module.exports = { Login };

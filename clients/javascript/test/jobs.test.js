@@ -1,0 +1,105 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { CALL, ERROR, INVOCATION, REGISTER, RESULT, UNREGISTER, YIELD, setUp, until } = require('./router');
+
+const LEASE = 'wamp.service.lease';
+const RELEASE = 'wamp.service.release';
+
+async function grant(peer, term = 1) {
+  peer.send(RESULT, (await peer.expect(CALL, LEASE))[1], {}, [{ held: true, term, release: false, duration: 600_000 }]);
+}
+
+/** Starts a service with jobs, grants the lease, and waits for the first job. leases has an entry for each start. */
+async function hold(t, ...jobs) {
+  const world = await setUp(t);
+  const leases = [];
+  world.service.procedure('com.p', () => 1);
+  for (const job of jobs) {
+    world.service.job((lease) => {
+      leases.push(lease);
+      return job(lease);
+    });
+  }
+  const peer = await world.join();
+  await peer.acceptRegistration();
+  await grant(peer);
+  await until(() => leases.length > 0);
+  return { ...world, peer, leases };
+}
+
+const steady = (lease) => lease.sleep();
+const failing = () => Promise.reject(new Error('database is down'));
+
+test('the lease is requested when everything is registered', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.p', () => 1);
+  service.procedure('com.q', () => 2);
+  service.job(steady);
+  const peer = await join();
+  await peer.acceptRegistration(1);
+  peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, 'wamp.error.unavailable');
+  await peer.acceptRegistration(2);
+  assert.deepEqual((await peer.expect(CALL, LEASE))[4], ['com.p']);
+});
+
+test('the lease is lost when the term changes', async (t) => {
+  const { peer, leases } = await hold(t, steady);
+  await grant(peer, 2);
+  peer.send(RESULT, (await peer.expect(CALL, RELEASE))[1], {});
+  assert.ok(leases[0].lost && leases[0].signal.aborted);
+  await grant(peer, 2);
+  await until(() => leases.length === 2);
+  assert.equal(leases[1].term, 2);
+});
+
+test('a failed job is retried while another keeps the lease', async (t) => {
+  const { peer, leases, log } = await hold(t, failing, steady);
+  await until(() => leases.length >= 3);
+  await peer.expect(CALL, LEASE);
+  assert.deepEqual(peer.inbox, []);
+  assert.match(log.join(), /job .* failed.*database is down/);
+});
+
+test('a failed job releases the lease', async (t) => {
+  const { peer } = await hold(t, failing);
+  await peer.expect(CALL, LEASE);
+  await peer.expect(CALL, RELEASE);
+});
+
+test('a job that ignores the loss of its lease never runs twice', async (t) => {
+  let proceed = false;
+  const { peer: first, leases, join } = await hold(t, () => until(() => proceed));
+  first.socket.terminate();
+  const peer = await join();
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, {});
+  await peer.expect(YIELD); // and no request for the lease
+  assert.ok(leases[0].lost);
+  proceed = true;
+  await peer.expect(CALL, LEASE);
+});
+
+test('stop renews until the job has returned, and releases before it unregisters', async (t) => {
+  let proceed = false;
+  const { service, peer, leases } = await hold(t, () => until(() => proceed));
+  service.stop();
+  await until(() => leases[0].finishing);
+  await grant(peer);
+  await peer.expect(CALL, LEASE);
+  assert.ok(!leases[0].lost);
+  proceed = true;
+  peer.send(RESULT, (await peer.expect(CALL, RELEASE))[1], {});
+  await peer.expect(UNREGISTER);
+});
+
+test('a refusal is logged once', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.procedure('com.p', () => 1);
+  service.job(steady);
+  const peer = await join();
+  await peer.acceptRegistration();
+  for (let i = 0; i < 2; i++) peer.send(ERROR, CALL, (await peer.expect(CALL, LEASE))[1], {}, 'wamp.error.invalid_argument');
+  await peer.expect(CALL, LEASE);
+  assert.equal(log.filter((line) => line.includes('no lease')).length, 1);
+});

@@ -1,0 +1,85 @@
+// A router whose messages the test writes itself. test/contract tests the package against real ones.
+'use strict';
+const assert = require('node:assert/strict');
+const { on, once } = require('node:events');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { WebSocketServer } = require('ws');
+const { Service } = require('..');
+
+const TYPES = {
+  HELLO: 1, WELCOME: 2, GOODBYE: 6, ERROR: 8, PUBLISH: 16, SUBSCRIBE: 32, SUBSCRIBED: 33, EVENT: 36, CALL: 48, CANCEL: 49,
+  RESULT: 50, REGISTER: 64, REGISTERED: 65, UNREGISTER: 66, UNREGISTERED: 67, INVOCATION: 68, INTERRUPT: 69, YIELD: 70,
+};
+
+/** Waits for a condition. The limit only ends a test that would hang. */
+async function until(condition) {
+  const deadline = performance.now() + 60_000;
+  while (!condition()) {
+    assert.ok(performance.now() < deadline, `timed out waiting for ${condition}`);
+    await sleep(5);
+  }
+}
+
+/** The router's side of one connection. */
+class Peer {
+  inbox = [];
+
+  constructor(socket) {
+    this.socket = socket;
+    socket.on('message', (data) => this.inbox.push(JSON.parse(data)));
+  }
+
+  send(...fields) {
+    this.socket.send(JSON.stringify(fields));
+  }
+
+  /** Sends messages in one write, so that the client reads them together. */
+  sendTogether(...messages) {
+    this.socket._socket.cork();
+    for (const message of messages) this.send(...message);
+    this.socket._socket.uncork();
+  }
+
+  async expect(type, uri) {
+    await until(() => this.inbox.length > 0);
+    const fields = this.inbox.shift();
+    assert.equal(fields[0], type, JSON.stringify(fields));
+    if (uri) assert.equal(fields[3], uri);
+    return fields;
+  }
+
+  async acceptRegistration(registration = 1) {
+    this.send(TYPES.REGISTERED, (await this.expect(TYPES.REGISTER))[1], registration);
+  }
+}
+
+/** Returns a service that is not started, its log, and a function that starts it and welcomes its next connection. */
+async function setUp(t) {
+  for (const name of Object.keys(process.env).filter((key) => key.startsWith('WAMP_'))) delete process.env[name];
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  await once(server, 'listening');
+  const connections = on(server, 'connection');
+  server.on('connection', (socket) => (socket.peer = new Peer(socket)));
+  const log = [];
+  const write = (line) => log.push(line);
+  const logger = { info: write, warn: write, error: write };
+  const service = new Service({ address: `ws://127.0.0.1:${server.address().port}`, redialAfter: 60_000, logger });
+  let started = false;
+  t.after(async () => {
+    server.close();
+    for (const socket of server.clients) socket.terminate();
+    await service.stop();
+  });
+
+  async function join(abilities) {
+    if (!started) service.start();
+    started = true;
+    const [{ peer }] = (await connections.next()).value;
+    await peer.expect(TYPES.HELLO);
+    peer.send(TYPES.WELCOME, 1, { roles: { dealer: {}, broker: {} }, x_marks_refusals: true, ...abilities });
+    return peer;
+  }
+  return { service, log, join };
+}
+
+module.exports = { ...TYPES, setUp, until };

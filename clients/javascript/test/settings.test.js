@@ -1,0 +1,37 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { attemptOrder } = require('../lib/connection');
+const { readSettings } = require('../lib/settings');
+
+test('a bad variable is named', () => {
+  for (const [name, value] of [
+    ['WAMP_ADDRESS', 'localhost:8080'],
+    ['WAMP_ADDRESS', 'ws://localhost:port'],
+    ['WAMP_ADDRESS', ' , '],
+    ['WAMP_SILENCE_TIMEOUT', '2s'],
+    ['WAMP_REDIAL_AFTER', '0'],
+    ['WAMP_AUTHMETHOD', 'scram'],
+    ['WAMP_AUTHMETHOD', 'wampcra'],
+    ['WAMP_SECRET_FILE', __filename],
+    ['WAMP_TICKET_FILE', '/nonexistent'],
+    ['WAMP_CA_FILE', __filename],
+    ['WAMP_CERT_FILE', __filename],
+  ]) {
+    assert.throws(() => readSettings({}, { [name]: value }), new RegExp(name), `${name}=${value}`);
+  }
+  assert.throws(() => readSettings({ adress: 'ws://a' }, {}), /"adress" is not one of/);
+});
+
+test('options win, and empty variables are unset', () => {
+  const env = { WAMP_ADDRESS: 'bad', INSTANCE: 'one', WAMP_REALM: '', WAMP_SILENCE_TIMEOUT: '1.5' };
+  const { addresses, instance, realm, silenceTimeout } = readSettings({ address: 'ws://a, ws://b' }, env);
+  assert.deepEqual([addresses, instance, realm, silenceTimeout], [['ws://a', 'ws://b'], 'one', 'realm1', 1500]);
+});
+
+test('the lost router is tried last', () => {
+  assert.deepEqual(attemptOrder(['a', 'b', 'c'], false, undefined), ['a', 'b', 'c']);
+  assert.deepEqual(attemptOrder(['a', 'b', 'c'], false, 'a'), ['b', 'c', 'a']);
+  const orders = Array.from({ length: 100 }, () => attemptOrder(['a', 'b', 'c'], true, 'b').join(''));
+  assert.deepEqual(new Set(orders), new Set(['acb', 'cab']));
+});

@@ -1,0 +1,121 @@
+import asyncio
+import threading
+
+from wamp_service import Lease
+
+from .router import CALL, ERROR, INVOCATION, REGISTER, REGISTERED, RESULT, UNREGISTER, YIELD, Peer, RouterTest, soon
+
+LEASE = "wamp.service.lease"
+RELEASE = "wamp.service.release"
+
+
+async def grant(peer: Peer, term: int = 1, held: bool = True, release: bool = False) -> None:
+    answer = {"held": held, "term": term, "release": release, "duration": 600_000}
+    peer.send(RESULT, (await peer.expect_call(LEASE))[1], {}, [answer])
+
+
+class JobsTest(RouterTest):
+    async def asyncSetUp(self) -> None:
+        await super().asyncSetUp()
+        self.service.procedure("com.p")(lambda: 1)
+        self.leases: list[Lease] = []
+
+    async def hold(self) -> Peer:
+        """Grants the lease, and waits for the first job to start."""
+        peer = await self.join()
+        await peer.accept_registration()
+        await grant(peer)
+        await self.until(lambda: self.leases)
+        return peer
+
+    async def wait_forever(self, lease: Lease) -> None:
+        self.leases.append(lease)
+        await asyncio.Event().wait()
+
+    async def test_lease_is_requested_when_everything_is_registered(self) -> None:
+        self.service.procedure("com.q")(lambda: 2)
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        await peer.accept_registration(1)
+        peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, "wamp.error.unavailable")
+        peer.send(REGISTERED, (await peer.expect(REGISTER))[1], 2)
+        self.assertEqual((await peer.expect_call(LEASE))[4], ["com.p"])
+
+    async def test_job_is_canceled_when_the_term_changes(self) -> None:
+        self.service.job(self.wait_forever)
+        peer = await self.hold()
+        await grant(peer, term=2)
+        peer.send(RESULT, (await peer.expect_call(RELEASE))[1], {})
+        self.assertTrue(self.leases[0].lost)
+        await grant(peer, term=2)
+        await self.until(lambda: len(self.leases) == 2)
+        self.assertEqual(self.leases[1].term, 2)
+
+    async def test_failed_job_is_retried_while_another_keeps_the_lease(self) -> None:
+        async def failing(lease: Lease) -> None:
+            self.leases.append(lease)
+            raise asyncio.CancelledError  # as when it awaits a task that was canceled
+
+        self.service.job(failing)
+        self.service.job(self.wait_forever)
+        peer = await self.hold()
+        await self.until(lambda: len(self.leases) >= 3)
+        await peer.expect_call(LEASE)
+        self.assertTrue(peer.inbox.empty())
+        self.assertIn("job failing failed", "".join(self.log))
+
+    async def test_failed_job_releases_the_lease(self) -> None:
+        @self.service.job
+        async def failing(lease: Lease) -> None:
+            self.leases.append(lease)
+            raise TimeoutError
+
+        peer = await self.hold()
+        await peer.expect_call(LEASE)
+        await peer.expect_call(RELEASE)
+
+    async def test_job_in_a_thread_never_runs_twice(self) -> None:
+        proceed = threading.Event()
+
+        @self.service.job
+        def job(lease: Lease) -> None:
+            self.leases.append(lease)
+            proceed.wait(60)
+
+        (await self.hold()).drop()
+        peer = await self.join()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {})
+        await peer.expect(YIELD)  # and no request for the lease
+        self.assertTrue(self.leases[0].lost)
+        proceed.set()
+        await peer.expect_call(LEASE)
+
+    async def test_stop_renews_until_the_job_has_returned_and_releases_before_it_unregisters(self) -> None:
+        proceed = asyncio.Event()
+
+        @self.service.job
+        async def job(lease: Lease) -> None:
+            self.leases.append(lease)
+            await proceed.wait()
+
+        peer = await self.hold()
+        stopping = asyncio.create_task(self.service.stop())
+        await self.until(lambda: self.leases[0].finishing)
+        await grant(peer)
+        await peer.expect_call(LEASE)
+        self.assertFalse(self.leases[0].lost)
+        proceed.set()
+        peer.send(RESULT, (await peer.expect_call(RELEASE))[1], {})
+        await peer.expect(UNREGISTER)
+        peer.drop()
+        await soon(stopping)
+
+    async def test_refusal_is_logged_once(self) -> None:
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        await peer.accept_registration()
+        for _ in range(2):
+            peer.send(ERROR, CALL, (await peer.expect_call(LEASE))[1], {}, "wamp.error.invalid_argument")
+        await peer.expect_call(LEASE)
+        self.assertEqual("".join(self.log).count("no lease"), 1)

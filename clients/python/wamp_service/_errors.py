@@ -1,0 +1,43 @@
+"""The error of a failed request."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from autobahn.wamp.exception import ApplicationError
+
+CANCELED = "wamp.error.canceled"
+TIMEOUT = "wamp.error.timeout"
+NOT_CONNECTED = "wamp.error.not_connected"
+SESSION_LOST = "wamp.error.session_lost"
+
+
+class CallError(ApplicationError):
+    """A call or publication has failed.
+
+    `error` is the URI, and `args` and `kwargs` are the error's arguments. `not_executed` is true only if it is certain
+    that no callee has received the call.
+    """
+
+    error: str
+    kwargs: dict[str, Any]
+
+    def __init__(
+        self,
+        error: str,
+        args: Sequence[Any] = (),
+        kwargs: Mapping[str, Any] | None = None,
+        not_executed: bool = False,
+    ) -> None:
+        super().__init__(error, *args)
+        self.kwargs = dict(kwargs or {})
+        self.not_executed = not_executed
+
+    def __str__(self) -> str:
+        return ": ".join([self.error, *map(str, self.args)])
+
+
+class SessionLostError(CallError):
+    """The session ended before the answer. Unlike a URI, this class cannot come from a callee."""
+
+    def __init__(self, cause: str, not_executed: bool) -> None:
+        super().__init__(SESSION_LOST, [cause], not_executed=not_executed)

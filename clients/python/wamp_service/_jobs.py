@@ -1,0 +1,223 @@
+"""Runs background jobs under the lease of their service.
+
+All jobs of a Service share one lease. It is requested when a job is due, renewed while any job runs, and released when
+the last one has returned. No request follows the release, because it would take the lease again.
+"""
+
+import asyncio
+import contextlib
+import math
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Any
+
+from autobahn.wamp import message
+
+from ._errors import CallError, SessionLostError
+from ._procedures import Procedure
+from ._session import Session
+from ._tasks import cancel, invoke, log, wait_any
+
+# The share of the lease's duration that a job may use. The rest is left for it to stop.
+_USABLE = 0.9
+_RESTART_PAUSE = 1.0  # after a job has returned by itself
+_FIRST_BACKOFF = 0.5
+_MAX_BACKOFF = 30.0
+_REFUSED_PAUSE = 0.5  # after a request for the lease has failed
+_RECALLED_PAUSE = 0.05  # after a grant that had to be released at once
+
+
+class Lease:
+    """The right of the active instance to run its jobs."""
+
+    def __init__(self, term: int, until: float) -> None:
+        self.term = term
+        """The fencing token: pass it to the database with each write."""
+        self._until = until
+        self._finishing = asyncio.Event()
+        self._lost = asyncio.Event()
+
+    @property
+    def finishing(self) -> bool:
+        """Whether the job has to return. Unless the lease is lost, it is renewed until then."""
+        return self._finishing.is_set() or self.lost
+
+    @property
+    def lost(self) -> bool:
+        """Whether the job has to stop at once. It reads the clock, so it is right after a pause of the process too."""
+        return self._lost.is_set() or time.monotonic() >= self._until
+
+    async def sleep(self, seconds: float | None = None) -> None:
+        """Sleeps for a time, but only until the job has to return."""
+        await wait_any(self._finishing, timeout=seconds)
+        await asyncio.sleep(0)  # wait_any does not suspend once the event is set
+
+    def _lose(self) -> None:
+        self._lost.set()
+        self._finishing.set()
+
+
+@dataclass
+class Job:
+    function: Callable[[Lease], Any]
+    due: float = 0  # when it may start again
+    backoff: float = _FIRST_BACKOFF
+
+    @property
+    def name(self) -> str:
+        return getattr(self.function, "__name__", repr(self.function))
+
+
+@dataclass
+class _Grant:
+    held: bool
+    term: int
+    recalled: bool
+    until: float
+
+
+class Jobs:
+    """Runs jobs whenever this instance is active. It outlives sessions, so that no job runs twice in this process."""
+
+    def __init__(self, jobs: list[Job], anchor: Procedure, current: ContextVar[Any], stopping: asyncio.Event) -> None:
+        self._jobs = jobs
+        self._anchor = anchor  # names the service in requests for the lease
+        self._current = current
+        self._stopping = stopping
+        self._threads = ThreadPoolExecutor(len(jobs), "wamp-job")  # busy handlers do not delay a job
+        self._session: Session | None = None
+        self._offered = asyncio.Event()
+        self._refusal = ""  # the last one that was logged
+
+    def offer(self, session: Session | None) -> None:
+        """Sets the session in which all procedures are registered."""
+        self._session = session
+        self._offered.set()
+
+    async def run(self) -> None:
+        """Returns when the service is stopping, the jobs have returned and the lease is released."""
+        while not self._stopping.is_set():
+            session = self._session
+            pause = min(job.due for job in self._jobs) - time.monotonic()
+            if not session or session.ended.is_set():
+                self._offered.clear()
+                await wait_any(self._offered, self._stopping)
+            elif pause > 0:
+                await wait_any(self._stopping, timeout=pause)
+            else:
+                await self._turn(session)
+        self._threads.shutdown(wait=False)
+
+    async def _turn(self, session: Session) -> None:
+        """Asks for the lease once, and runs the jobs if it is granted."""
+        answered = asyncio.Event()
+        asking = asyncio.create_task(self._request(session))
+        asking.add_done_callback(lambda _: answered.set())
+        await wait_any(answered, self._stopping)
+        if not asking.done():
+            await cancel(asking)
+            await self._release(session)  # the grant may be under way
+            return
+        grant = asking.result()
+        if not grant:
+            await wait_any(self._stopping, session.ended, timeout=_REFUSED_PAUSE)
+        elif grant.held:
+            usable = not grant.recalled and time.monotonic() < grant.until
+            if usable:
+                await self._hold(session, Lease(grant.term, grant.until))
+            await self._release(session)
+            if not usable:
+                await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
+
+    async def _hold(self, session: Session, lease: Lease) -> None:
+        log.info("lease acquired in term %d", lease.term)
+        renewing = asyncio.create_task(self._renew(session, lease))
+        changed = asyncio.Event()
+        running: dict[int, asyncio.Task[None]] = {}
+        try:
+            while not lease.finishing and not self._stopping.is_set():
+                next_due = math.inf
+                for index, job in enumerate(self._jobs):
+                    if index in running and not running[index].done():
+                        continue
+                    if job.due > time.monotonic():
+                        next_due = min(next_due, job.due)
+                        continue
+                    running[index] = asyncio.create_task(self._run_job(job, lease))
+                    running[index].add_done_callback(lambda _: changed.set())
+                if all(task.done() for task in running.values()):
+                    break
+                changed.clear()
+                timeout = None if next_due == math.inf else next_due - time.monotonic()
+                await wait_any(changed, lease._finishing, self._stopping, timeout=timeout)
+            lease._finishing.set()
+            while not lease.lost and not all(task.done() for task in running.values()):
+                changed.clear()
+                await wait_any(changed, lease._lost)
+        finally:
+            if lease.lost:
+                log.warning("lease of term %d lost", lease.term)
+            lease._lose()
+            await cancel(renewing, *running.values())
+
+    async def _run_job(self, job: Job, lease: Lease) -> None:
+        self._current.set(lease)
+        began = time.monotonic()
+        try:
+            await invoke(self._threads, job.function, [lease], {})
+        except (Exception, asyncio.CancelledError) as error:
+            if isinstance(error, asyncio.CancelledError) and lease.lost:
+                raise
+            if time.monotonic() - began > _MAX_BACKOFF:
+                job.backoff = _FIRST_BACKOFF
+            log.exception("job %s failed; next attempt in %g s", job.name, job.backoff)
+            job.due = time.monotonic() + job.backoff
+            job.backoff = min(2 * job.backoff, _MAX_BACKOFF)
+        else:
+            job.backoff = _FIRST_BACKOFF
+            if not lease.finishing:
+                job.due = time.monotonic() + _RESTART_PAUSE
+
+    async def _renew(self, session: Session, lease: Lease) -> None:
+        """Renews the lease until it is lost."""
+        try:
+            while not lease.lost:
+                expiry = asyncio.get_running_loop().call_later(lease._until - time.monotonic(), lease._lose)
+                try:
+                    grant = await self._request(session)
+                finally:
+                    expiry.cancel()
+                if not grant or not grant.held or grant.term != lease.term or lease.lost:
+                    return
+                lease._until = grant.until
+                if grant.recalled:
+                    lease._finishing.set()
+        finally:
+            lease._lose()
+
+    async def _request(self, session: Session) -> _Grant | None:
+        """Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration."""
+        sent = time.monotonic()
+        try:
+            result = await self._call(session, "wamp.service.lease", wait=True)
+        except SessionLostError:
+            return None
+        except CallError as error:
+            if error.error != self._refusal:
+                log.warning("no lease: %s", error)
+            self._refusal = error.error
+            return None
+        self._refusal = ""
+        answer = result.args[0]
+        return _Grant(answer["held"], answer["term"], answer["release"], sent + _USABLE * answer["duration"] / 1000)
+
+    async def _release(self, session: Session) -> None:
+        with contextlib.suppress(CallError):  # a lease that is not released expires
+            await self._call(session, "wamp.service.release")
+
+    def _call(self, session: Session, uri: str, **kwargs: Any) -> Any:
+        kwargs["match"] = self._anchor.match
+        return session.request(lambda request: message.Call(request, uri, args=[self._anchor.uri], kwargs=kwargs))

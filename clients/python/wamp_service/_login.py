@@ -1,0 +1,47 @@
+"""Log-in methods. Autobahn computes the signatures."""
+
+import importlib.util
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from autobahn.wamp import auth
+
+_WITHOUT_SECRET = ("anonymous", "tls")
+# For each method with a secret: the argument of Autobahn's authenticator, and the modules that it needs.
+_WITH_SECRET = {
+    "ticket": ("ticket", []),
+    "wampcra": ("secret", []),
+    "scram": ("password", ["argon2", "passlib"]),
+    "wamp-scram": ("password", ["argon2", "passlib"]),
+    "cryptosign": ("privkey", ["nacl"]),
+}
+
+
+@dataclass(frozen=True)
+class Login:
+    method: str
+    authid: str | None
+    secret_file: str | None
+
+    def __post_init__(self) -> None:
+        if self.method in _WITHOUT_SECRET:
+            return
+        if self.method not in _WITH_SECRET:
+            known = ", ".join([*_WITHOUT_SECRET, *_WITH_SECRET])
+            raise ValueError(f"WAMP_AUTHMETHOD: {self.method!r} is not one of {known}")
+        if not self.secret_file:
+            raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs WAMP_SECRET_FILE")
+        for module in _WITH_SECRET[self.method][1]:
+            if importlib.util.find_spec(module) is None:
+                raise ValueError(
+                    f"WAMP_AUTHMETHOD {self.method} needs the module {module}: install autobahn[encryption,scram]"
+                )
+
+    def authenticator(self) -> Any:
+        """Returns Autobahn's authenticator, or None. It reads the secret each time, because tokens are rotated."""
+        if self.method in _WITHOUT_SECRET or not self.secret_file:
+            return None
+        secret = Path(self.secret_file).read_text().strip()
+        arguments = {_WITH_SECRET[self.method][0]: secret, "authid": self.authid or ""}
+        return auth.create_authenticator(self.method.removeprefix("wamp-"), **arguments)

@@ -1,0 +1,104 @@
+"""Settings from arguments and the environment."""
+
+import math
+import os
+import socket
+import ssl
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from ._login import Login
+
+
+@dataclass(frozen=True)
+class Settings:
+    addresses: list[str]
+    realm: str
+    instance: str
+    login: Login
+    tls: Callable[[], ssl.SSLContext]  # called for each connection, because certificates are rotated
+    server_name: str | None
+    silence_timeout: float | None  # None leaves the choice to what the router announces
+    redial_after: float
+    spread: bool
+
+
+def variable(name: str) -> str | None:
+    """Returns an environment variable. An empty one counts as unset."""
+    return os.environ.get(name) or None
+
+
+def addresses(given: str | Sequence[str] | None) -> list[str]:
+    source = "WAMP_ADDRESS" if given is None else "address"
+    if given is None:
+        given = variable("WAMP_ADDRESS") or "ws://localhost:8080/ws"
+    found = given.replace(",", " ").split() if isinstance(given, str) else list(given)
+    if not found:
+        raise ValueError(f"{source} has no address")
+    for address in found:
+        if not _is_websocket_url(address):
+            raise ValueError(f"{source}: {address!r} is not a URL such as ws://host:8080/ws or wss://host/ws")
+    return found
+
+
+def _is_websocket_url(address: str) -> bool:
+    try:
+        url = urlsplit(address)
+        return url.scheme in ("ws", "wss") and bool(url.hostname) and url.port != 0 and not url.fragment
+    except ValueError:
+        return False
+
+
+def instance(given: str | None) -> str:
+    return given or variable("INSTANCE") or f"{socket.gethostname()}-{os.getpid()}"
+
+
+def seconds(given: float | None, argument: str, name: str) -> float | None:
+    value = variable(name) if given is None else given
+    if value is None:
+        return None
+    try:
+        number = float(value)
+    except ValueError:
+        number = math.nan
+    if not 0 < number < math.inf:
+        raise ValueError(f"{name if given is None else argument}: {value!r} is not a positive number of seconds")
+    return number
+
+
+def login(authid: str | None, method: str | None, ticket_file: str | None, secret_file: str | None) -> Login:
+    method = method or variable("WAMP_AUTHMETHOD")
+    if not ticket_file and not secret_file:
+        ticket_file = variable("WAMP_TICKET_FILE")
+        secret_file = variable("WAMP_SECRET_FILE")
+    if ticket_file and (secret_file or method not in (None, "ticket")):
+        raise ValueError("WAMP_TICKET_FILE cannot be combined with WAMP_SECRET_FILE or another WAMP_AUTHMETHOD")
+    if secret_file and not method:
+        raise ValueError("WAMP_SECRET_FILE needs WAMP_AUTHMETHOD")
+    file = ticket_file or secret_file
+    if file:
+        try:
+            Path(file).read_bytes()
+        except OSError as error:
+            raise ValueError(f"{'WAMP_TICKET_FILE' if ticket_file else 'WAMP_SECRET_FILE'}: {error}") from None
+    return Login(method or ("ticket" if file else "anonymous"), authid or variable("WAMP_AUTHID"), file)
+
+
+def tls(ca_file: str | None, cert_file: str | None, key_file: str | None) -> ssl.SSLContext:
+    cert_file = cert_file or variable("WAMP_CERT_FILE")
+    key_file = key_file or variable("WAMP_KEY_FILE")
+    if bool(cert_file) != bool(key_file):
+        raise ValueError("WAMP_CERT_FILE and WAMP_KEY_FILE must be set together")
+    ca_file = ca_file or variable("WAMP_CA_FILE")
+    try:
+        context = ssl.create_default_context(cafile=ca_file)
+    except OSError as error:
+        raise ValueError(f"WAMP_CA_FILE: {ca_file}: {error}") from None
+    if cert_file:
+        try:
+            context.load_cert_chain(cert_file, key_file)
+        except OSError as error:
+            raise ValueError(f"WAMP_CERT_FILE and WAMP_KEY_FILE: {cert_file}, {key_file}: {error}") from None
+    return context

@@ -1,7 +1,7 @@
-# docker build -t greeter-javascript:dev examples/javascript
+# docker build -t greeter-javascript:dev -f examples/javascript/Dockerfile .
 FROM node:22-slim
+COPY clients/javascript /src/wamp-service
 WORKDIR /app
-COPY package.json .
-RUN npm install --omit=dev --ignore-scripts
-COPY *.js ./
+RUN npm install --install-links --ignore-scripts /src/wamp-service
+COPY examples/javascript/*.js ./
 USER 65532

@@ -1,18 +1,17 @@
 // Calls com.example.greet again and again.
 'use strict';
-const { call } = require('./calls');
-const { run, sleep, stopping } = require('./connection');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { Service } = require('wamp-service');
 
-async function greetUntilStopped() {
-  while (!stopping.aborted) {
+const service = new Service();
+
+service.run(async () => {
+  while (!service.stopping) {
     try {
-      console.log(await call('com.example.greet', ['world'], { idempotent: true }));
+      console.log(await service.call('com.example.greet', ['world'], { idempotent: true }));
     } catch (error) {
-      console.log('call failed:', error.error ?? error.message, ...(error.args ?? []));
+      console.log('call failed:', String(error));
     }
     await sleep(500);
   }
-}
-
-const greeting = greetUntilStopped(); // outlives each session
-run(() => greeting);
+});

@@ -1,9 +1,9 @@
 // Prints the events of com.example.greeting.
 'use strict';
-const { aborted, run } = require('./connection');
+const { Service } = require('wamp-service');
 
-run(async (session, { done }) => {
-  await session.subscribe('com.example.greeting', ([name, instance]) => console.log(instance, 'greets', name));
-  console.log('subscribed');
-  await aborted(done);
-});
+const service = new Service();
+
+service.subscribe('com.example.greeting', ([name, instance]) => console.log(instance, 'greets', name));
+
+service.run();

@@ -1,7 +1,7 @@
-# docker build -t greeter-python:dev examples/python
+# docker build -t greeter-python:dev -f examples/python/Dockerfile .
 FROM python:3.11-slim
+COPY clients/python /src/wamp-service
+RUN pip install --no-cache-dir /src/wamp-service
 WORKDIR /app
-COPY requirements.txt .
-RUN pip install --no-cache-dir -r requirements.txt
-COPY *.py ./
+COPY examples/python/*.py ./
 USER 65532

@@ -1,24 +1,19 @@
 """Calls com.example.greet again and again."""
+
 import asyncio
 
-from autobahn.wamp.exception import Error
+from wamp_service import CallError, Service
 
-from calls import call
-from connection import log, run, stopping
-
-
-async def greet_until_stopped() -> None:
-    while not stopping.is_set():
-        try:
-            log(await call("com.example.greet", "world", idempotent=True))
-        except Error as error:
-            log("call failed:", error)
-        await asyncio.sleep(0.5)
+service = Service()
 
 
 async def main() -> None:
-    greeting = asyncio.create_task(greet_until_stopped())
-    await run(lambda session: asyncio.shield(greeting))  # the task outlives each session
+    while not service.stopping:
+        try:
+            print(await service.call("com.example.greet", "world", idempotent=True), flush=True)
+        except CallError as error:
+            print("call failed:", error, flush=True)
+        await asyncio.sleep(0.5)
 
 
-asyncio.run(main())
+service.run(main)

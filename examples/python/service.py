@@ -1,43 +1,25 @@
 """Answers com.example.greet. Start it twice: the first is active, the second stands by."""
-import asyncio
 
-from autobahn.wamp.types import RegisterOptions
+from wamp_service import Lease, Service
 
-from connection import INSTANCE, Session, log, run
-from lease import while_active
+service = Service()
 
 
-async def background_job(term: int, finish: asyncio.Event) -> None:
-    """Runs in the active instance alone. Pass the term to your database as a fencing token."""
-    log(INSTANCE, "is active")
+@service.procedure("com.example.greet", invoke="first")
+async def greet(name: str) -> str:
+    await service.publish("com.example.greeting", name, service.instance)
+    return f"Hello {name}, from {service.instance}"
+
+
+@service.job
+async def background_job(lease: Lease) -> None:  # runs in the active instance alone
+    print(service.instance, "is active", flush=True)
     try:
-        while not finish.is_set():
-            await asyncio.sleep(0.1)  # one step of the work
+        while not lease.finishing:
+            await lease.sleep(1)  # one step of the work; pass lease.term to your database
     finally:
-        log(INSTANCE, "is standby")
+        print(service.instance, "is standby", flush=True)
 
 
-async def main(session: Session) -> None:
-    running = 0
-
-    async def greet(name: str) -> str:
-        nonlocal running
-        running += 1
-        try:
-            session.publish("com.example.greeting", name, INSTANCE)
-            await asyncio.sleep(0.2)  # the work
-            return f"Hello {name}, from {INSTANCE}"
-        finally:
-            running -= 1
-
-    registration = await session.register(greet, "com.example.greet", RegisterOptions(invoke="first"))
-    log(INSTANCE, "is standby")
-    await while_active(session, "com.example.greet", background_job)  # until SIGTERM
-
-    await registration.unregister()  # new calls go to the standby
-    while running:
-        await asyncio.sleep(0.05)
-    await asyncio.sleep(0.05)  # Autobahn sends a result after its handler has returned
-
-
-asyncio.run(run(main))
+print(service.instance, "is standby", flush=True)
+service.run()

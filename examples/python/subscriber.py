@@ -1,13 +1,13 @@
 """Prints the events of com.example.greeting."""
-import asyncio
 
-from connection import Session, log, run, stopping
+from wamp_service import Service
 
-
-async def main(session: Session) -> None:
-    await session.subscribe(lambda name, instance: log(instance, "greets", name), "com.example.greeting")
-    log("subscribed")
-    await stopping.wait()
+service = Service()
 
 
-asyncio.run(run(main))
+@service.subscribe("com.example.greeting")
+async def on_greeting(name: str, instance: str) -> None:
+    print(instance, "greets", name, flush=True)
+
+
+service.run()

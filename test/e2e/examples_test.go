@@ -74,7 +74,7 @@ func (s *site) startExample(t *testing.T, ctx context.Context, language, program
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir = s.Cluster.Repo
 	cmd.Env = append(os.Environ(), "WAMP_ADDRESS=ws://"+s.service(t, ctx)+"/ws", "INSTANCE="+instance,
-		"NODE_PATH=test/interop/autobahn/node_modules", "NO_PROXY=*", "no_proxy=*")
+		"NODE_PATH=test/interop/autobahn/node_modules", "PYTHONPATH=clients/python", "NO_PROXY=*", "no_proxy=*")
 	output, err := cmd.StdoutPipe()
 	must(t, err)
 	cmd.Stderr = cmd.Stdout

@@ -17,7 +17,8 @@ var exampleLanguages = []string{"python", "javascript", "go"}
 // startExample starts a program of the examples with further environment variables.
 func startExample(t *testing.T, command []string, env ...string) *exampleProcess {
 	t.Helper()
-	return startExampleProcess(t, command, append([]string{"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1"}, env...)...)
+	packages := []string{"NODE_PATH=autobahn/node_modules", "PYTHONPATH=../../clients/python", "PYTHONDONTWRITEBYTECODE=1"}
+	return startExampleProcess(t, command, append(packages, env...)...)
 }
 
 // startDev starts wamp-router dev, by default with one router, and returns the host and port of the first.
@@ -39,13 +40,16 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			hanging := newLine(t, router)
 			hanging.dead.Store(true)
 			dying := newLine(t, router)
+			spare := newLine(t, router)
+			spare.dead.Store(true) // until the programs, which choose at random, have connected
 			// The first connection has to stay, however busy this machine is.
-			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + ",ws://" + router + "/ws"}
+			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + "," + spare.url}
 			service := startExample(t, commands["service"], append(first, "INSTANCE=one")...)
 			caller := startExample(t, commands["caller"], first...)
 			caller.prints("Hello world, from one")
 
 			dying.dead.Store(true)
+			spare.dead.Store(false)
 			died := time.Now()
 			service.prints("the router sent nothing for")
 			caller.prints("the router sent nothing for")

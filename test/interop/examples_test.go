@@ -118,20 +118,30 @@ func TestExamples(t *testing.T) {
 	for _, language := range []string{"python", "javascript", "go"} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			runExample(t, exampleCommands(t, language))
+			runExample(t, exampleCommands(t, language), readyTexts(language))
 		})
 	}
 }
 
-func runExample(t *testing.T, commands map[string][]string) {
+// readyTexts returns what the programs of a language print when they have registered or subscribed.
+func readyTexts(language string) map[string]string {
+	if language == "go" {
+		return map[string]string{"service": "is standby", "subscriber": "subscribed"}
+	}
+	return map[string]string{"service": packageReady, "subscriber": packageReady}
+}
+
+// packageReady begins the log line of wamp-service after it has registered and subscribed.
+const packageReady = "ready (procedures"
+
+func runExample(t *testing.T, commands map[string][]string, ready map[string]string) {
 	port, err := freePort()
 	if err != nil {
 		t.Fatal(err)
 	}
 	url := func(replica int) string { return fmt.Sprintf("ws://127.0.0.1:%d/ws", port+10*replica) }
 	start := func(name, instance string, replica int) *exampleProcess {
-		return startExampleProcess(t, commands[name], "INSTANCE="+instance, "WAMP_ADDRESS="+url(replica), "WAMP_REALM=realm1",
-			"NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1")
+		return startExample(t, commands[name], "INSTANCE="+instance, "WAMP_ADDRESS="+url(replica), "WAMP_REALM=realm1")
 	}
 	startRouters := func() *exampleProcess {
 		p := startExampleProcess(t, []string{program, "dev", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", "../../examples/wamp.yaml"})
@@ -144,8 +154,8 @@ func runExample(t *testing.T, commands map[string][]string) {
 	routers := startRouters()
 	one.prints("one is active")
 	two, subscriber := start("service", "two", 1), start("subscriber", "subscriber", 2)
-	two.prints("two is standby")
-	subscriber.prints("subscribed")
+	two.prints(ready["service"])
+	subscriber.prints(ready["subscriber"])
 	caller := start("caller", "caller", 2)
 	answers := func(instance string) {
 		t.Helper()
@@ -168,7 +178,7 @@ func runExample(t *testing.T, commands map[string][]string) {
 	one.prints("one is standby")
 	two.prints("two is active")
 
-	subscriber.prints("two greets world") // published when the call begins
+	subscriber.prints("two greets world") // published before the call is answered
 	two.stop()
 	answers("two")
 	one.prints("one is active")
@@ -189,7 +199,7 @@ func runExample(t *testing.T, commands map[string][]string) {
 	startRouters()
 	three.prints("three is active")
 	four := start("service", "four", 0)
-	four.prints("four is standby")
+	four.prints(ready["service"])
 	if err := three.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +207,7 @@ func runExample(t *testing.T, commands map[string][]string) {
 	caller.prints("Hello world, from four")
 
 	five := start("service", "five", 1)
-	five.prints("five is standby")
+	five.prints(ready["service"])
 	if err := four.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}

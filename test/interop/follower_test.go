@@ -45,8 +45,8 @@ func TestFollowerExamples(t *testing.T) {
 	check(err)
 	defer admin.Close()
 	for _, command := range [][]string{{interpreter, "../../examples/python/follower.py"}, {"node", "../../examples/javascript/follower.js"}} {
-		p := startExampleProcess(t, command, "WAMP_ADDRESS="+url, "NODE_PATH=autobahn/node_modules", "PYTHONDONTWRITEBYTECODE=1")
-		p.prints("following")
+		p := startExample(t, command, "WAMP_ADDRESS="+url)
+		p.prints(packageReady)
 		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e", "events may be missing\nevent d\nevent e\n"}} {
 			check(p.cmd.Process.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {

@@ -262,7 +262,7 @@ func (l *ledger) program(language, folder, script, binary string, port int) *exe
 		"go":         exec.Command(filepath.Join(filepath.Dir(l.bench.Router), binary)),
 	}[language]
 	cmd.Env = append(os.Environ(), "WAMP_REALM="+realm, "WAMP_ADDRESS="+l.proxyURL(port),
-		"PYTHONPATH="+l.source("examples/python"), "NODE_PATH="+l.source("test/interop/autobahn/node_modules"))
+		"PYTHONPATH="+l.source("clients/python"), "NODE_PATH="+l.source("test/interop/autobahn/node_modules"))
 	return cmd
 }
 

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -81,8 +82,8 @@ func allBins() []string {
 	return names
 }
 
-// binDir is the directory of all programs. Its name is a digest of what they are built from, so
-// that a changed version is a new directory and a running cluster keeps the one that it has.
+// binDir is the directory of the programs that are built here. Its name is a digest of what they are built
+// from, so that a changed version is a new directory and a running cluster keeps the one that it has.
 func (l layout) binDir() (string, error) {
 	h := sha256.New()
 	for _, g := range groups {
@@ -98,53 +99,73 @@ func (l layout) binDir() (string, error) {
 	return filepath.Join(l.Cache, "kube", hex.EncodeToString(h.Sum(nil))[:12]), nil
 }
 
-// buildBinaries makes sure that the named programs are there and returns their directory.
-func buildBinaries(l layout, names []string) (string, error) {
+// moduleSource builds programs from the Go modules below hack/kube/build, at the versions pinned there.
+type moduleSource struct {
+	layout layout
+	dir    string
+	// versions has the pinned version of each program.
+	versions map[string]string
+}
+
+func newModuleSource(l layout) (*moduleSource, error) {
 	dir, err := l.binDir()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
+	m := &moduleSource{layout: l, dir: dir, versions: map[string]string{}}
+	for _, g := range groups {
+		version, err := g.version(filepath.Join(l.Repo, "hack/kube/build", g.Dir))
+		if err != nil {
+			return nil, err
+		}
+		for name := range g.Bins {
+			m.versions[name] = version
+		}
 	}
-	unlock, err := lockFile(filepath.Join(l.Cache, "kube", "lock"), "another build to finish")
+	return m, nil
+}
+
+func (m *moduleSource) name() string                     { return "modules" }
+func (m *moduleSource) offers(missing []string) []string { return missing }
+func (m *moduleSource) path(name string) string          { return filepath.Join(m.dir, name) }
+func (m *moduleSource) version(name string) string       { return m.versions[name] }
+
+func (m *moduleSource) fetch(names []string) error {
+	if err := os.MkdirAll(m.dir, 0o755); err != nil {
+		return err
+	}
+	unlock, err := lockFile(filepath.Join(m.layout.Cache, "kube", "lock"), "another build to finish")
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer unlock()
 
 	// An interrupted build leaves its half-finished directory.
-	stale, err := filepath.Glob(filepath.Join(dir, "tmp-*"))
+	stale, err := filepath.Glob(filepath.Join(m.dir, "tmp-*"))
 	if err != nil {
-		return "", err
+		return err
 	}
 	for _, d := range stale {
 		if err := os.RemoveAll(d); err != nil {
-			return "", err
+			return err
 		}
 	}
 
-	wanted := map[string]bool{}
-	for _, name := range names {
-		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
-			wanted[name] = true
-		}
-	}
 	for _, g := range groups {
 		var missing []string
 		for _, name := range sortedKeys(g.Bins) {
-			if wanted[name] {
+			if slices.Contains(names, name) && !isFile(m.path(name)) {
 				missing = append(missing, name)
 			}
 		}
 		if len(missing) == 0 {
 			continue
 		}
-		if err := g.build(l, dir, missing); err != nil {
-			return "", fmt.Errorf("building %s: %w", strings.Join(missing, ", "), err)
+		if err := g.build(m.layout, m.dir, missing); err != nil {
+			return fmt.Errorf("building %s: %w", strings.Join(missing, ", "), err)
 		}
 	}
-	return dir, nil
+	return nil
 }
 
 func (g group) build(l layout, dir string, names []string) error {

@@ -109,6 +109,7 @@ evictionHard:
 nodeStatusUpdateFrequency: 4s
 nodeStatusReportFrequency: 1m0s
 nodeLeaseDurationSeconds: 12
+featureGates: {KubeletCrashLoopBackOffMax: true} # off by default in 1.34
 crashLoopBackOff: {maxContainerRestartPeriod: 2s}
 serializeImagePulls: false
 `, l.Pki("ca.crt"), l.Pki(n.component("kubelet-server")+".crt"), l.Pki(n.component("kubelet-server")+".key"),

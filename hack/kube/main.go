@@ -1,11 +1,12 @@
-// Command kube runs a Kubernetes for development and tests on this machine, built from Go
-// modules and kept in namespaces of its own. See README.md in this directory.
+// Command kube runs a Kubernetes for development and tests on this machine, in namespaces
+// of its own, and provides the programs that tests need. See README.md in this directory.
 package main
 
 import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,8 +22,8 @@ const usage = `usage: kube COMMAND
   down                           end the cluster and remove all that belongs to it
   status                         what runs, and how to use it
   env                            print export lines for a shell
-  binaries [NAME...]             build the programs and print their directory
-  envtest-assets                 build what envtest needs and print its directory
+  binaries [NAME...]             get the programs and print their directory
+  envtest-assets                 get what envtest needs and print its directory
   load FILE...                   import image archives into every node
   kill-pod NAMESPACE POD         end the pod's containers with SIGKILL
   pod-pids NAMESPACE POD         process ids of the pod's containers on this machine
@@ -105,8 +106,10 @@ func command(args []string) error {
 		}
 		showEnv(l, c.Bin, os.Stdout)
 		return nil
-	case name == "binaries" || name == "envtest-assets":
-		return printBinaries(l, name, args)
+	case name == "binaries":
+		return printBinaries(l, args)
+	case name == "envtest-assets":
+		return printBinaries(l, envtestBins)
 	case name == "load" && len(args) > 0:
 		return loadImages(l, args)
 	case name == "kill-pod" && len(args) == 2:
@@ -132,27 +135,50 @@ func command(args []string) error {
 	return errUsage
 }
 
-// printBinaries builds and prints the directory alone on standard output, so that a Makefile or
-// a shell can use it: progress goes to standard error.
-func printBinaries(l layout, name string, names []string) error {
+// printBinaries prints the directory of the named programs, or of all. Progress goes to standard error,
+// so that a Makefile or a shell can use standard output.
+func printBinaries(l layout, names []string) error {
 	progress = os.Stderr
-	switch {
-	case name == "envtest-assets":
-		names = envtestBins
-	case len(names) == 0:
-		names = allBins()
+	var dir string
+	var err error
+	if len(names) == 0 {
+		dir, err = clusterPrograms(l)
+	} else {
+		dir, err = namedPrograms(l, names)
 	}
-	for _, n := range names {
-		if !slices.Contains(allBins(), n) {
-			return fmt.Errorf("no program %q; there are %v", n, allBins())
-		}
-	}
-	dir, err := buildBinaries(l, names)
 	if err != nil {
 		return err
 	}
 	fmt.Println(dir)
 	return nil
+}
+
+// clusterPrograms returns a directory with all programs. It ignores those of the user, since the API server
+// has to match the other components.
+func clusterPrograms(l layout) (string, error) {
+	p, err := newProvider(l)
+	if err != nil {
+		return "", err
+	}
+	return p.provide(allBins(), nil)
+}
+
+// namedPrograms returns a directory with the named programs, which may be the user's.
+func namedPrograms(l layout, names []string) (string, error) {
+	for _, name := range names {
+		if !slices.Contains(allBins(), name) {
+			return "", fmt.Errorf("no program %q; there are %v", name, allBins())
+		}
+	}
+	p, err := newProvider(l)
+	if err != nil {
+		return "", err
+	}
+	given, err := givenPrograms()
+	if err != nil && !p.forced {
+		return "", err
+	}
+	return p.provide(names, given)
 }
 
 // enter replaces this process with one inside the cluster's namespaces.
@@ -172,8 +198,8 @@ func enter(l layout, argv []string) error {
 }
 
 var (
-	started  = time.Now()
-	progress = os.Stdout
+	started            = time.Now()
+	progress io.Writer = os.Stdout
 )
 
 // say prints a line of progress with the seconds since the command began.

@@ -33,7 +33,7 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 		return err
 	}
 	defer unlock()
-	bin, err := buildBinaries(l, allBins())
+	bin, err := clusterPrograms(l)
 	if err != nil {
 		return err
 	}

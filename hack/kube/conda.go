@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// oldestCondaKubernetes is the oldest release of Kubernetes that tests and demonstration accept from conda-forge.
+const oldestCondaKubernetes = "1.34"
+
+// condaTimeout bounds the installation, which takes seconds with a good network.
+const condaTimeout = 5 * time.Minute
+
+// condaPrograms are the programs that condaSource installs. etcd is not among them: conda-forge has 3.4.16, with which
+// the API server does not use progress requests on watches as it does in production.
+var condaPrograms = []string{"helm", "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet"}
+
+// condaSource installs Kubernetes and Helm from conda-forge with micromamba, at the newest versions that do not
+// exceed the pinned ones.
+type condaSource struct {
+	prefix   string
+	packages []string
+}
+
+func newCondaSource(l layout, kubeVersion, helmVersion string) *condaSource {
+	kube := strings.TrimPrefix(kubeVersion, "v")
+	helm := strings.TrimPrefix(helmVersion, "v")
+	helmMajor, _, _ := strings.Cut(helm, ".")
+	kubeRange := ">=" + oldestCondaKubernetes + ",<=" + kube
+	return &condaSource{
+		prefix:   filepath.Join(l.Cache, "conda", "kubernetes-"+kube+"-helm-"+helm),
+		packages: []string{"kubernetes-server" + kubeRange, "kubernetes-client" + kubeRange, "kubernetes-helm>=" + helmMajor + ",<=" + helm},
+	}
+}
+
+func (c *condaSource) name() string { return "conda-forge" }
+
+func (c *condaSource) offers(missing []string) []string {
+	return slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !slices.Contains(condaPrograms, name) })
+}
+
+// marker is the file that exists once the installation is complete. A conda environment has its own path
+// written into its files, so it cannot be made elsewhere and renamed.
+func (c *condaSource) marker() string { return filepath.Join(c.prefix, "complete") }
+
+func (c *condaSource) path(name string) string {
+	if !slices.Contains(condaPrograms, name) || !isFile(c.marker()) {
+		return ""
+	}
+	return filepath.Join(c.prefix, "bin", name)
+}
+
+func (c *condaSource) version(name string) string { return reportedVersion(name, c.path(name)) }
+
+func (c *condaSource) fetch([]string) error {
+	micromamba, err := exec.LookPath("micromamba")
+	if err != nil {
+		return err
+	}
+	unlock, err := lockFile(c.prefix+".lock", "another installation from conda-forge to finish")
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if isFile(c.marker()) {
+		return nil
+	}
+	if err := os.RemoveAll(c.prefix); err != nil {
+		return err
+	}
+	say("installing Kubernetes and Helm from conda-forge")
+	ctx, cancel := context.WithTimeout(context.Background(), condaTimeout)
+	defer cancel()
+	args := []string{"create", "--yes", "--quiet", "--prefix", c.prefix, "--override-channels", "--channel", "conda-forge"}
+	out, err := exec.CommandContext(ctx, micromamba, append(args, c.packages...)...).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("micromamba create: %w\n%s", err, strings.TrimSpace(string(out)))
+	}
+	return os.WriteFile(c.marker(), nil, 0o644)
+}

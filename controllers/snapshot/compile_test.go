@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
 func cluster(allowed v1alpha1.AllowedNamespaces) *v1alpha1.WampCluster {
@@ -209,8 +210,7 @@ func TestSnapshotIsStable(t *testing.T) {
 		procedures = append(procedures, procedure("apps", fmt.Sprintf("p%02d", i), fmt.Sprintf("realm%d", i%7), fmt.Sprintf("com.example.p%d", i%11), i%4))
 	}
 	first := compile(new(Compiler), info(), realms, procedures)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	compiler := new(Compiler)
 	for range 20 {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,8 +16,7 @@ func TestHostileNeighbours(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MaxMessage: 64 << 10}}
 	address := startServer(t, s)
 	c := dial(t, &Dialer{}, "ws://"+address, wamp.MessagePack)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	noise := func(n int) string {
 		b := make([]byte, n)

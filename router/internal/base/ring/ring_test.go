@@ -4,12 +4,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
 // A ring holds what a map holds, whatever comes and goes.
 func TestRingIsAMap(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	var r Ring[uint64, int]
 	model := map[uint64]int{}
@@ -64,8 +65,7 @@ func TestRingOfRandomIDs(t *testing.T) {
 		"used again (0-99)": func(r *rand.Rand) uint64 { return 1 + r.Uint64N(100) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
+			seed := testrun.Seed(t)
 			random := rand.New(rand.NewPCG(seed, 1))
 			type call struct{ over bool }
 			looked := 0

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -18,8 +19,7 @@ import (
 func TestEveryCallEndsOnce(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
+		seed := testrun.Seed(t)
 		for _, policy := range []string{"roundrobin", "random", "first"} {
 			uri := suite.FreshURI()
 			for i := range 4 {

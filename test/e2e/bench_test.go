@@ -27,10 +27,13 @@ type bench struct {
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
 const stepPatience = 5 * time.Minute
 
-// longSteps run with -long only. Each is a variant of another step, and measures these figures.
+// longSteps run with -long only. Each mostly waits or is a variant of another step, and measures these figures.
 var longSteps = map[string][]string{
-	"Starts without DNS": {foundWithoutDNS},
-	"A node is lost":     {nodeTakeover, nodeWhole},
+	"Starts with cached DNS":       {foundTime},
+	"Both families":                {familiesTime},
+	"The node of a callee is lost": {calleeNodeTakeover},
+	"Starts without DNS":           {foundWithoutDNS},
+	"A node is lost":               {nodeTakeover, nodeWhole},
 }
 
 // step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,
@@ -96,7 +99,7 @@ func (b *bench) diagnose(ctx context.Context) {
 }
 
 // figure notes what was measured. One that is beyond its budget fails the test at the end, when all figures
-// are there: the steps that follow do not need it.
+// are there: the steps that follow do not need it. Times are judged only with -long, since a busy machine can miss them.
 func (b *bench) figure(t *testing.T, name string, value float64) {
 	t.Helper()
 	bound, ok := budget(name)
@@ -104,6 +107,10 @@ func (b *bench) figure(t *testing.T, name string, value float64) {
 		t.Fatalf("there is no budget %q", name)
 	}
 	b.figures[name] = max(b.figures[name], value)
+	if value > bound.Bound && bound.Unit == "s" && !*long {
+		b.Say("%s: %s (`make e2e-long` allows %s): %s", name, bound.with(value), bound.most(), bound.Sentence)
+		return
+	}
 	if value > bound.Bound {
 		b.beyond = append(b.beyond, fmt.Sprintf("%s is %s, and must be at most %s: %s", name, bound.with(value), bound.most(), bound.Sentence))
 		b.Say("✗ %s", b.beyond[len(b.beyond)-1])

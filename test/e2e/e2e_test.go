@@ -20,7 +20,7 @@ var (
 	tool       = flag.String("kube", "", "program of hack/kube")
 	kubeconfig = flag.String("kubeconfig", "", "cluster that somebody else runs")
 	images     = flag.String("images", "", "directory of image archives")
-	long       = flag.Bool("long", false, "also run the steps that mostly wait")
+	long       = flag.Bool("long", false, "also run the steps that mostly wait, and judge times by their budgets")
 	registry   = flag.String("image-registry", "", "prefix of image names")
 )
 

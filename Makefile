@@ -25,15 +25,29 @@ endif
 VERSION ?= v$(CHART_TAG)
 LDFLAGS = -s -w -X main.version=$(VERSION)
 
+# Tests that generate their input start from this seed. make nightly takes a new one each day.
+TEST_SEED ?= 1
+export TEST_SEED
+export RAPID_SEED = $(TEST_SEED)
+
+CONFORMANCE := ./router/internal/testing/conformance
+SIMULATION := ./router/cluster/internal/simulation
+
+# packages_that_mention returns the packages of this module with a test file that matches a regular expression.
+packages_that_mention = $(sort $(patsubst %/,./%,$(dir $(shell grep -rlE '$(1)' --include '*_test.go' api charts cmd controllers internal router))))
+
 include hack/tools/tools.mk
-include hack/kube/kube.mk
 include hack/operator.mk
+include hack/kube/kube.mk
 -include test/test.mk
+include hack/nightly.mk
 include test/bench/bench.mk
+
+##@ Build and check
 
 .PHONY: help
 help: ## List the targets
-	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sort -u | awk -F ':.*## ' '{printf "  %-18s %s\n", $$1, $$2}'
+	@awk -v first='demo dev build test lint generate-all e2e deploy' -f hack/help.awk $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## Build the operator, the router, kubectl-wamp and wamp into bin/
@@ -46,32 +60,57 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
 	@bin/wamp-router dev
 
-CONFORMANCE := ./router/internal/testing/conformance
-SIMULATION := ./router/cluster/internal/simulation
+##@ Tests
 
-# The slowest packages start first. Most tests wait, so more packages run at once than a small machine has cores.
-SLOWEST := ./controllers/envtest $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./charts/...
+# The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
+SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
+API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
+OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(shell go list $(SLOWEST) ./... | sed "s|^$$(go list -m)|.|"))
+
+# report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
+RESULTS := $(CURDIR)/bin/test-results
+report = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m
 
 .PHONY: test
-test: check-generated kube-tool ## Test router, simulation, controllers, chart and docs; needs only Go
-	@$(WITH_KUBERNETES) $(GO_TEST) -p 4 $(SLOWEST) ./...
-	@$(MAKE) --no-print-directory test-released test-docs
+test: $(GOTESTSUM) ## Test router, simulation, controllers, chart and docs; needs only Go
+	@rm -rf $(RESULTS)
+	@$(MAKE) --no-print-directory --keep-going -j 2 test-packages test-api-server test-interfaces; status=$$?; \
+		printf '\nSummary of make test:\n'; \
+		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
+		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }
 
-.PHONY: test-all
-test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-mixed test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+# The parts of make test. Most tests wait, so more packages run at once than a small machine has cores.
+.PHONY: test-packages test-api-server test-interfaces
+test-packages: $(GOTESTSUM)
+	@$(report) -p 3 $(OTHER_PACKAGES)
+
+test-api-server: $(GOTESTSUM) kube-tool
+	@$(WITH_KUBERNETES) $(report) -p 2 $(API_SERVER_PACKAGES)
+
+test-interfaces: $(GOTESTSUM)
+	@cd test && $(report) -count=1 ./released/... ./docs/...
 
 .PHONY: test-unit
-test-unit: test-released test-docs ## Run the part of make test that needs no API server
-	$(GO_TEST) -p 4 $(SIMULATION) ./router/cluster ./...
+test-unit: test-packages test-interfaces ## Run the part of make test that needs no API server
+
+.PHONY: test-all
+test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-mixed test-seeds test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -skip 'TestSimulation|ManyMembers' \
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 
-.PHONY: test-large
-test-large: ## Test the cluster protocol with 300 seeds, 100 members, 10,000 registrations at once and mutations
+.PHONY: test-flaws
+test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
 	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) -run Flaw
+
+.PHONY: test-seeds
+test-seeds: ## Run the seeds of test/seeds.txt, which once found a fault
+	@grep -v '^#' test/seeds.txt | bash -ex
+
+.PHONY: test-large
+test-large: test-flaws ## Test the cluster protocol with 300 seeds, 100 members, 10,000 registrations at once and mutations
 	$(GO_TEST) $(SIMULATION) -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100
 	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
 	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
@@ -100,43 +139,10 @@ test-no-loop: ## Test the router with a goroutine for each connection (ROUTER_RU
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... -run '$(ROUTER_RUN)'
 
-# How many seeds the simulation runs, and from which one: make sim SEEDS=5000 FIRST=1
-SEEDS ?= 2000
-FIRST ?= 1
-
-.PHONY: sim
-sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfRenamedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
-
-.PHONY: oracle
-oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
-	$(GO_TEST) ./router/internal/testing/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
-
-.PHONY: starts
-starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)
-	go test ./router/cluster -count=1 -timeout 0 -run 'TestFounding$$' -args -founding.seeds=$(SEEDS) -founding.first=$(FIRST)
-
-FUZZTIME ?= 30s
-
-.PHONY: fuzz
-fuzz: ## Run every fuzz target for a while (FUZZTIME=30s each)
-	@set -e; grep -rlE '^func Fuzz' --include '*_test.go' router | while read -r f; do \
-		for target in $$(sed -nE 's/^func (Fuzz[A-Za-z0-9]*)\(.*/\1/p' $$f); do \
-			echo "$$(dirname $$f) $$target"; \
-			go test ./$$(dirname $$f) -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME); \
-		done; \
-	done
-
-FLOODTIME ?= 2m
-# Which messages are sent: the test prints it. make flood FLOODSEED=7 repeats a run.
-FLOODSEED ?= $(shell date +%s)
-
-.PHONY: flood
-flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7; as root in a real cgroup: FLOODCGROUP=/sys/fs/cgroup)
-	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED) -flood.cgroup=$(FLOODCGROUP)
+##@ Build and check
 
 .PHONY: lint
-lint: $(GOLANGCI_LINT) ## Run the linters
+lint: check-generated $(GOLANGCI_LINT) ## Run the linters, and check that generated files are up to date
 	$(GOLANGCI_LINT) run ./...
 	cd test && $(GOLANGCI_LINT) run --config ../.golangci.yml ./...
 

@@ -8,6 +8,11 @@ include $(OPERATOR_MK_DIR)/release/release.mk
 CRD_DIR := config/crd
 CHART_DIR := charts/wamp-operator
 
+##@ Generated files
+
+.PHONY: generate-all
+generate-all: generate manifests api-reference ## Generate code, CRDs, roles and the API reference, after a change in api/ or values.yaml
+
 .PHONY: generate
 generate: $(CONTROLLER_GEN) ## Generate deep copies and apply configurations from the api types
 	@$(CONTROLLER_GEN) object paths=./api/...
@@ -32,11 +37,13 @@ GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART
 .PHONY: check-generated
 check-generated: ## Fail when generated files are not what the sources give
 	@before=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
-	$(MAKE) --no-print-directory -f $(firstword $(MAKEFILE_LIST)) generate manifests api-reference || exit 1; \
+	$(MAKE) --no-print-directory -f $(firstword $(MAKEFILE_LIST)) generate-all || exit 1; \
 	after=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
 	if [ "$$before" != "$$after" ]; then \
 		echo "generated files were out of date; they are right now: commit them"; exit 1; \
 	fi
+
+##@ Tests
 
 .PHONY: chart-lint
 chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on an API server (envtest)

@@ -21,6 +21,8 @@ IMAGE_REGISTRY ?=
 
 DEMO_FLAGS = -repo '$(CURDIR)' -kube $(KUBE) -images $(IMAGE_DIR) -kubeconfig '$(GIVEN_KUBECONFIG)' -image-registry '$(IMAGE_REGISTRY)'
 
+##@ Tests on pods
+
 .PHONY: demo
 demo: ## Show three routers that act as one, and repeat that on pods where possible (PODS=no to skip them; KUBECONFIG=, IMAGE_REGISTRY= for a cluster of your own)
 	@mkdir -p bin
@@ -49,7 +51,7 @@ e2e: kube-tool python-client $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) 
 	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 40m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
 
 .PHONY: e2e-long
-e2e-long: ## Run e2e, and also its steps that mostly wait: a node that is cut off, starts without DNS
+e2e-long: ## Run e2e with its steps that mostly wait, and judge its times by their budgets
 	@$(MAKE) --no-print-directory e2e E2E_FLAGS=-long
 
 .PHONY: e2e-founding
@@ -83,6 +85,8 @@ e2e-keda: kube-tool keda ## Scale callees from none and back with the real KEDA 
 e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pods and Services have IPv6 first
 	@$(KUBE) up -nodes 2 -ipv6 -dns cached
 	@$(MAKE) e2e E2E_RUN='TestOneDealer/(Set_up|Rotation|Failover|Another_gossip_key|kubectl|Another_certificate|Traffic|Scale|Another_image|Other_people)'
+
+##@ Tests
 
 .PHONY: interop
 interop: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
@@ -129,13 +133,19 @@ test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API serv
 test-ui: chromium $(INTEROP)/wampy/node_modules/.package-lock.json ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui
 
+##@ Generated files
+
 .PHONY: picture
 picture: chromium ## Take the picture of a take-over for the README anew (docs/takeover.png)
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && go test ./ui -count=1 -run TestTakeoverPicture -args -takeover $(CURDIR)/docs/takeover.png
 
+##@ Measurements
+
 .PHONY: ui-cost
 ui-cost: chromium ## Measure what the page costs the routers and the browser, with 15,000 procedures and 1000 calls a second
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && go test ./ui -count=1 -v -run TestCost -args -cost 20s
+
+##@ Tests
 
 # CHROMIUM names another browser of that family.
 .PHONY: chromium
@@ -160,6 +170,8 @@ python-client:
 		$$python -c 'import autobahn, argon2, cbor2, passlib, twisted' 2>/dev/null && exit 0; \
 	done; \
 	hack/apt-install $(PYTHON_PACKAGES)
+
+##@ Measurements
 
 SCALE_FLAGS ?=
 

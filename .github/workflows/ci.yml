@@ -11,13 +11,9 @@ concurrency:
 env:
   GO: "1.26.x" # the newest patch; go.mod names the oldest
 jobs:
-  # .ci/run, and beside it the runs that are too long for it.
+  # The gate. nightly.yml has the long runs.
   run:
-    name: .ci/run ${{ matrix.steps }}
-    strategy:
-      fail-fast: false
-      matrix:
-        steps: ["", test-long, e2e-long e2e-ipv6]
+    name: .ci/run
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -34,7 +30,7 @@ jobs:
       with:
         node-version: "22"
     # Namespaces and system packages need root. sudo resets PATH. Ubuntu's Chromium is a snap.
-    - run: sudo env "PATH=$PATH" HOME=/root CHROMIUM=google-chrome .ci/run ${{ matrix.steps }}
+    - run: sudo env "PATH=$PATH" HOME=/root CHROMIUM=google-chrome .ci/run
   # The two commands of the README, as an ordinary user.
   laptop:
     strategy:

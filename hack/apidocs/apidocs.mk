@@ -2,6 +2,8 @@
 
 APIDOCS_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 
+##@ Generated files
+
 .PHONY: api-reference
 api-reference: $(CRD_REF_DOCS) ## Write docs/api.md from the api types
 	@$(CRD_REF_DOCS) --source-path=api/v1alpha1 --config=$(APIDOCS_SRC)/config.yaml --templates-dir=$(APIDOCS_SRC)/templates \

@@ -4,6 +4,10 @@ KUBE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 WAMP_CACHE ?= $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)/wamp-operator
 export WAMP_CACHE
 
+# Forces one source of Kubernetes and Helm: conda-forge, archives or modules. See README.md.
+PROGRAMS_FROM ?=
+export PROGRAMS_FROM
+
 # kube-up starts this many nodes.
 NODES ?= 1
 
@@ -26,10 +30,12 @@ IMAGE_DIR := $(WAMP_CACHE)/images
 # Compiled rather than `go run`, which would not pass on the exit status.
 KUBE := $(WAMP_CACHE)/kube-tool
 
-# Put before a command whose tests need an API server or helm. It builds them the first time.
+# Put before a command whose tests need an API server or helm. It gets them the first time.
 WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm)" && \
 	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" WAMP_REQUIRE_ENVTEST=1 WAMP_REQUIRE_HELM=1 \
 		KUBEBUILDER_CONTROLPLANE_START_TIMEOUT=2m KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT=2m &&
+
+##@ Local Kubernetes
 
 .PHONY: kube-tool
 kube-tool:
@@ -37,7 +43,7 @@ kube-tool:
 	@go build -o $(KUBE) ./$(KUBE_SRC)
 
 .PHONY: kube-up
-kube-up: kube-tool ## Start a local Kubernetes (NODES=1), building it the first time
+kube-up: kube-tool ## Start a local Kubernetes (NODES=1)
 	@$(KUBE) up -nodes $(NODES) $(DNS:%=-dns %)
 
 .PHONY: kube-down
@@ -49,11 +55,11 @@ kube-status: kube-tool ## Show the local Kubernetes and the export lines to use 
 	@$(KUBE) status
 
 .PHONY: kube-binaries
-kube-binaries: kube-tool ## Build Kubernetes' programs, kubectl and helm; print their directory
+kube-binaries: kube-tool ## Get Kubernetes' programs, kubectl and helm; print their directory (PROGRAMS_FROM=modules)
 	@$(KUBE) binaries
 
 .PHONY: envtest-assets
-envtest-assets: kube-tool ## Build etcd, kube-apiserver and kubectl; print KUBEBUILDER_ASSETS
+envtest-assets: kube-tool ## Get etcd, kube-apiserver and kubectl; print KUBEBUILDER_ASSETS
 	@$(KUBE) envtest-assets
 
 .PHONY: images

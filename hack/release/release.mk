@@ -3,6 +3,11 @@
 RELEASE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 DIST ?= dist
 
+##@ Releases
+
+# The version of Helm decides the bytes of the chart.
+release release-check: export PROGRAMS_FROM := modules
+
 .PHONY: release
 release: kube-tool ## Make images, kubectl-wamp, wamp, chart, manifests, SBOMs and checksums of a commit in dist/ (VERSION=v1.2.3)
 	@bin="$$($(KUBE) binaries helm kubectl)" && \

@@ -12,8 +12,18 @@ CRD_REF_DOCS := $(TOOLS_BIN)/crd-ref-docs
 HELM_DOCS := $(TOOLS_BIN)/helm-docs
 TOOLS := $(CONTROLLER_GEN) $(GOLANGCI_LINT) $(CRD_REF_DOCS) $(HELM_DOCS)
 
+# gotestsum is not in go.mod here, so that make test does not download the modules of the other tools.
+GOTESTSUM_VERSION := v1.13.0
+GOTESTSUM := $(WAMP_CACHE)/tools/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
+
+##@ Build and check
+
 .PHONY: tools
-tools: $(TOOLS) ## Build the pinned generators and golangci-lint
+tools: $(TOOLS) $(GOTESTSUM) ## Build the pinned generators, golangci-lint and gotestsum
+
+$(GOTESTSUM):
+	@echo "building $(@F)"
+	@GOBIN=$(@D) go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
 
 $(TOOLS):
 	@echo "building $(@F)"

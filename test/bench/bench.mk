@@ -12,6 +12,8 @@ $(BENCH_BIN)/nats-server: $(BENCH_SRC)/bench.mk
 	@GOBIN=$(BENCH_BIN) go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
 	@touch $@
 
+##@ Measurements
+
 .PHONY: bench-build
 bench-build: $(BENCH_BIN)/nats-server
 	@go build -ldflags '$(LDFLAGS)' -o $(BENCH_BIN)/ ./cmd/wamp-router

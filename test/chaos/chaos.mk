@@ -7,6 +7,8 @@ CHAOS_BIN := $(CURDIR)/bin/chaos
 # Flags for the command, for example CHAOS='-scenario split -duration 1m -seed 7'; -help lists them.
 CHAOS ?=
 
+##@ Search for faults
+
 .PHONY: chaos-build
 chaos-build: $(dir $(CHAOS_SRC))interop/autobahn/node_modules/.package-lock.json python-client
 	@mkdir -p $(CHAOS_BIN)
@@ -16,6 +18,8 @@ chaos-build: $(dir $(CHAOS_SRC))interop/autobahn/node_modules/.package-lock.json
 .PHONY: chaos
 chaos: chaos-build ## Break clusters of router processes under load, as root, in about 6 minutes (CHAOS='-scenario split -seed 7')
 	@$(CHAOS_BIN)/chaos -router $(CHAOS_BIN)/wamp-router $(CHAOS)
+
+##@ Measurements
 
 # One figure or some of them: make guarantees ONLY=visible,killed
 ONLY ?=

@@ -20,7 +20,7 @@ func (d *Demo) bringUp(ctx context.Context) error {
 		return ErrNoKubernetes
 	}
 	d.Step("Real pods, on a Kubernetes on this machine")
-	d.Say("The first run builds it, in 10 to 15 minutes on two cores. Or interrupt, and run: %s", elsewhere(exec.LookPath))
+	d.Say("The first run builds its programs, or with micromamba only some of them. That takes minutes. Or interrupt, and run: %s", elsewhere(exec.LookPath))
 	err := d.Cluster.Up(ctx, d.lines())
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == unfitHost {
 		return ErrNoKubernetes

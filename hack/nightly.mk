@@ -1,0 +1,56 @@
+# The search for faults that the gate leaves out: fresh seeds, long runs, and aims in wall time.
+
+##@ Search for faults
+
+# How many seeds a generated test runs, and from which one: make sim SEEDS=5000 FIRST=1
+SEEDS ?= 2000
+FIRST ?= 1
+
+# The first seed of make nightly. The seeds of two days never overlap.
+NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
+
+# The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
+PARTS ?= seeds long pods
+NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
+	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
+NIGHTLY_long = test-long test-growth 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos release-check
+NIGHTLY_pods = e2e-long e2e-ipv6
+
+.PHONY: nightly
+nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, as root (PARTS='seeds long pods')
+	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, long and pods))),$(error PARTS is empty))
+
+.PHONY: sim
+sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
+	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfRenamedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+
+.PHONY: oracle
+oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
+	$(GO_TEST) ./router/internal/testing/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
+
+.PHONY: starts
+starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)
+	go test ./router/cluster -count=1 -timeout 0 -run 'TestFounding$$' -args -founding.seeds=$(SEEDS) -founding.first=$(FIRST)
+
+.PHONY: properties
+properties: ## Run the packages that have property tests, with 5,000 cases each (TEST_SEED=1)
+	RAPID_CHECKS=5000 $(GO_TEST) -count=1 $(call packages_that_mention,rapid\.Check|testrun\.Seed)
+
+FUZZTIME ?= 30s
+
+.PHONY: fuzz
+fuzz: ## Run every fuzz target for a while (FUZZTIME=30s each)
+	@set -e; grep -rlE '^func Fuzz' --include '*_test.go' router | while read -r f; do \
+		for target in $$(sed -nE 's/^func (Fuzz[A-Za-z0-9]*)\(.*/\1/p' $$f); do \
+			echo "$$(dirname $$f) $$target"; \
+			go test ./$$(dirname $$f) -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME); \
+		done; \
+	done
+
+FLOODTIME ?= 2m
+# Which messages are sent: the test prints it. make flood FLOODSEED=7 repeats a run.
+FLOODSEED ?= $(shell date +%s)
+
+.PHONY: flood
+flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7; as root in a real cgroup: FLOODCGROUP=/sys/fs/cgroup)
+	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED) -flood.cgroup=$(FLOODCGROUP)

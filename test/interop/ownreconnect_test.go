@@ -85,10 +85,9 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 				r.start(t)
 			}
 			probe.check("after the rollout")
-			if err := routers[1].running.Process.Kill(); err != nil {
+			if err := routers[1].running.Kill(); err != nil {
 				t.Fatal(err)
 			}
-			_ = routers[1].running.Wait()
 			routers[1].start(t)
 			probe.check("after the kill")
 		})

@@ -6,9 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 )
 
 // A router that stops takes no application with it: the libraries whose users leave it to them to connect
@@ -70,7 +71,7 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 type restarted struct {
 	port    int
 	file    string
-	running *exec.Cmd
+	running *routerproc.Process
 }
 
 func newRestarted(t *testing.T) *restarted {
@@ -99,23 +100,20 @@ documents: [%s]
 
 func (r *restarted) start(t *testing.T) {
 	t.Helper()
-	r.running = exec.Command(program, "serve", "--config", r.file, "--log-level", "error")
-	r.running.Stderr = os.Stderr
-	if err := r.running.Start(); err != nil {
+	process, err := routerproc.Start(routerproc.Options{Program: program, Configuration: r.file, Flags: onlyErrors})
+	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = r.running.Process.Kill() })
-	if err := ready(fmt.Sprintf("http://127.0.0.1:%d/readyz", r.port+1)); err != nil {
+	r.running = process
+	t.Cleanup(func() { _ = process.Kill() })
+	if err := process.AwaitReady(fmt.Sprintf("127.0.0.1:%d", r.port+1), patience); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func (r *restarted) stop(t *testing.T) {
 	t.Helper()
-	if err := r.running.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.running.Wait(); err != nil {
+	if err := r.running.Terminate(2 * patience); err != nil {
 		t.Fatal(err)
 	}
 }

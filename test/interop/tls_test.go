@@ -1,16 +1,12 @@
 package interop
 
 import (
-	"context"
 	"fmt"
-	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 )
 
 // secure are two replicas that speak TLS and ask for client certificates. They are `wamp-router
@@ -18,49 +14,36 @@ import (
 var secure cluster
 
 func (c *cluster) serve(binary, dir, documents string, replicas int) (stop func(), err error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running []*exec.Cmd
+	cluster := routerproc.Cluster{
+		Name: "secure", Host: "127.0.0.1", Dir: dir, Documents: documents,
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
+			c.TLS = &v1alpha1.RouterTLS{CertFile: certificates.server, KeyFile: certificates.serverKey, ClientCAFile: certificates.ca}
+		},
+	}
+	for i := range replicas {
+		cluster.Replicas = append(cluster.Replicas, fmt.Sprint("secure-", i))
+	}
+	written, err := cluster.Write()
+	if err != nil {
+		return nil, err
+	}
+	var running []*routerproc.Process
 	stop = func() {
-		cancel()
-		for _, cmd := range running {
-			_ = cmd.Wait()
+		for _, process := range running {
+			_ = process.Kill()
 		}
 	}
-	var join string
-	for i := range replicas {
-		port, err := freePort()
+	for _, replica := range written {
+		process, err := routerproc.Start(routerproc.Options{Program: binary, Configuration: replica.Configuration, Flags: onlyErrors})
 		if err != nil {
 			stop()
 			return nil, err
 		}
-		file := filepath.Join(dir, fmt.Sprintf("router%d.yaml", i))
-		gossip := fmt.Sprintf("127.0.0.1:%d", port+10)
-		err = os.WriteFile(file, fmt.Appendf(nil, `
-apiVersion: wamp-operator.io/v1alpha1
-kind: RouterConfiguration
-listen: 127.0.0.1:%d
-admin: {listen: "127.0.0.1:%d"}
-tls: {certFile: %s, keyFile: %s, clientCAFile: %s}
-cluster: {name: secure, replica: secure-%d, gossip: "%s", links: "127.0.0.1:%d", advertise: 127.0.0.1, join: [%s]}
-documents: [%s]
-drainTimeout: 1s
-`, port, port+1, certificates.server, certificates.serverKey, certificates.ca, i, gossip, port+11, join, documents), 0o600)
-		if err != nil {
-			stop()
-			return nil, err
-		}
-		join = fmt.Sprintf("%q", gossip)
-		cmd := exec.CommandContext(ctx, binary, "serve", "--config", file, "--log-level", "error")
-		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-		cmd.WaitDelay = 10 * time.Second
-		cmd.Stderr = os.Stderr
-		if err := cmd.Start(); err != nil {
-			stop()
-			return nil, err
-		}
-		running = append(running, cmd)
-		c.replicas = append(c.replicas, fmt.Sprintf("127.0.0.1:%d", port))
-		if err := ready(fmt.Sprintf("http://127.0.0.1:%d/readyz", port+1)); err != nil {
+		running = append(running, process)
+		c.replicas = append(c.replicas, replica.Address)
+	}
+	for i, process := range running {
+		if err := process.AwaitReady(written[i].Admin, patience); err != nil {
 			stop()
 			return nil, err
 		}
@@ -68,23 +51,8 @@ drainTimeout: 1s
 	return stop, nil
 }
 
-// ready waits until a replica says that it is.
-func ready(url string) error {
-	var last error
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		res, err := http.Get(url)
-		if err != nil {
-			last = err
-			continue
-		}
-		_ = res.Body.Close()
-		if res.StatusCode == http.StatusOK {
-			return nil
-		}
-		last = fmt.Errorf("%s", res.Status)
-	}
-	return fmt.Errorf("%s: not ready within 30 s: %w", url, last)
-}
+// onlyErrors are the flags of a router that logs nothing else.
+var onlyErrors = []string{"--log-level", "error"}
 
 // tlsScenarios are those that TLS makes a difference to.
 func tlsScenarios() []scenario {

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 )
 
 const documentsFile = "documents.yaml"
@@ -41,7 +42,6 @@ func (l *Lab) Declare(documents ...any) error {
 
 func (l *Lab) writeConfiguration(r *Replica) error {
 	c := v1alpha1.RouterConfiguration{
-		TypeMeta:     metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "RouterConfiguration"},
 		Listen:       fmt.Sprintf(":%d", clientPort),
 		Admin:        v1alpha1.RouterAdmin{Listen: fmt.Sprintf(":%d", adminPort)},
 		Documents:    []string{documentsFile},
@@ -58,9 +58,5 @@ func (l *Lab) writeConfiguration(r *Replica) error {
 			c.Cluster.Join = append(c.Cluster.Join, fmt.Sprintf("%s.%d:%d", clusterNet, i+1, gossipPort))
 		}
 	}
-	content, err := json.Marshal(c)
-	if err != nil {
-		return fmt.Errorf("writing the configuration of %s: %w", r.Name, err)
-	}
-	return l.write(r.Name+".yaml", content)
+	return routerproc.WriteConfiguration(filepath.Join(l.cfg.Dir, r.Name+".yaml"), c)
 }

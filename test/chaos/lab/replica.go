@@ -2,12 +2,13 @@ package lab
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 )
 
 // Replica is one router. It may run as a process again and again, under the same name.
@@ -22,15 +23,7 @@ type Replica struct {
 
 	mu      sync.Mutex
 	program string
-	process *process
-}
-
-// process is one run of a replica.
-type process struct {
-	cmd *exec.Cmd
-	// ended is closed when it has ended, and err is how.
-	ended chan struct{}
-	err   error
+	process *routerproc.Process // the latest run
 }
 
 func newReplica(l *Lab, i int, space *namespace) *Replica {
@@ -56,110 +49,73 @@ func (r *Replica) Runs(program string) {
 func (r *Replica) Start() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.process != nil {
-		select {
-		case <-r.process.ended:
-		default:
-			return fmt.Errorf("%s runs already", r.Name)
-		}
+	if r.process != nil && r.process.Running() {
+		return fmt.Errorf("%s runs already", r.Name)
 	}
-	log, err := os.OpenFile(filepath.Join(r.lab.cfg.Dir, r.Name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
+	options := routerproc.Options{
+		Program:       r.program,
+		Configuration: filepath.Join(r.lab.cfg.Dir, r.Name+".yaml"),
+		Flags:         []string{"--log-level", r.lab.cfg.LogLevel},
+		Log:           filepath.Join(r.lab.cfg.Dir, r.Name+".log"),
+		Launch: func(cmd *exec.Cmd) error {
+			cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+			return r.space.do(cmd.Start)
+		},
 	}
-	defer log.Close()
-	p := &process{ended: make(chan struct{})}
-	p.cmd = exec.Command(r.program, "serve", "--config", filepath.Join(r.lab.cfg.Dir, r.Name+".yaml"), "--log-level", r.lab.cfg.LogLevel)
 	if r.lab.cfg.Pprof {
-		p.cmd.Args = append(p.cmd.Args, "--pprof")
+		options.Flags = append(options.Flags, "--pprof")
 	}
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := r.space.do(p.cmd.Start); err != nil {
+	process, err := routerproc.Start(options)
+	if err != nil {
 		return fmt.Errorf("starting %s: %w", r.Name, err)
 	}
-	go func() {
-		defer close(p.ended)
-		p.err = p.cmd.Wait()
-	}()
-	r.process = p
+	r.process = process
 	return nil
 }
 
 // Kill ends the process as a machine that fails does: nobody is told.
-func (r *Replica) Kill() error {
-	p, err := r.signal(syscall.SIGKILL)
-	if err != nil {
-		return err
-	}
-	<-p.ended
-	return nil
-}
+func (r *Replica) Kill() error { return r.withProcess("killing", (*routerproc.Process).Kill) }
 
 // Pause stops the process where it stands; its connections stay. Resume lets it go on.
-func (r *Replica) Pause() error { return r.only(syscall.SIGSTOP) }
+func (r *Replica) Pause() error {
+	return r.withProcess("pausing", func(p *routerproc.Process) error { return p.Signal(syscall.SIGSTOP) })
+}
 
 // Resume lets a process that was paused go on.
-func (r *Replica) Resume() error { return r.only(syscall.SIGCONT) }
+func (r *Replica) Resume() error {
+	return r.withProcess("resuming", func(p *routerproc.Process) error { return p.Signal(syscall.SIGCONT) })
+}
 
 // Terminate asks the process to leave gently, and returns when it has ended.
 func (r *Replica) Terminate() error {
-	p, err := r.signal(syscall.SIGTERM)
-	if err != nil {
-		return err
-	}
-	limit := r.lab.cfg.DrainTimeout + 20*time.Second
-	select {
-	case <-p.ended:
-	case <-time.After(limit):
-		return fmt.Errorf("%s runs %v after it was asked to stop", r.Name, limit)
-	}
-	if p.err != nil {
-		return fmt.Errorf("%s was asked to stop, and ended with: %w", r.Name, p.err)
-	}
-	return nil
+	return r.withProcess("stopping", func(p *routerproc.Process) error { return p.Terminate(r.lab.cfg.DrainTimeout + 20*time.Second) })
 }
 
 // PID is the id of the process, 0 when there is none.
 func (r *Replica) PID() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.process == nil {
+	if r.process == nil || !r.process.Running() {
 		return 0
 	}
-	select {
-	case <-r.process.ended:
-		return 0
-	default:
-		return r.process.cmd.Process.Pid
-	}
+	return r.process.Pid
 }
 
-func (r *Replica) only(s syscall.Signal) error {
-	_, err := r.signal(s)
-	return err
-}
-
-func (r *Replica) signal(s syscall.Signal) (*process, error) {
+// withProcess calls f with the latest run. doing describes f in an error.
+func (r *Replica) withProcess(doing string, f func(*routerproc.Process) error) error {
 	r.mu.Lock()
 	p := r.process
 	r.mu.Unlock()
 	if p == nil {
-		return nil, fmt.Errorf("%s does not run", r.Name)
+		return fmt.Errorf("%s does not run", r.Name)
 	}
-	if err := p.cmd.Process.Signal(s); err != nil {
-		return nil, fmt.Errorf("%s to %s: %w", s, r.Name, err)
+	if err := f(p); err != nil {
+		return fmt.Errorf("%s %s: %w", doing, r.Name, err)
 	}
-	return p, nil
+	return nil
 }
 
 func (r *Replica) close() {
 	r.watch.close()
-	r.mu.Lock()
-	p := r.process
-	r.mu.Unlock()
-	if p != nil {
-		_ = p.cmd.Process.Kill() // it may have ended
-		<-p.ended
-	}
+	_ = r.Kill() // it may have ended
 }

@@ -7,13 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,10 +18,8 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -39,8 +34,8 @@ type processCluster struct {
 
 // routerProcess is one router through all its runs.
 type routerProcess struct {
-	address, adminAddress string
-	configuration, log    string // paths
+	routerproc.Replica
+	log string // its path
 	// pauses counts each pause when it begins and when it has ended, so it is odd while the router is paused.
 	pauses atomic.Int32
 
@@ -49,58 +44,31 @@ type routerProcess struct {
 	program string
 	// started is the program of the latest start.
 	started string
-	process *os.Process
-	exited  chan struct{}
+	process *routerproc.Process
 }
 
 // startProcesses starts a router from each program, and waits until they are one cluster. configure may be nil.
 func startProcesses(t *testing.T, programs []string, documents string, configure func(int, *v1alpha1.RouterConfiguration)) *processCluster {
 	t.Helper()
 	dir := t.TempDir()
-	write := func(name string, content []byte) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
+	cluster := routerproc.Cluster{
+		Name: wamptest.Cluster(t), Host: routerproc.PrivateHost(), Dir: dir, Documents: filepath.Join(dir, "documents.yaml"), Configure: configure,
 	}
-	host := privateHost()
-	addresses := func() (free []string) {
-		for _, port := range suite.FreePorts(t, len(programs)) {
-			free = append(free, fmt.Sprintf("%s:%d", host, port))
-		}
-		return free
+	for i := range programs {
+		cluster.Replicas = append(cluster.Replicas, fmt.Sprint("r", i))
 	}
-	documentsFile := write("documents.yaml", []byte(documents))
-	keyFile := write("key", []byte("MDEyMzQ1Njc4OWFiY2RlZg=="))
-	clients := addresses()
-	admins := addresses()
-	gossip := addresses()
-	links := addresses()
+	if err := os.WriteFile(cluster.Documents, []byte(documents), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	replicas, err := cluster.Write()
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	c := &processCluster{t: t, admin: &http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}}
 	t.Cleanup(c.stop)
-	for i, program := range programs {
-		name := fmt.Sprint("r", i)
-		configuration := &v1alpha1.RouterConfiguration{
-			TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "RouterConfiguration"},
-			Listen:   clients[i], Admin: v1alpha1.RouterAdmin{Listen: admins[i]}, Documents: []string{documentsFile},
-			Cluster: &v1alpha1.RouterClusterConfiguration{
-				Name: wamptest.Cluster(t), Replica: name, KeyFile: keyFile,
-				Advertise: host, Gossip: gossip[i], Links: links[i], Join: gossip,
-			},
-		}
-		if configure != nil {
-			configure(i, configuration)
-		}
-		content, err := json.Marshal(configuration)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.routers = append(c.routers, &routerProcess{
-			address: clients[i], adminAddress: admins[i], program: program,
-			configuration: write(name+".yaml", content), log: write(name+".log", nil),
-		})
+	for i, replica := range replicas {
+		c.routers = append(c.routers, &routerProcess{Replica: replica, program: programs[i], log: filepath.Join(dir, cluster.Replicas[i]+".log")})
 		c.spawn(i)
 	}
 	for i := range c.routers {
@@ -110,40 +78,16 @@ func startProcesses(t *testing.T, programs []string, documents string, configure
 	return c
 }
 
-// privateHost returns a loopback address for one cluster. A port is unbound between the test that found it free and the
-// start of its router, and again during a restart. On an address of its own, no other test can take it meanwhile.
-// Only Linux answers on all of 127.0.0.0/8.
-func privateHost() string {
-	if runtime.GOOS != "linux" {
-		return "127.0.0.1"
-	}
-	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-}
-
 func (c *processCluster) spawn(i int) {
 	r := c.routers[i]
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	log, err := os.OpenFile(r.log, os.O_APPEND|os.O_WRONLY, 0)
+	process, err := routerproc.Start(routerproc.Options{Program: r.program, Configuration: r.Configuration, Log: r.log})
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	cmd := exec.Command(r.program, "serve", "--config", r.configuration)
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
-		_ = log.Close()
-		c.t.Fatal(err)
-	}
-	exited := make(chan struct{})
 	r.started = r.program
-	r.process = cmd.Process
-	r.exited = exited
-	go func() {
-		defer close(exited)
-		defer log.Close()
-		_ = cmd.Wait() // an exit that the test has not caused fails the judge
-		_, _ = fmt.Fprintln(log, time.Now().Format(time.RFC3339Nano), "the process has ended:", cmd.ProcessState)
-	}()
+	r.process = process
 }
 
 // stop kills the routers. After a failure it prints the end of their logs. Further calls do nothing.
@@ -172,7 +116,7 @@ func (r *routerProcess) signal(s syscall.Signal) <-chan struct{} {
 		return never
 	}
 	_ = r.process.Signal(s) // it may have exited
-	return r.exited
+	return r.process.Exited
 }
 
 func (r *routerProcess) running() bool {
@@ -200,7 +144,7 @@ func (c *processCluster) Previous(i int) bool {
 }
 
 func (c *processCluster) get(i int, path string) ([]byte, error) {
-	response, err := c.admin.Get("http://" + c.routers[i].adminAddress + path)
+	response, err := c.admin.Get("http://" + c.routers[i].Admin + path)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +169,7 @@ func (c *processCluster) state(i int) v1alpha1.RouterState {
 }
 
 func (c *processCluster) Size() int            { return len(c.routers) }
-func (c *processCluster) Address(i int) string { return c.routers[i].address }
+func (c *processCluster) Address(i int) string { return c.routers[i].Address }
 
 func (c *processCluster) NetDial(ctx context.Context, network, address string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, network, address)

@@ -43,7 +43,7 @@ func (r *routerProcess) probe(done <-chan struct{}) time.Duration {
 		case <-done:
 			last = true
 		}
-		response, err := client.Head("http://" + r.adminAddress + "/healthz")
+		response, err := client.Head("http://" + r.Admin + "/healthz")
 		if err == nil { // a router that has stopped refuses the connection at once
 			_ = response.Body.Close()
 		}

@@ -3,20 +3,16 @@ package suite
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -44,36 +40,28 @@ func serveAsChild(path string) error {
 
 // Process is a replica that can be killed.
 type Process struct {
+	// Process is the latest run.
+	*routerproc.Process
 	Address string
 	Metrics string
 	Path    string // of the configuration
-	Process *os.Process
-	Exited  chan struct{}
 }
 
+// Start runs the test binary as the replica, until the test ends.
 func (r *Process) Start(t *testing.T) {
 	t.Helper()
-	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), childConfig+"="+r.Path)
-	cmd.Stderr = os.Stderr
-	if err := cmd.Start(); err != nil {
+	run, err := routerproc.Start(routerproc.Options{Program: os.Args[0], Configuration: r.Path, Env: []string{childConfig + "=" + r.Path}})
+	if err != nil {
 		t.Fatal(err)
 	}
-	r.Process, r.Exited = cmd.Process, make(chan struct{})
-	go func(exited chan struct{}) {
-		_ = cmd.Wait()
-		close(exited)
-	}(r.Exited)
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-r.Exited
-	})
+	r.Process = run
+	t.Cleanup(func() { _ = run.Kill() })
 }
 
 // Restart stops the replica gently and starts it again.
 func (r *Process) Restart(t *testing.T, replicas int) {
 	t.Helper()
-	if err := r.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := r.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	<-r.Exited
@@ -86,41 +74,20 @@ func (r *Process) Restart(t *testing.T, replicas int) {
 func Processes(t *testing.T, n int, documents ...string) []Process {
 	t.Helper()
 	dir := t.TempDir()
-	write := func(name, content string) string {
-		t.Helper()
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	write("docs.yaml", RealmYAML("realm1", Everything)+strings.Join(documents, ""))
-	write("key", "MDEyMzQ1Njc4OWFiY2RlZg==")
-	ports := FreePorts(t, 4*n)
-	var join string
+	cluster := routerproc.Cluster{Name: wamptest.Cluster(t), Host: "127.0.0.1", Dir: dir, Documents: filepath.Join(dir, "docs.yaml")}
 	for i := range n {
-		join += fmt.Sprintf("\n  - 127.0.0.1:%d", ports[4*i+2])
+		cluster.Replicas = append(cluster.Replicas, fmt.Sprint("replica-", i))
 	}
-	var replicas []Process
-	for i := range n {
-		p := ports[4*i:]
-		path := write(fmt.Sprintf("router-%d.yaml", i), fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
-kind: RouterConfiguration
-listen: 127.0.0.1:%d
-admin: {listen: "127.0.0.1:%d"}
-documents: [docs.yaml]
-cluster:
-  name: %s
-  replica: replica-%d
-  gossip: 127.0.0.1:%d
-  links: 127.0.0.1:%d
-  advertise: 127.0.0.1
-  keyFile: key
-  join:%s
-`, p[0], p[1], wamptest.Cluster(t), i, p[2], p[3], join))
-		replicas = append(replicas, Process{
-			Address: "tcp://127.0.0.1:" + strconv.Itoa(p[0]), Metrics: fmt.Sprintf("http://127.0.0.1:%d/metrics", p[1]), Path: path,
-		})
+	if err := os.WriteFile(cluster.Documents, []byte(RealmYAML("realm1", Everything)+strings.Join(documents, "")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	written, err := cluster.Write()
+	if err != nil {
+		t.Fatal(err)
+	}
+	replicas := make([]Process, n)
+	for i, r := range written {
+		replicas[i] = Process{Address: "tcp://" + r.Address, Metrics: "http://" + r.Admin + "/metrics", Path: r.Configuration}
 		replicas[i].Start(t)
 	}
 	for i := range n {
@@ -129,26 +96,12 @@ cluster:
 	return replicas
 }
 
-// takenPorts has the ports that freePorts has returned. They look free while a replica restarts.
-var takenPorts sync.Map
-
-// FreePorts finds ports that are free now, below those that systems give to connections and to listeners that
-// ask for any: a process that starts a moment later finds them free, too.
+// FreePorts returns ports for a process that starts a moment later.
 func FreePorts(t *testing.T, n int) []int {
 	t.Helper()
-	ports := make([]int, n)
-	for i, tries := 0, 0; i < n; tries++ {
-		ports[i] = 16_000 + rand.IntN(16_000)
-		if _, taken := takenPorts.LoadOrStore(ports[i], nil); taken && tries <= 1000 {
-			continue
-		}
-		ln, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[i])))
-		if err == nil {
-			defer ln.Close()
-			i++
-		} else if tries > 1000 {
-			t.Fatal(err)
-		}
+	ports, err := routerproc.FreePorts(n)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return ports
 }

@@ -65,7 +65,7 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 	}
 }
 
-// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-large runs
+// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-flaws runs
 // the tests that have Flaw in their name with the tag.
 func needFlaws(t *testing.T) {
 	t.Helper()

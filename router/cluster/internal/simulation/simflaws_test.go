@@ -91,7 +91,7 @@ func lossy(w *simWorld) {
 	w.net.heeds = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
 }
 
-// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-large runs
+// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-flaws runs
 // the tests that have Flaw in their name with the tag.
 func needFlaws(t *testing.T) {
 	t.Helper()

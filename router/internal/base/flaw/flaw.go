@@ -1,17 +1,40 @@
-// Package flaw switches off one mechanism of the call path at a time. Tests use that to show that generated load
-// breaks a promise without the mechanism, and that the judge reports it.
+// Package flaw switches off one mechanism at a time. Tests use that to show that generated load breaks a promise
+// without the mechanism, and that the judge reports it.
 //
-// Flaws exist only with the build tag "flaws". Without it [Is] is constantly false, and the compiler removes the
-// flawed branches. A flaw applies to the whole process. The flaws of the control protocol belong to one router, and
-// are in registry.Flaw.
+// Flaws exist only with the build tag "flaws". Without it [Is] and [Flaw.Is] are constantly false, and the compiler
+// removes the flawed branches. A flaw of the control protocol belongs to one router, which keeps it in its registry and
+// asks [Flaw.Is]. A flaw of the call path applies to the whole process: [Set] selects it, and the code asks [Is].
 package flaw
 
 // Flaw names a mechanism that is switched off.
-type Flaw int32
+type Flaw uint8
+
+// Is reports whether f is other, and flaws are compiled in.
+func (f Flaw) Is(other Flaw) bool { return built && f == other }
 
 // The flaws, by mechanism. The comments describe the flawed behavior.
 const (
 	None Flaw = iota
+
+	// The control protocol. Package registry has released these values, so new flaws come after them.
+	NoFence          // turns and grants of replaced owners are accepted
+	RotationReset    // a new owner restarts the rotation
+	NoPull           // a gap in a list is not repaired
+	NoRejoin         // addresses of lost members are not tried again
+	ReusedName       // a restarted member keeps its old name
+	NoAcks           // REGISTERED does not wait for the other replicas
+	NoLease          // an owner in the minority continues to deal turns and to grant registrations
+	NoRevocation     // two callees of a procedure with policy single both stay after a split has healed
+	NoWitness        // a member is given up although another one has a link to it
+	NoOwnershipCheck // an owner that was paused continues without checking that it still is the owner
+	FoundAlone       // a replica serves after ten seconds with the replicas that it found
+	NoMarks          // calls that take different paths may overtake each other
+	NoReadmission    // an ejected callee never gets calls again
+	SecretEjection   // the other members do not apply ejections
+	EndlessTerm      // the callee of an exclusive procedure keeps its term without a majority
+	BlindVote        // members vote for a callee while another one may hold the procedure
+	SplitService     // each procedure of a service has its own election
+	IgnoredLease     // a callee becomes active while the lease of another one lasts
 
 	// Choice of a callee.
 	StuckRotation // a rotation does not advance

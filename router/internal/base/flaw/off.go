@@ -2,6 +2,8 @@
 
 package flaw
 
+const built = false
+
 // Is reports whether a flaw is in effect.
 func Is(Flaw) bool { return false }
 

@@ -4,6 +4,8 @@ package flaw
 
 import "sync/atomic"
 
+const built = true
+
 var current atomic.Int32
 
 // Is reports whether a flaw is in effect.

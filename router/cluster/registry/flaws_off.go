@@ -1,5 +1,0 @@
-//go:build !flaws
-
-package registry
-
-const flawsBuilt = false

@@ -3,6 +3,10 @@
 // they rest on, routerstate is what they hear from the routers.
 //
 // This package is importable only for compatibility: its released names keep working, and none are added.
+//
+// In memory the operator has the objects of its own kinds, its own objects of other kinds, the metadata of namespaces,
+// and the callees that routers report. Several replicas can run, of which one is the leader (leader.go). An operator
+// that lacks a permission is not ready (package rights).
 package controllers
 
 import (

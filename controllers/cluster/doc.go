@@ -8,4 +8,28 @@
 //
 // What must hold: nothing here stands in a call's way; with the operator gone routers go on with
 // what they have; and nothing but a change of image, listener or pod shape restarts a router.
+//
+// # Replacing pods
+//
+// The StatefulSet has the strategy OnDelete, and the operator replaces pods. rollout.go decides from the pods and from
+// what their routers report whether to wait, drain or remove, and replace.go does it. Nothing of that is stored, so any
+// operator continues where another one stopped. One router that serves is evicted at a time: when those replaced before
+// are ready and serve the snapshot, all lists agree, no key is being replaced and no majority would be lost. A pod that
+// serves no client is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
+// the pod template as it is.
+//
+// # Snapshots, keys and peers
+//
+// Changes close together make one snapshot, at most every two seconds while they go on (publish.go). Its Secret has the
+// keys that realms refer to, and no others. The gossip key is replaced in steps, and rotation.go decides on the next
+// one from the Secret and the state of the routers.
+//
+// peers.yaml has the number of replicas. It is raised before the StatefulSet grows, and lowered when pods are gone
+// (peers.go). When no router serves for 30 s because too few can start, the operator names one that begins alone.
+//
+// # Restores and pauses
+//
+// adopt.go gives objects that have the operator's labels and no owner back to their WampCluster, before anything else
+// reads them. It also takes over their fields from the tool that restored them. With spec.paused, a pass runs only the
+// phases that write nothing (pause.go).
 package cluster

@@ -14,4 +14,22 @@
 // subscribe to.
 //
 // Stored events are on every replica, in bounded memory, and not on disk.
+//
+// A subscription is in the lists as soon as SUBSCRIBE has arrived. Events that come before SUBSCRIBED are kept and
+// written behind it (earlyevents.go). Retained events, and those of topics with a history, go to every replica. The
+// publisher's replica also queues an event for webhooks (export.go).
+//
+// # Slow subscribers
+//
+// A publisher waits up to 250 ms for a subscriber whose connection is full (backpressure.go). A subscriber that reads
+// little in that time is not waited for again until it has caught up. While other subscribers keep up, these waits take
+// at most a tenth of the publisher's time. A publisher with less than one event in 250 ms does not wait, until such
+// events add up to 64 KiB for that subscriber.
+//
+// # History
+//
+// An event of a history names its origin, the publisher's replica, and that replica's event before it. Each replica
+// admits the events of an origin in that order, and so notices holes (journal.go). From a position (package position) a
+// subscriber resumes at any replica (follower.go). A replica that stops announces its last event. Any other departure
+// causes a gap notice (departures.go).
 package broker

@@ -23,4 +23,21 @@
 // Features that a call does not use cost nothing: options are parsed only when there are some, timers
 // and a lock exist only for calls with a timeout or progressive results, and a call is copied only when
 // it may have to be sent again.
+//
+// # Calls that do not end at once
+//
+//   - A call that is canceled, times out or loses its caller ends in cancel.go. The cluster sends the cancellation
+//     along the path that the call took.
+//   - pieces.go and pace.go handle progressive calls and results.
+//   - A call that its callee answers with wamp.error.unavailable goes to another callee (reroute.go).
+//   - The caller's dealer keeps a copy of an idempotent call, and sends it again if the call is lost (resend.go). It
+//     gives up early on a call that seems to end its callees (suspect.go).
+//   - The queue in concurrency.go has accepted calls that arrived before REGISTERED or before a mark of package
+//     ordering.
+//
+// Copies of calls count for the memory budget of their session (memory.go). The cluster returns a Waiter only when
+// there is no memory to copy a call. The dealer then waits, reads nothing meanwhile, and calls again.
+//
+// A registration is provisional from REGISTER on, since calls can arrive before its confirmation. Its permission is
+// checked again before REGISTERED, as it may have changed.
 package dealer

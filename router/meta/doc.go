@@ -7,4 +7,7 @@
 // Procedures are answered from this replica's copy of the cluster's state, so every replica gives the
 // same answer. The replica of a session executes the commands for it. Each replica publishes changes to
 // its own subscribers, so that each subscriber gets every change once and in order.
+//
+// Before it answers, a replica has the others confirm that what their clients were told has arrived
+// (control/refresh.go).
 package meta

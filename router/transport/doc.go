@@ -29,6 +29,12 @@
 // while they arrive (memory.go), and of messages that wait for slow peers (backlogs.go), comes from one
 // budget, Config.Memory.
 //
+// # Heartbeats
+//
+// Clients detect a dead router by pings. A ping can wait behind the client's own messages, on a slow line or under a
+// rate limit. So a router sends a pong every second to a client that has pinged before, while input from that client
+// arrives or the router has stopped reading its connection (heartbeat.go).
+//
 // # Batches, compression, long-poll
 //
 // packing.go batches and compresses messages on connections that have agreed on it. A long-poll session

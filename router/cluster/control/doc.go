@@ -5,7 +5,46 @@
 //
 // This package is importable only for compatibility: its released names keep working, and none are added.
 //
-// Its invariants, and where they are implemented:
+// # Registrations
+//
+// [Machine.Register] queues an ask, which the end of the step sends to the owner of the procedure (ask.go). The owner
+// applies the rules once for the cluster: the declared policy, the policy of the other callees, and single. It answers
+// with a grant that has the stamp (grant.go). The callee's replica checks that the owner has not been replaced, adds
+// the callee to its own list and sends the change to all members (list.go). The registration is confirmed when every
+// live member has acknowledged that version (confirm.go). The wait is one second for a member that does not
+// acknowledge, and five for one that is busy with other changes.
+//
+// Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
+// fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,
+// that member is gone and its list is removed (gone.go). This is much faster than gossip.
+//
+// # Owners
+//
+// The ready member with the highest rendezvous score of a slot is its candidate. It becomes the owner in three steps
+// (claim.go):
+//
+//  1. Seal. Former owners that are alive stop deciding, and send a fence behind their calls on every link. When it has
+//     come back, each turn that they dealt has been delivered or refused.
+//  2. Claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last turn that it
+//     saw and the version of its list.
+//  3. Act. With all answers and all lists, the new owner continues after the last turn that any member saw.
+//
+// So when an owner crashes, turns that it dealt only to callees of its own are lost with it. The position of a rotation
+// is kept for a minute after the last callee has left. An owner that had no step for half a second, because it was
+// paused or starved of CPU, may have been replaced. It decides nothing until other members have confirmed that they
+// kept their links to it (ownership.go).
+//
+// # Splits
+//
+// By default each part of a split cluster continues by itself. When the parts meet again, the owner with the lower
+// epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (rivals.go). With the
+// partition policy Majority, a member decides only while more than half of the replicas have confirmed its heartbeats
+// within the last 0.8 s. The others replace it when a majority has been without links to it for longer than that
+// (majority.go, registry/lease.go).
+//
+// # Invariants
+//
+// These are the invariants, and where they are implemented:
 //
 //   - Only a replica itself changes the list of its own sessions and their registrations. The others
 //     have versioned copies. A change never applies across a gap (list.go).

@@ -11,4 +11,10 @@
 // Heartbeats detect a member that is silent (monitor.go). Each one also confirms a heartbeat of the other side, from
 // which that side knows until when it was heard. If two members cannot reach each other, a third one copies the
 // bytes of their link, which it cannot read if the cluster has a key (relay.go).
+//
+// After 0.5 s without a heartbeat new calls avoid a member, and after 0.8 s the link is closed. A router that its CPU
+// limit throttles, or whose timers are repeatedly late, announces that in its heartbeats. The others then wait up to 5
+// s longer, but only while its kernel acknowledges their own heartbeats. So a lost process, node or network is detected
+// as fast as for any router. Heartbeats wait for no step of package control, and count as received when they have
+// reached the kernel. Keys can be replaced while the router runs (keys.go).
 package link

@@ -8,4 +8,7 @@
 //
 // Gossip only says whom to link to. Its reports can be late or wrong, so no decision about a call depends on them
 // alone: package control also uses the links, and what other members report about theirs.
+//
+// memberlist detects a silent member in 1.2 to 1.9 s. Addresses that are not members are tried every two seconds. A
+// router that restarts is a new member with a new id.
 package membership

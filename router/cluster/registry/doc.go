@@ -8,4 +8,16 @@
 // callees of one moment, in the order of their stamps, and replicas with the same list choose the same callee. A list
 // may be outdated, so the callee's own replica checks each call again before it is delivered. What changes more
 // often than a list, such as whether a [Member] can be reached, is an atomic value beside it.
+//
+// # Names and ids
+//
+// A procedure or topic is identified by its name: realm, match and URI. Anyone can find two names with the same hash,
+// so the hash only selects the slot. There are three kinds of ids:
+//
+//   - A local id is for the tables and the dealer of one router. It is the hash, unless another name holds that
+//     (names.go). Frames and control messages carry the name.
+//   - A public id is for clients. It is random, new with the first callee or subscriber, and part of each record
+//     (publicids.go).
+//   - A given id is what one session sees: the public id, or with "ids: PerSession" that id combined with the session
+//     id (session/ids.go, meta/ids.go).
 package registry

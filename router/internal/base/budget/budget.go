@@ -1,5 +1,11 @@
 // Package budget bounds the memory that a router uses for its clients. The router has one budget. Those of
 // sessions are parts of it.
+//
+// Each realm has a budget for calls and one for its lists, which are parts of the router's too (realms.go). Below its
+// floor a realm gets memory even when the router's budget is used up, and a cap from realmLimits bounds it from above.
+// Every router counts all records of the cluster, and the router of a session refuses what does not fit. Memory for
+// converting a payload to another serialization is not counted: the result is bounded by the receiver's limit, and
+// package turns lets few large conversions run at once.
 package budget
 
 import (

@@ -12,4 +12,24 @@
 //
 // A further goroutine joins while turns take long, or when a step is blocked all the same, for example
 // by a lock. It ends when there is too little work for two.
+//
+// # A connection
+//
+//  1. After the handshake of the transport, the socket moves from Go's poller to the loop's epoll
+//     (transport/suspend.go). The connection keeps its goroutine until WELCOME.
+//  2. From then on session.Session.Run returns when there is nothing to read, and the loop calls it again when there
+//     is. That is a step, of at most 64 frames.
+//  3. Connections with input left over share every second turn, so clients that flood do not queue up before the others
+//     (schedule.go). After eight such steps in a row they share one goroutine beside the loop (flood.go). While no
+//     other connection has input, their turns share one write for up to 150 µs.
+//  4. A connection leaves the loop for a goroutine while the loop would only add to its cost: while it sends messages
+//     of 32 KiB or more, or many single messages to a router that has little else to do (solo.go).
+//
+// Sessions call BeforeWait for every message except CALL, YIELD, ERROR and PUBLISH, for messages above 128 KiB, and for
+// events with more than 256 subscribers or 256 KiB for all of them. A wait without the call delays other clients by up
+// to 20 ms, until a watchdog adds a goroutine.
+//
+// Unix sockets, long-poll, HTTP requests and links between routers have goroutines of their own. The readers of links
+// already write once for each read, so the loop would make them no cheaper. gnet, nbio and netpoll are not used: they
+// have no TLS or a slower one, and no way to hand a loop over.
 package eventloop

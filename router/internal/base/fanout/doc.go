@@ -13,6 +13,9 @@
 // the cost of its unconfirmed events, and so both its queue and its bytes ahead of other frames. When the
 // window is full, the publishers of that realm wait, and no others.
 //
+// An inline event has at most 256 subscribers and 256 KiB for all of them. A window is about 2 MiB or 260,000
+// deliveries. Routers of link protocol 5 have no windows, so all events from and to them are inline.
+//
 // # Order
 //
 // The events of a realm arrive in the order in which they were sent: while one is queued and unconfirmed, none

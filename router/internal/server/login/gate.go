@@ -1,4 +1,11 @@
 // Package login admits clients and HTTP requests to a realm. Package auth checks their credentials.
+//
+// The handshake of a session calls [Gate.Join], which finds the realm. auth.Realm.Admit chooses a method and checks the
+// proof; it sends CHALLENGE through a function that attempt.go sets. A principal is a user that the WampRealm lists.
+// Other names go to the authenticator, a procedure of the application. Failures are answered after a delay. Package
+// realms then creates the session's handler and lists the session, and the session writes WELCOME.
+//
+// An HTTP request enters through [Gate.AdmitRequest] instead.
 package login
 
 import (

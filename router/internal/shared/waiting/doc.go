@@ -9,6 +9,10 @@
 // The machine has no rule of selection. It asks the [Request], and calls/choose.go answers for calls
 // that wait and for those that do not.
 //
+// call.go has the states of a call. Only time in [ForCallee] without a reachable callee counts for the hold. CANCEL,
+// the timeout and the end of the caller's session end a call in any state. A procedure has a queue only while calls
+// wait or a callee is known to be full.
+//
 // # Order in a queue
 //
 // A queue divides its calls into lanes by what they wait for, and sends the first call of all lanes that can

@@ -37,6 +37,7 @@ var documents = map[string]struct {
 	"crds/wampclusters.yaml":   {"config/crd/wamp-operator.io_wampclusters.yaml", compareCRDs},
 	"crds/wamprealms.yaml":     {"config/crd/wamp-operator.io_wamprealms.yaml", compareCRDs},
 	"crds/wampprocedures.yaml": {"config/crd/wamp-operator.io_wampprocedures.yaml", compareCRDs},
+	"crds/wampservices.yaml":   {"config/crd/wamp-operator.io_wampservices.yaml", compareCRDs},
 	"values.yaml":              {"charts/wamp-operator/values.yaml", compareValues},
 	"values.schema.json":       {"charts/wamp-operator/values.schema.json", compareSchemas},
 }
@@ -63,12 +64,32 @@ func TestInterfaces(t *testing.T) {
 	for file, document := range documents {
 		t.Run(file, func(t *testing.T) {
 			now := load(t, filepath.Join(root, document.path))
-			for _, release := range releases {
-				for _, problem := range document.compare(load(t, filepath.Join(release, file)), now) {
-					t.Errorf("%s: %s: %s", filepath.Base(release), file, problem)
+			// Releases before the first one with a CRD have no file for it.
+			recorded, err := filepath.Glob(filepath.Join("testdata", "v*", file))
+			if err != nil || len(recorded) == 0 {
+				t.Fatalf("no release has %s: %v", file, err)
+			}
+			for _, path := range recorded {
+				for _, problem := range document.compare(load(t, path), now) {
+					t.Errorf("%s: %s", path, problem)
 				}
 			}
 		})
+	}
+}
+
+// A CRD that is missing from documents would be left out of the next release's files.
+func TestEveryCRDIsCompared(t *testing.T) {
+	const prefix = "wamp-operator.io_"
+	crds, err := filepath.Glob(filepath.Join(root, "config/crd", prefix+"*.yaml"))
+	if err != nil || len(crds) == 0 {
+		t.Fatalf("no CRDs in config/crd: %v", err)
+	}
+	for _, crd := range crds {
+		file := "crds/" + strings.TrimPrefix(filepath.Base(crd), prefix)
+		if _, ok := documents[file]; !ok {
+			t.Errorf("documents has no entry for %s", file)
+		}
 	}
 }
 

@@ -78,22 +78,39 @@ func knownBreaks(t *testing.T, release string) (known []string) {
 	return known
 }
 
-func TestBreaksAreFound(t *testing.T) {
-	load := func(packages map[string]string) []*types.Package {
-		dir := t.TempDir()
-		must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
-		for path, code := range packages {
-			must(t, os.MkdirAll(filepath.Join(dir, path), 0o700))
-			must(t, os.WriteFile(filepath.Join(dir, path, "p.go"), []byte(`package p; import _ "errors"; `+code), 0o600))
-		}
-		return loadSource(t, dir)
+// loadCode returns the importable packages of a module that has the given code, by the paths of its packages.
+func loadCode(t *testing.T, packages map[string]string) []*types.Package {
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
+	for path, code := range packages {
+		must(t, os.MkdirAll(filepath.Join(dir, path), 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, path, "p.go"), []byte(`package p; import _ "errors"; `+code), 0o600))
 	}
+	return loadSource(t, dir)
+}
+
+func TestMoveOfInternalPackageIsNoBreak(t *testing.T) {
+	released := loadCode(t, map[string]string{
+		"a":          `import b "` + module + `/internal/b"; func Same(b.T) {}; func Other(b.T) {}`,
+		"internal/b": "type T struct{}",
+	})
+	now := loadCode(t, map[string]string{
+		"a":                `import b "` + module + `/internal/group/b"; func Same(b.T) {}; func Other(*b.T) {}`,
+		"internal/group/b": "type T struct{}",
+	})
+	want := []string{"a.Other: changed from func(internal/b.T) to func(*internal/b.T)"}
+	if got := breaks(released, now); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestBreaksAreFound(t *testing.T) {
 	record := filepath.Join(t.TempDir(), recordFile)
-	writeRecord(t, record, load(map[string]string{
+	writeRecord(t, record, loadCode(t, map[string]string{
 		"a": "func Gone() {}; func F(int) {}; type I interface{ M() }; type S struct{}", "b": "var V int", "internal/c": "var V int",
 		"m": "type T struct{ Kept, Gone int }; func Same(T) {}",
 	}))
-	got := breaks(readRecord(t, record), load(map[string]string{
+	got := breaks(readRecord(t, record), loadCode(t, map[string]string{
 		"a": "func New() {}; func F(string) {}; type I interface{ M(); N() }; type S struct{ New int }",
 		"m": `import n "` + module + `/n"; type T = n.U; func Same(n.U) {}`, "n": "type U struct{ Kept int }",
 	}))

@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -92,7 +93,7 @@ func loadSource(t *testing.T, dir string) (importable []*types.Package) {
 			must(t, err)
 			files = append(files, file)
 		}
-		checked, err := (&types.Config{Importer: imports, IgnoreFuncBodies: true}).Check(p.ImportPath, fset, files, nil)
+		checked, err := (&types.Config{Importer: imports, IgnoreFuncBodies: true}).Check(withoutGrouping(p.ImportPath), fset, files, nil)
 		must(t, err)
 		imports.checked[p.ImportPath] = checked
 		if !internal(p.ImportPath) && slices.ContainsFunc(checked.Scope().Names(), token.IsExported) {
@@ -103,6 +104,17 @@ func loadSource(t *testing.T, dir string) (importable []*types.Package) {
 }
 
 func internal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+// withoutGrouping returns x/internal/name for x/internal/group/name, and other paths unchanged. Exported signatures
+// mention types of internal packages, and apidiff takes the move of such a package for a change of each signature.
+// No program outside the module can name the package, so none can notice the move.
+func withoutGrouping(importPath string) string {
+	parent, below, found := strings.Cut(importPath, "/internal/")
+	if !found {
+		return importPath
+	}
+	return parent + "/internal/" + path.Base(below)
+}
 
 // writeRecord writes packages in the format of `apidiff -m -w`, compressed and without file names.
 func writeRecord(t *testing.T, path string, packages []*types.Package) {

@@ -1,0 +1,169 @@
+package goapi
+
+import (
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// compatibilityNote is part of the package comment of each importable package that is not for users.
+const compatibilityNote = "This package is importable only for compatibility"
+
+// forUsers reports whether a package may gain exported names. All other importable packages are frozen.
+func forUsers(importPath string) bool {
+	path := strings.TrimPrefix(importPath, module+"/")
+	return strings.HasPrefix(path+"/", "api/") || slices.Contains([]string{"router", "router/client", "router/wamp"}, path)
+}
+
+func TestFrozenPackages(t *testing.T) {
+	now := loadSource(t, *source)
+
+	t.Run("no new names", func(t *testing.T) {
+		records, err := filepath.Glob(filepath.Join("../testdata/v*", recordFile))
+		must(t, err)
+		var released []*types.Package
+		for _, record := range records {
+			released = append(released, readRecord(t, record)...)
+		}
+		for _, name := range newNames(released, now) {
+			t.Errorf("%s is a new exported name outside api, router, router/client and router/wamp: "+
+				"unexport it, or move it to an internal package", name)
+		}
+	})
+
+	t.Run("package comments", func(t *testing.T) {
+		for _, p := range now {
+			dir := filepath.Join(*source, strings.TrimPrefix(p.Path(), module))
+			if !forUsers(p.Path()) && !strings.Contains(packageComment(t, dir), compatibilityNote) {
+				t.Errorf("the package comment of %s lacks %q", p.Path(), compatibilityNote)
+			}
+		}
+	})
+}
+
+// packageComment returns the package comments of the files in dir, as one line.
+func packageComment(t *testing.T, dir string) string {
+	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	must(t, err)
+	var words []string
+	for _, name := range files {
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
+		must(t, err)
+		words = append(words, strings.Fields(file.Doc.Text())...)
+	}
+	return strings.Join(words, " ")
+}
+
+// newNames returns the exported names of frozen packages that no released package has, sorted.
+func newNames(released, now []*types.Package) []string {
+	names := frozenNames(now)
+	for name := range frozenNames(released) {
+		delete(names, name)
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// frozenNames returns the exported names of frozen packages, with the fields and methods of their types.
+func frozenNames(packages []*types.Package) map[string]bool {
+	names := map[string]bool{}
+	for _, p := range packages {
+		if forUsers(p.Path()) {
+			continue
+		}
+		for _, name := range p.Scope().Names() {
+			object := p.Scope().Lookup(name)
+			if !object.Exported() {
+				continue
+			}
+			qualified := strings.TrimPrefix(fullName(object), module+"/")
+			names[qualified] = true
+			if _, isType := object.(*types.TypeName); !isType {
+				continue
+			}
+			for _, member := range fieldsAndMethods(object.Type()) {
+				if isFrozenMember(member) {
+					names[qualified+"."+member.Name()] = true
+				}
+			}
+		}
+	}
+	return names
+}
+
+// isFrozenMember reports whether a field or method counts for the frozen type that has it. One that the type gets,
+// by an alias or by embedding, from a package for users or from another module does not count.
+func isFrozenMember(member types.Object) bool {
+	if !member.Exported() || member.Pkg() == nil {
+		return false
+	}
+	path := member.Pkg().Path()
+	return strings.HasPrefix(path, module+"/") && !forUsers(path)
+}
+
+// fieldsAndMethods returns the fields and methods of t, promoted ones included.
+func fieldsAndMethods(t types.Type) []types.Object {
+	members := fields(t, map[*types.Struct]bool{})
+	if !types.IsInterface(t) {
+		t = types.NewPointer(t)
+	}
+	for method := range types.NewMethodSet(t).Methods() {
+		members = append(members, method.Obj())
+	}
+	return members
+}
+
+// fields returns the fields of t and of the structs that t embeds. seen ends the recursion.
+func fields(t types.Type, seen map[*types.Struct]bool) []types.Object {
+	if pointer, ok := t.Underlying().(*types.Pointer); ok {
+		t = pointer.Elem()
+	}
+	structure, ok := t.Underlying().(*types.Struct)
+	if !ok || seen[structure] {
+		return nil
+	}
+	seen[structure] = true
+	var all []types.Object
+	for field := range structure.Fields() {
+		all = append(all, field)
+		if field.Embedded() {
+			all = append(all, fields(field.Type(), seen)...)
+		}
+	}
+	return all
+}
+
+func TestNewNamesAreFound(t *testing.T) {
+	record := filepath.Join(t.TempDir(), recordFile)
+	writeRecord(t, record, loadCode(t, map[string]string{
+		"router":        "type Config struct{}",
+		"router/dealer": `import r "` + module + `/router"; type Config = r.Config; type S struct{}; type I interface{}; type Moved struct{ Kept int }`,
+	}))
+	got := newNames(readRecord(t, record), loadCode(t, map[string]string{
+		"api/v2":                "var New int",
+		"router":                "type Config struct{ New int }",
+		"router/client":         "var New int",
+		"router/internal/moved": "type Moved struct{ Kept, New int }",
+		"router/other":          "const New = 1",
+		"router/dealer": `import r "` + module + `/router"; import m "` + module + `/router/internal/moved"
+			type Config = r.Config
+			type Moved = m.Moved
+			type S struct{ Field, private int; *embedded }
+			type embedded struct{ Promoted int }
+			type I interface{ Method() }
+			func (*S) Method() {}
+			func New() {}
+			func private() {}`,
+	}))
+	want := []string{
+		"router/dealer.I.Method", "router/dealer.Moved.New", "router/dealer.New", "router/dealer.S.Field",
+		"router/dealer.S.Method", "router/dealer.S.Promoted", "router/other.New",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -88,6 +88,7 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	}
 	r.quorum.Store(int64(docs.Quorum()))
 	r.node.SetQuorum(docs.Quorum())
+	r.realms.SetRules(docs, access)
 	r.realms.Declare(declared)
 	plan := r.planOutgoing(docs)
 	warnings = append(warnings, plan.Problems[:min(len(plan.Problems), maxWarnings-len(warnings))]...)

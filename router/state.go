@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/metrics"
 )
 
@@ -79,11 +80,19 @@ func (r *Router) Missing() []string {
 	return r.NotServing()
 }
 
+// maxStall is how long a step of the cluster protocol may last in a router that is ready. Registrations, leases and
+// take-overs wait meanwhile.
+const maxStall = 2 * time.Second
+
 // NotServing implements admin.Source: it returns why the replica does not serve clients. During
 // drainDelay it still does.
 func (r *Router) NotServing() []string {
 	if r.stopped.Load() {
 		return []string{stopping}
+	}
+	stalled := contract.SinceLastStep(r.node)
+	if stalled > maxStall { // what follows could wait for that step
+		return []string{"the cluster protocol has been in one step for " + stalled.Round(time.Second).String()}
 	}
 	var missing []string
 	if !r.hasJoined() {

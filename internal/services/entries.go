@@ -88,8 +88,8 @@ func wildcardsMeet(a, b string) bool {
 	}
 }
 
-// overlap reports whether some registration is selected by both entries.
-func overlap(a, b *v1alpha1.ServiceProcedure) bool {
+// Overlap reports whether some registration is selected by both entries.
+func Overlap(a, b *v1alpha1.ServiceProcedure) bool {
 	switch {
 	case a.Match == v1alpha1.MatchWildcard && b.Match == v1alpha1.MatchWildcard:
 		return wildcardsMeet(a.URI, b.URI)
@@ -107,7 +107,7 @@ func (e *entries) overlapping(other *v1alpha1.ServiceProcedure) (found entry, ok
 		return entry{}, false
 	}
 	for _, pattern := range e.patterns {
-		if overlap(pattern.ServiceProcedure, other) {
+		if Overlap(pattern.ServiceProcedure, other) {
 			return pattern, true
 		}
 	}

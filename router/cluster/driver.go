@@ -5,8 +5,19 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
+
+func init() {
+	contract.SinceLastStep = func(node any) time.Duration {
+		last := node.(*Node).table.LastStep.Load()
+		if last == 0 {
+			return 0
+		}
+		return time.Duration(registry.MonotonicNanos(time.Now()) - last)
+	}
+}
 
 // driver runs the core of a node on the wall clock, with goroutines.
 type driver struct{ node *Node }

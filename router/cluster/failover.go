@@ -5,9 +5,17 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
+
+func init() {
+	handover.SetRules = func(node any, rules handover.Rules) {
+		node.(*Node).step(func(m *control.Machine) { election.Of(m).SetRules(rules) })
+	}
+}
 
 // SetUnreachable records that the host of a session is silent, or that it is not any more. Calls go to
 // other callees while there are any.
@@ -164,7 +172,7 @@ func (n *Node) ExclusiveCallees() map[wamp.ID]bool {
 	sessions := map[wamp.ID]bool{}
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 		v := p.Callees()
-		for i := 0; v.Exclusive && i < len(v.Entries); i++ {
+		for i := 0; v.Exclusive && !p.Key.IsService() && i < len(v.Entries); i++ {
 			e := &v.Entries[i]
 			if e.Handle != nil {
 				sessions[e.Session] = true

@@ -35,6 +35,11 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback})
 		}
 	}
+	if calling && cl.invocations.Len() > 0 {
+		for _, c := range cl.calls.All() {
+			work.Awaited = work.Awaited || c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI)
+		}
+	}
 	return work
 }
 

@@ -32,10 +32,19 @@ type pendingAsk struct {
 // Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
 // with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
-	id := m.Table.IDOf(k.Procedure())
-	if m.registerInSingleService(k, invoke, flags, c, done) {
+	service, single := m.singleServiceOf(k, invoke)
+	if single {
+		m.registerInSingleService(&serviceRegistration{
+			key: k, service: service, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout),
+		})
 		return
 	}
+	m.registerProcedure(k, invoke, flags, c, done)
+}
+
+// registerProcedure is Register without regard to the service of the procedure.
+func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+	id := m.Table.IDOf(k.Procedure())
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
 		return
 	}
@@ -132,6 +141,7 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	if info, ok := m.Table.Sessions.Get(session); ok && all {
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
+	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, func(r *serviceRegistration) bool { return r.key.Session == session })
 	for _, a := range m.asks {
 		if a.key.Session == session {
 			m.followers -= len(a.followers)
@@ -196,7 +206,7 @@ func (m *Machine) sendAsk(a *pendingAsk) bool {
 		m.endAsk(a)
 		return true
 	}
-	if m.awaitsGhost(a) {
+	if m.awaitsNamesake(a) {
 		return false
 	}
 	owner := a.slot.Owner.Load()
@@ -326,4 +336,6 @@ func (m *Machine) sendAsksNow() {
 }
 
 // Pending returns the number of requests of sessions that are not answered yet.
-func (m *Machine) Pending() int { return len(m.asks) + m.followers + len(m.confirmations) }
+func (m *Machine) Pending() int {
+	return len(m.asks) + m.followers + len(m.confirmations) + len(m.failover.deferred)
+}

@@ -54,8 +54,7 @@
 //     promised to refuse lower epochs (claim.go).
 //   - The position of a rotation is the stamp of the last callee. So it survives changes of the list
 //     and the loss of the owner (rotations.go).
-//   - With failover, a callee gets calls only after the other members have voted for it, in a term that is larger
-//     than all earlier ones. A member votes for one callee at a time, so two never have a majority (votes.go).
-//   - A lease of an exclusive callee is granted when a majority knows it. Each later claim needs a vote from one
-//     of those members, learns of the lease from it, and waits for its end (leases.go).
+//
+// Which callee of a procedure with failover is active, and who has its lease, is decided by package election
+// (router/cluster/internal/election). failover.go connects it to the machine.
 package control

@@ -39,7 +39,7 @@ func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 		return false
 	}
 	p := m.Peer(who.ID)
-	return p != nil && !p.Gone && (p.Linked || m.failover.members.cutOff || m.ReachedByOthers(p))
+	return p != nil && !p.Gone && (p.Linked || m.failover.members.CutOff || m.ReachedByOthers(p))
 }
 
 // relinking reports whether the holder may be out of reach only because this process was paused.

@@ -230,7 +230,7 @@ func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
 func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
-		m.noteRecoveredLeases()
+		m.election.NoteList()
 		m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID && g.linkCount < p.linkCount })
 	}
 	p.Version, p.ackDue = version, true

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -100,6 +101,7 @@ type Machine struct {
 	unreachedSince time.Time       // since when others have links to a member that this one has none to
 	minoritySince  time.Time       // since when there has been no majority; zero if there is one
 	rivals         rivals          // by procedure
+	election       *election.Machine
 	failover       failoverState
 	// savedRotations are the rotations of procedures without callees.
 	savedRotations     map[procedureRef]savedRotation
@@ -151,7 +153,7 @@ type Envelope struct {
 func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random func(int64) int64) *Machine {
 	t.Members.Store(self.Hash, self)
 	self.Up.Store(true)
-	return &Machine{
+	m := &Machine{
 		Self: self, Table: t, logger: logger, random: random,
 		Own:            newOwnList(t),
 		pendingSeals:   map[uint64]*pendingSeal{},
@@ -165,6 +167,8 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 		savedRotations: map[procedureRef]savedRotation{},
 		MaxStepSize:    256, MaxScan: 8192,
 	}
+	m.election = election.New(electionHost{m}, t, self, logger)
+	return m
 }
 
 // TakeOutput returns the output of the step and clears it.
@@ -214,7 +218,7 @@ func (m *Machine) EndStep() {
 	m.advanceClaim()
 	m.startClaim()
 	m.RevokeRivals()
-	m.reconcileFailover()
+	m.runElection()
 	m.FlushOwn()
 	m.sendAcks()
 	m.answerConfirmations()
@@ -304,7 +308,7 @@ func (m *Machine) handle(p *Peer, msg Message) {
 	case *revoke:
 		m.onRevoke(msg)
 	case *voteRequest:
-		m.onVoteRequest(p, msg)
+		m.election.Receive(p.Member, m.decodeRequest(msg))
 	case *vote:
 		m.onVote(p, msg)
 	case *switchoverAsk:
@@ -318,43 +322,12 @@ func (m *Machine) handle(p *Peer, msg Message) {
 	case *calleeAlive:
 		m.onCalleeAlive(msg.Session)
 	case *electionNews:
-		m.onElectionNews(p, msg)
+		m.election.Receive(p.Member, (*election.News)(msg))
 	case *leaseAck:
-		m.onLeaseAck(p, msg)
+		m.election.Receive(p.Member, (*election.LeaseAck)(msg))
 	case *deposed:
 		m.onDeposed(msg)
 	case *KeptEventsRequest:
 		m.Out.KeptRequests = append(m.Out.KeptRequests, KeptRequest{p.Member, msg.Realm})
 	}
-}
-
-// SetDeclared replaces the declarations and applies them to the existing callee lists.
-func (m *Machine) SetDeclared(declared map[registry.ProcedureKey]registry.Declaration) {
-	next := make(map[registry.ProcedureKey]*registry.Declaration, len(declared))
-	for k, d := range declared {
-		next[k] = &d
-	}
-	previous := m.Table.SetDeclared(next)
-	m.declareScopes(next)
-	m.forgetJoinedTerms()
-	m.touchAll()
-	hasServices := false
-	for _, keys := range []map[registry.ProcedureKey]*registry.Declaration{previous, next} {
-		for k := range keys {
-			if k.IsService() {
-				hasServices = true
-				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
-			}
-			if p, ok := m.Table.Find(k); ok {
-				m.touch(p, &registry.Record{})
-				m.Table.UpdateCallees(p, nil, nil)
-				m.noteDissolved(p)
-				m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, k)
-			}
-		}
-	}
-	if hasServices {
-		m.touchServices()
-	}
-	m.EndStep()
 }

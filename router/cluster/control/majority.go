@@ -3,13 +3,13 @@ package control
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 )
 
 const (
 	// LeaseExpiry is how long a majority must have been without links to an owner before that owner is
 	// replaced. The difference to LeaseDuration allows for clocks whose speed differs by a fifth.
-	LeaseExpiry = registry.LeaseDuration * 5 / 4
+	LeaseExpiry = election.VoteLife
 	// MinorityAfter is how long a replica must be without a majority before it reports that. From
 	// then on it refuses at once what it could not do anyway.
 	MinorityAfter = time.Second

@@ -124,7 +124,6 @@ func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, chang
 // noteListChange handles that a record has changed the list of a procedure. If the procedure has another public id
 // than before, it is reported as deleted and created, so that observers never see an id change.
 func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, before wamp.ID) {
-	m.noteMoving(p)
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return
 	}

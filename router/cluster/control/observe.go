@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -59,28 +60,10 @@ func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
 	}
 }
 
-// causeOfLeaving returns the cause of a change away from a callee whose registration has ended.
-func causeOfLeaving(e *registry.Entry) standing.Cause {
-	switch {
-	case e.Standing().Away:
-		return standing.NotReturned
-	case e.Unreachable():
-		return standing.Unreachable
-	case e.Member.Draining.Load():
-		return standing.Drain
-	case !e.Member.Up.Load():
-		return standing.RouterLost
-	}
-	return standing.CalleeLeft
-}
-
 // forget notes that a callee is removed from the list.
 func (w *watch) forget(e *registry.Entry) {
-	if e.Handle != nil {
-		w.removeSeat(e.Stamp)
-	}
 	if e.Stamp == w.last.Stamp {
-		w.lastLeft = causeOfLeaving(e)
+		w.lastLeft = election.CauseOfLeaving(e)
 	}
 }
 
@@ -126,7 +109,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 			now.CalleeName = m.Table.NameOf(e)
 			m.recordChange(w, now, e.Place())
 			w.lastSince = m.Now
-		case w.lastLeft == standing.RouterLost && (m.failover.members.cutOff || w.lastCutOff):
+		case w.lastLeft == standing.RouterLost && (m.failover.members.CutOff || w.lastCutOff):
 			w.lastCutOff = true
 		case len(v.Entries) == 0:
 			m.recordChange(w, now, 0)
@@ -138,7 +121,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
 	}
 	for i := range v.Entries {
-		w.newest = max(w.newest, v.Entries[i].Place())
+		w.newest = max(w.newest, v.Entries[i].Place(), v.Entries[i].Stamp)
 	}
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferred = e.Standing().Identity
@@ -170,7 +153,8 @@ func activeEvent(w *watch, now Activation) MetaEvent {
 func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
 	// A procedure of a service can lose its last callee while the service keeps its active instance.
-	ownElection := m.declaredFailover(w.key) != nil && m.declaredService(w.key) == ""
+	d := m.Table.Declaration(w.key)
+	ownElection := d != nil && d.Failover != nil && m.election.ServiceFor(w.key) == ""
 	event.Elected = w.key.IsService() || ownElection || now.Term != 0
 	if e != nil && e.Handle != nil && now.Term != 0 && m.Resume != nil {
 		key := w.key
@@ -194,8 +178,8 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 		return
 	}
 	if e := p.Callees().FindLocal(active.Stamp); e != nil {
-		m.wake(p, e).announced = active.Term
 		r := p.Record(e)
+		m.touch(p, &registry.Record{Invoke: registry.First}).announced = active.Term
 		m.updateRecord(m.Self, &r)
 	}
 }

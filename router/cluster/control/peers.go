@@ -141,10 +141,9 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 		}
 	}
 	m.Send(p, greet)
-	if ended := m.failover.endedTerm; ended != 0 {
-		m.Send(p, &vote{Ended: ended})
+	for _, message := range m.election.Greeting(p.Member) {
+		m.Send(p, electionMessage(p, message))
 	}
-	m.sendElectionNews(p)
 	for _, q := range m.Peers {
 		if q != p {
 			m.Send(q, &linkChange{Member: p.ID})

@@ -1,35 +1,42 @@
 package control
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A probe asks the replica of a callee to ping it, and is answered when the callee has sent anything. Probes have
-// three uses. A planned change needs a recent answer of its successor. A session whose instance has registered in
-// another session, a possible ghost, ends if it stays silent. So does a holder whose lease runs out.
+// The replica of a callee pings it when another replica asks, and answers when the callee has sent anything. A planned
+// handover needs a recent answer of its successor. A holder whose lease runs out is pinged too, and its session ends if it
+// stays silent. An older session of an instance that registers again is pinged so that a dead connection is noticed, but
+// it is never ended for its name: it may be a busy process of the same pod.
 
 const (
-	// probeWait is how long a standby may take to answer before it counts as silent.
-	probeWait = 2 * time.Second
-	// proofLife is how long an answer proves that a callee is alive. A probe is repeated after half of it.
+	// proofLife is how long an answer proves that a callee is alive. A ping is repeated after half of it.
 	proofLife = 500 * time.Millisecond
-	// ghostWait is how long a session whose instance has returned may stay silent.
-	ghostWait = 3 * time.Second
-	// maxGhosts is how many older sessions of an instance one REGISTER probes.
-	maxGhosts = 4
+	// proofMemory is how long the state of a session's pings is kept without use.
+	proofMemory = 6 * time.Second
+	// namesakeWait is how long a REGISTER with the policy single waits for a silent session of the same instance to end.
+	// It exceeds the default of failover.unreachableAfter.
+	namesakeWait = 4 * time.Second
+	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
+	maxNamesakes = 4
+
+	lapseReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
 )
 
-// calleeProbe asks for a ping of a session at the receiver. With Ghost, the session ends if it stays silent.
+// calleeProbe asks for a ping of a session at the receiver.
 type calleeProbe struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
-	Ghost   bool
+	// Unused is never set, and ignored. Members of link protocol 6 end a silent session for it.
+	Unused bool
 }
 
 // calleeAlive answers a calleeProbe.
@@ -59,58 +66,45 @@ type proof struct {
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
-	// ghostSince is when the session was last probed as a ghost.
-	ghostSince time.Time
-	// waiting are the procedures that are reconciled at the answer.
-	waiting map[wamp.ID]struct{}
+	// waiting are the elections that are woken at the answer.
+	waiting map[election.Key]struct{}
 }
 
 // ping is a ping of a session here.
 type ping struct {
 	prober handover.Prober
 	askers []*Peer // nil for this member itself
-	// dropAt is when the session ends unless it has answered, or zero. why is the reason then.
+	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
-	why    string
-	ghost  bool
 }
-
-// verdict is what probes have shown about a callee.
-type verdict uint8
-
-const (
-	unproven verdict = iota
-	alive
-	silent
-)
 
 func (m *Machine) proofOf(session wamp.ID) *proof {
 	found := m.failover.probes.proofs[session]
 	if found == nil {
-		found = &proof{waiting: map[wamp.ID]struct{}{}}
+		found = &proof{waiting: map[election.Key]struct{}{}}
 		m.failover.probes.proofs[session] = found
 	}
 	found.usedAt = m.Now
 	return found
 }
 
-// probe returns what is known about a callee, and probes it if that is not recent. The procedure is reconciled when
+// probe returns what is known about a callee, and probes it if that is not recent. The election is woken when
 // the answer arrives.
-func (m *Machine) probe(e *registry.Entry, procedure wamp.ID) verdict {
+func (m *Machine) probe(e *registry.Entry, key election.Key) election.Verdict {
 	p := m.proofOf(e.Session)
-	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= probeWait {
-		m.sendProbe(e, p, false)
+	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
+		m.sendProbe(e, p)
 	}
 	if !p.unansweredSince.IsZero() {
-		p.waiting[procedure] = struct{}{}
+		p.waiting[key] = struct{}{}
 	}
 	switch {
 	case m.provedAlive(e):
-		return alive
-	case m.Now.Sub(p.unansweredSince) >= probeWait:
-		return silent
+		return election.Alive
+	case m.Now.Sub(p.unansweredSince) >= election.PingWait:
+		return election.Silent
 	}
-	return unproven
+	return election.Unproven
 }
 
 // provedAlive reports whether a callee has just answered a probe.
@@ -119,12 +113,12 @@ func (m *Machine) provedAlive(e *registry.Entry) bool {
 	return p != nil && m.Now.Sub(p.answeredAt) < proofLife
 }
 
-func (m *Machine) sendProbe(e *registry.Entry, p *proof, ghost bool) {
+func (m *Machine) sendProbe(e *registry.Entry, p *proof) {
 	p.sentAt = m.Now
 	if p.unansweredSince.IsZero() {
 		p.unansweredSince = m.Now
 	}
-	request := &calleeProbe{Session: e.Session, Ghost: ghost}
+	request := &calleeProbe{Session: e.Session}
 	switch peer := m.Peer(e.Member.ID); {
 	case peer == nil:
 		m.onCalleeProbe(nil, request)
@@ -145,11 +139,6 @@ func (m *Machine) onCalleeProbe(from *Peer, request *calleeProbe) {
 		return
 	case !slices.Contains(started.askers, from):
 		started.askers = append(started.askers, from)
-	}
-	if request.Ghost && !started.ghost {
-		started.ghost = true
-		started.dropAt = m.Now.Add(ghostWait)
-		started.why = fmt.Sprintf("its instance has registered in another session, and it did not answer a ping within %v", ghostWait)
 	}
 }
 
@@ -197,7 +186,7 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	}
 	askers := answered.askers
 	answered.askers = nil
-	if pinged || answered.ghost || answered.dropAt.IsZero() {
+	if pinged || answered.dropAt.IsZero() {
 		delete(m.failover.probes.pings, session)
 	}
 	for _, asker := range askers {
@@ -220,8 +209,9 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 	}
 	p.unansweredSince = time.Time{}
 	p.answeredAt = m.Now
-	for id := range p.waiting {
-		m.failover.dirty[id] = struct{}{}
+	byURI := func(a, b election.Key) int { return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match)) }
+	for _, key := range slices.SortedFunc(maps.Keys(p.waiting), byURI) {
+		m.election.Wake(key)
 	}
 	clear(p.waiting)
 }
@@ -230,7 +220,7 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 func (m *Machine) expireProofs() {
 	probes := &m.failover.probes
 	for session, p := range probes.proofs {
-		if m.Now.Sub(p.usedAt) > 2*ghostWait {
+		if m.Now.Sub(p.usedAt) > proofMemory {
 			delete(probes.proofs, session)
 		}
 	}
@@ -245,11 +235,8 @@ func (m *Machine) expireProofs() {
 	for _, session := range overdue {
 		p := probes.pings[session]
 		delete(probes.pings, session)
-		if p.ghost {
-			m.failover.endings[session] = endingGhost
-		}
 		m.setUnreachable(session, true) // other replicas report that as the cause of the take-over
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.prober.Drop(p.why) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.prober.Drop(lapseReason) })
 	}
 }
 
@@ -258,8 +245,7 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	f := &m.failover
 	if !added && info.Member == m.Self {
 		delete(f.probes.pings, info.Session)
-		delete(f.endings, info.Session)
-		delete(f.closing, info.Session)
+		m.election.CloseSession(info.Session)
 	}
 	instance, named := info.Instance()
 	if !named {
@@ -267,8 +253,8 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	}
 	sessions := slices.DeleteFunc(f.probes.named[instance], func(session wamp.ID) bool { return session == info.Session })
 	if added {
-		// Sessions that share a name in large numbers are no ghosts of each other.
-		sessions = append(sessions[max(0, len(sessions)-4*maxGhosts):], info.Session)
+		// Sessions that share a name in large numbers are not all pinged.
+		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
 	}
 	f.probes.named[instance] = sessions
 	if len(sessions) == 0 {
@@ -276,9 +262,9 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	}
 }
 
-// probeGhosts probes the other sessions of the same instance that have the registration that a session asks for. It
-// reports whether one of them may still turn out to be a ghost.
-func (m *Machine) probeGhosts(k registry.RecordKey, since time.Time) (undecided bool) {
+// probeNamesakes pings the other sessions of the same instance that have the registration that a session asks for. It
+// reports whether one of them may still turn out to be dead.
+func (m *Machine) probeNamesakes(k registry.RecordKey, since time.Time) (undecided bool) {
 	info, ok := m.Table.Sessions.Get(k.Session)
 	if !ok {
 		return false
@@ -300,23 +286,22 @@ func (m *Machine) probeGhosts(k registry.RecordKey, since time.Time) (undecided 
 		}
 		proof := m.proofOf(session)
 		answered := !proof.answeredAt.Before(since.Add(-proofLife / 5))
-		if !answered && (proof.ghostSince.IsZero() || proof.answeredAt.After(proof.ghostSince) || m.Now.Sub(proof.ghostSince) > 2*ghostWait) {
-			proof.ghostSince = m.Now
-			m.sendProbe(e, proof, true)
+		if !answered && proof.unansweredSince.IsZero() {
+			m.sendProbe(e, proof)
 		}
-		undecided = undecided || !proof.unansweredSince.IsZero() && m.Now.Sub(since) < ghostWait+AckTimeout
+		undecided = undecided || !proof.unansweredSince.IsZero() && m.Now.Sub(since) < namesakeWait
 		probed++
-		if probed == maxGhosts {
+		if probed == maxNamesakes {
 			break
 		}
 	}
 	return undecided
 }
 
-// awaitsGhost probes the ghosts of an ask, and reports whether the ask should wait for the result. That is so for
-// the policy single, where the ghost would cause a refusal.
-func (m *Machine) awaitsGhost(a *pendingAsk) bool {
-	if !m.probeGhosts(a.key, a.deadline.Add(-OwnerTimeout)) {
+// awaitsNamesake pings the namesakes of an ask, and reports whether the ask should wait for the result. That is so for
+// the policy single, where a dead session would cause a refusal.
+func (m *Machine) awaitsNamesake(a *pendingAsk) bool {
+	if !m.probeNamesakes(a.key, a.deadline.Add(-OwnerTimeout)) {
 		return false
 	}
 	d := m.Table.Declaration(a.key.Procedure())
@@ -326,8 +311,12 @@ func (m *Machine) awaitsGhost(a *pendingAsk) bool {
 	return a.invoke == registry.Single
 }
 
-// noteInput handles that a session here with an unanswered ping has sent a request.
-func (m *Machine) noteInput(session wamp.ID, p *ping) {
+// noteInput handles that a session here has sent a request, which answers its ping.
+func (m *Machine) noteInput(session wamp.ID) {
+	p := m.failover.probes.pings[session]
+	if p == nil {
+		return
+	}
 	delete(m.failover.probes.pings, session)
 	for _, asker := range p.askers {
 		m.answerProbe(asker, session)

@@ -51,18 +51,16 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
 			PublicID: e.PublicID,
 		}
-		w := m.touch(p, e)
-		if w != nil && c != nil {
-			m.describeOwn(w, p, entry, e)
-		}
 		entry.SetStanding(e.Detail, nil)
-		w.noteChange(&entry)
-		m.noteServiceRecord(p, &entry)
-		if who == m.Self {
-			m.noteOwnChange(p, nil, &entry)
+		if c != nil {
+			described := m.election.Describe(p, &entry)
+			e.Detail = described.Encode()
+			entry.SetStanding(e.Detail, nil)
 		}
-		m.noteTerms(0, entry.Standing().Term)
+		m.touch(p, e)
+		before := p.Callees()
 		m.updateCallees(p, e, &entry, nil)
+		m.election.Changed(p, before, nil, &entry)
 		m.noteRivals(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
@@ -102,27 +100,20 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 		return
 	}
 	w := m.touch(p, e)
-	var votes []registry.Vote
-	var announced uint64
-	if w != nil && who == m.Self && w.seats[e.Stamp] != nil {
-		votes = w.seats[e.Stamp].binding
-		announced = w.seats[e.Stamp].announced
-	}
+	before := p.Callees()
 	old := entryOf(p, who, e.Key.Session)
 	next := *old
 	next.EjectedUntil = e.EjectedUntil
-	next.SetStanding(e.Detail, votes)
-	w.noteChange(&next)
-	m.noteServiceRecord(p, old)
-	m.noteServiceRecord(p, &next)
 	if who == m.Self {
-		m.noteOwnChange(p, old, &next)
-		if m.awaitsAnnouncement(&next, announced) {
-			next.AwaitAnnouncement()
-		}
+		next.SetStanding(e.Detail, m.election.Votes(p.Key, old))
+	} else {
+		next.SetStanding(e.Detail, nil)
 	}
-	m.noteTerms(old.Standing().Term, next.Standing().Term)
+	if who == m.Self && w != nil && m.awaitsAnnouncement(&next, w.announced) {
+		next.AwaitAnnouncement()
+	}
 	m.replaceCallee(p, e, &next)
+	m.election.Changed(p, before, old, &next)
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)
@@ -142,7 +133,9 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		}
 		entry := entryOf(p, who, e.Key.Session)
 		m.noteCalleeRemoval(p, entry, e)
+		before := p.Callees()
 		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
+		m.election.Changed(p, before, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, e)
 		}

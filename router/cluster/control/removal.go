@@ -36,6 +36,7 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	last := &records[len(records)-1]
 	m.updateCallees(p, last, nil, selected)
 	for i, entry := range entries {
+		m.election.Changed(p, list, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, &records[i])
 		}
@@ -45,20 +46,11 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 
 // noteCalleeRemoval updates what the machine derives from a callee. It is called before the list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
-	own := entry.Member == m.Self
 	m.hashSum -= e.Hash()
-	if w := m.touch(p, e); w != nil {
-		if seat := w.seats[entry.Stamp]; seat != nil && own {
-			m.dropLeaseCalls(seat)
-		}
-		w.noteChange(entry)
+	w := m.touch(p, e)
+	if w != nil {
 		w.forget(entry)
 	}
-	m.noteServiceRecord(p, entry)
-	if own {
-		m.noteOwnChange(p, entry, nil)
-	}
-	m.noteTerms(entry.Standing().Term, 0)
 }
 
 // finishCalleeRemoval reports the change of a procedure, and its end if e was its last callee.

@@ -121,7 +121,7 @@ func (m *Machine) onRevoke(r *revoke) {
 	switch {
 	case !ok || e.Stamp != r.Stamp:
 	case r.Key.Procedure().IsService():
-		m.revokeService(r.Key)
+		m.election.RevokeService(r.Key.Procedure(), r.Key.Session)
 	case !m.withdrawRegistration(r.Key):
 		m.Out.Revoked = append(m.Out.Revoked, r.Key)
 	}

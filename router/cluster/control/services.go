@@ -2,33 +2,11 @@ package control
 
 import (
 	"fmt"
-	"slices"
+	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-// A service has no election of its own kind. Its candidacies pass through the same tenure as the callees of a
-// procedure (see registry/service.go). This file keeps them in step with the registrations: a session has a
-// candidacy while one of its records names the service. moves.go has how a procedure enters and leaves a service.
-
-// serviceKey returns the key of the service that a standing names.
-func serviceKey(p *registry.Procedure, s *standing.Standing) registry.ProcedureKey {
-	return registry.ServiceKey(p.Key.Realm, s.Service)
-}
-
-// declaredService returns the id of the service in which a procedure should be elected, or "".
-func (m *Machine) declaredService(key registry.ProcedureKey) string {
-	d := m.Table.Declaration(key)
-	if d == nil || d.Failover == nil || d.Invoke == registry.RoundRobin || d.Invoke == registry.Random {
-		return ""
-	}
-	if key.IsService() || m.failover.members.older || m.Table.Flaw.Is(registry.FlawSplitService) {
-		return ""
-	}
-	return d.Service
-}
 
 // electionOf returns the service that a procedure follows, or else the procedure.
 func (m *Machine) electionOf(p *registry.Procedure) *registry.Procedure {
@@ -52,156 +30,13 @@ func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*re
 	return p, entryOf(p, m.Self, session)
 }
 
-// ownProceduresOf yields the records of a session here that name a service, in no order.
-func (m *Machine) ownProceduresOf(service registry.ProcedureKey, session wamp.ID) func(func(*registry.Procedure, *registry.Entry) bool) {
-	return func(yield func(*registry.Procedure, *registry.Entry) bool) {
-		of := m.Own.sessions[session]
-		if of == nil {
-			return
-		}
-		for id := range of.registrations {
-			p, ok := m.Table.Procedures.Get(id)
-			if !ok {
-				continue
-			}
-			e := entryOf(p, m.Self, session)
-			if e != nil && e.Standing().Service == service.ServiceID() && !yield(p, e) {
-				return
-			}
-		}
-	}
-}
-
-// touchServices marks the procedures of all services, present and former, for reconciliation.
-func (m *Machine) touchServices() {
-	m.Table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-		_, follows := p.Callees().Follows()
-		d := m.Table.Declaration(p.Key)
-		if !follows && (d == nil || d.Service == "") {
-			return
-		}
-		if w := m.touch(p, &registry.Record{Invoke: p.Callees().Invoke, Detail: p.Record(&p.Callees().Entries[0]).Detail}); w != nil {
-			w.allDue = true
-		}
-		m.Table.UpdateCallees(p, nil, nil)
-		m.noteMoving(p)
-		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
-	})
-}
-
-// reportServices reports all services as changed.
-func (m *Machine) reportServices() {
-	for key := range m.Table.Declarations() {
-		if key.IsService() {
-			m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, key)
-		}
-	}
-}
-
-// restsInService reports whether a list needs no watch, because its service decides for all of its callees.
-func (m *Machine) restsInService(key registry.ProcedureKey, v *registry.CalleeList) bool {
-	if len(v.Entries) == 0 { // a pattern selects any number of procedures in the course of time
-		d := m.Table.Declaration(key)
-		return d != nil && d.Service != "" && !key.IsService()
-	}
-	service, follows := v.Follows()
-	return follows && v.Find(func(e *registry.Entry) bool { return e.Standing().Service != service.ServiceID() }) == nil
-}
-
-// maintainCandidacy ends a candidacy whose session has no procedure of the service any more, and ejects it while one
-// of them is ejected. It reports false if it has changed the record.
-func (m *Machine) maintainCandidacy(c *callee) bool {
-	if c.next.Left {
-		return true
-	}
-	registered := false
-	ejectedUntil := uint32(0)
-	recount := c.ejectionsChanged
-	c.ejectionsChanged = false
-	for _, e := range m.ownProceduresOf(c.p.Key, c.entry.Session) {
-		registered = registered || !e.Left()
-		ejectedUntil = max(ejectedUntil, e.EjectedUntil)
-		if registered && !recount {
-			return true
-		}
-	}
-	r := c.p.Record(c.entry)
-	switch {
-	case registered && r.EjectedUntil != ejectedUntil:
-		r.EjectedUntil = ejectedUntil
-		m.updateRecord(m.Self, &r)
-		m.Own.insert(r)
-		return false
-	case registered:
-		return true
-	case m.asksFor(c.p.Key, c.entry.Session):
-		m.again(c)
-		return true
-	case c.next.Phase.Holds() && len(c.list.Entries) > 1 && (c.declared == nil || m.failover.members.older):
-		return true // the service is dissolved, and no standby whose replica learns that later may take it over
-	case c.declared == nil && len(c.list.Entries) == 1:
-		m.RemoveOwn(r.Key) // there is nothing to hand over, and the lease has moved with its procedure
-		return false
-	}
-	m.endOwn(r.Key, false)
-	return false
-}
-
-// asksFor reports whether a session waits for its place in a procedure of a service.
-func (m *Machine) asksFor(service registry.ProcedureKey, session wamp.ID) bool {
-	for _, a := range m.asks {
-		if a.key.Session == session && m.declaredService(a.key.Procedure()) == service.ServiceID() {
-			return true
-		}
-	}
-	return false
-}
-
-// noteServiceChange is the part of noteOwnChange for candidacies and for records that name a service.
-func (m *Machine) noteServiceChange(p *registry.Procedure, old, next *registry.Entry) {
-	all := m.failover.candidacies
-	switch {
-	case p.Key.IsService() && old == nil:
-		all[next.Session] = append(all[next.Session], p.Key)
-	case p.Key.IsService() && next == nil:
-		// A new slice, since resign may be ranging over the old one.
-		all[old.Session] = slices.DeleteFunc(slices.Clone(all[old.Session]), func(key registry.ProcedureKey) bool { return key == p.Key })
-		if len(all[old.Session]) == 0 {
-			delete(all, old.Session)
-		}
-	case old != nil && old.Standing().Service != "":
-		service, candidate := m.candidacy(serviceKey(p, old.Standing()), old.Session)
-		if candidate == nil {
-			return
-		}
-		c := m.wake(service, candidate)
-		c.ejectionsChanged = c.ejectionsChanged || old.EjectedUntil != 0 || next != nil && next.EjectedUntil != 0
-	}
-}
-
-// ending is how far the end of a session here has come.
-type ending uint8
-
-const (
-	// endingRetires means that the replica is about to send the session away. It gets no new lease.
-	endingRetires ending = iota + 1
-	// endingGhost means that the session is dropped because its instance has returned in another one.
-	endingGhost
-)
-
-// sessionOpen reports whether a session here may still answer calls.
-func (m *Machine) sessionOpen(session wamp.ID) bool {
-	_, listed := m.Table.Sessions.Get(session)
-	_, closing := m.failover.closing[session]
-	return listed && !closing
-}
-
 // resign ends the candidacies of a session. That comes before the end of its registrations, of which there may be
 // thousands.
 func (m *Machine) resign(session wamp.ID, away bool) {
-	for _, service := range m.failover.candidacies[session] {
-		if _, e := m.candidacy(service, session); e != nil && !e.Left() {
-			m.endOwn(candidacyKey(service, session), away)
+	for _, service := range m.election.Candidacies(session) {
+		p, e := m.candidacy(service, session)
+		if !e.Left() {
+			m.election.End(p, e, away)
 		}
 	}
 }
@@ -214,79 +49,104 @@ func (m *Machine) Resign(session wamp.ID, few int) (services []registry.Procedur
 	if of == nil || len(of.registrations) <= few {
 		return nil
 	}
-	for _, service := range m.failover.candidacies[session] {
+	for _, service := range m.election.Candidacies(session) {
 		p, e := m.candidacy(service, session)
 		if p.Callees().Holder() == e && !e.Left() && len(p.Callees().Entries) > 1 {
 			services = append(services, service)
 		}
 	}
 	if len(services) > 0 {
-		m.failover.closing[session] = struct{}{}
+		m.election.CloseSession(session)
 		m.resign(session, false)
 		m.EndStep()
 	}
 	return services
 }
 
-// registerInSingleService handles the first REGISTERs of a session in a service with the policy single, and reports
-// false for all others. They wait for the session's candidacy, which the owner of the service grants to one session.
-// So of two instances that register at once, one gets all procedures.
-func (m *Machine) registerInSingleService(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) bool {
-	id := m.declaredService(k.Procedure())
+// serviceRegistration is the REGISTER of a session that has no candidacy in a service with the policy single.
+type serviceRegistration struct {
+	key      registry.RecordKey
+	service  registry.ProcedureKey
+	invoke   registry.Policy
+	flags    registry.RegistrationFlags
+	callee   registry.CalleeHandle
+	done     func(wamp.ID, error)
+	deadline time.Time
+}
+
+// singleServiceOf returns the service with the policy single in which a REGISTER needs a candidacy first, and reports
+// whether there is one.
+func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) (registry.ProcedureKey, bool) {
+	id := m.election.ServiceFor(k.Procedure())
 	if id == "" {
-		return false
+		return registry.ProcedureKey{}, false
 	}
 	d := m.Table.Declaration(k.Procedure())
 	service := registry.ServiceKey(k.Realm, id)
-	stands := func() bool {
-		_, e := m.candidacy(service, k.Session)
-		return e != nil && !e.Left()
-	}
-	if d == nil || d.Invoke != registry.Single || invoke != registry.Single && !d.Override || stands() {
-		return false
-	}
-	refuse := func(a *pendingAsk) {
-		err := &registry.Error{URI: wamp.ErrProcedureAlreadyExists, Message: fmt.Sprintf(
-			"%q belongs to the service %s, which has invoke \"single\", and another session has registered its procedures", k.URI, id)}
-		if a != nil && a.refusal != nil && a.refusal.URI != err.URI {
-			err = a.refusal
-		}
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(0, err) })
-	}
-	key := candidacyKey(service, k.Session)
+	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override) && !m.stands(service, k.Session)
+}
+
+func (m *Machine) stands(service registry.ProcedureKey, session wamp.ID) bool {
+	_, e := m.candidacy(service, session)
+	return e != nil && !e.Left()
+}
+
+// registerInSingleService asks the owner of the service for a candidacy, which it grants to one session. So of two
+// instances that register at once, one gets all procedures.
+func (m *Machine) registerInSingleService(r *serviceRegistration) {
+	key := registry.RecordKey{Realm: r.service.Realm, URI: r.service.URI, Session: r.key.Session}
 	if m.askOf[key] == nil {
-		m.Register(key, registry.Single, 0, c, func(wamp.ID, error) {})
+		m.Register(key, registry.Single, 0, r.callee, func(wamp.ID, error) {})
 	}
 	a := m.askOf[key]
 	if a == nil {
-		refuse(nil)
-		return true
+		m.registerBesideRival(r)
+		return
 	}
 	m.followers++
 	a.followers = append(a.followers, func() {
-		if stands() {
-			m.Register(k, invoke, flags, c, done)
-		} else {
-			refuse(a)
+		refusal := a.refusal
+		if refusal != nil && refusal.URI != wamp.ErrProcedureAlreadyExists && refusal.URI != wamp.ErrInvocationPolicyMismatch {
+			m.Out.Callbacks = append(m.Out.Callbacks, func() { r.done(0, refusal) })
+			return
 		}
+		m.registerBesideRival(r)
 	})
-	return true
 }
 
-// revokeService revokes the registrations of a session whose candidacy in a service with the policy single has lost
-// against another one.
-func (m *Machine) revokeService(k registry.RecordKey) {
-	var keys []registry.RecordKey
-	for p, e := range m.ownProceduresOf(k.Procedure(), k.Session) {
-		keys = append(keys, p.Record(e).Key)
+// registerBesideRival goes on with a REGISTER after the owner of the service has answered. If another instance has the
+// candidacy, the session may still register what that one has not, once it has stopped registering. The instance with
+// more procedures then becomes active, and the other one loses its registrations.
+func (m *Machine) registerBesideRival(r *serviceRegistration) {
+	p, registered := m.Table.Find(r.key.Procedure())
+	taken := registered && m.occupied(p.Callees(), r.key.Session)
+	_, hasCandidates := m.Table.Find(r.service)
+	switch {
+	case m.stands(r.service, r.key.Session), !taken && m.election.IsSettled(r.service):
+		m.registerProcedure(r.key, r.invoke, r.flags, r.callee, r.done)
+	case taken && hasCandidates || !m.Now.Before(r.deadline):
+		err := &registry.Error{URI: wamp.ErrProcedureAlreadyExists, Message: fmt.Sprintf(
+			"%q belongs to the service %s, which has invoke \"single\", and another session has registered its procedures",
+			r.key.URI, r.service.ServiceID())}
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { r.done(0, err) })
+	default:
+		m.failover.deferred = append(m.failover.deferred, r)
 	}
-	slices.SortFunc(keys, registry.CompareKeys)
-	for _, key := range keys {
-		if !m.withdrawRegistration(key) {
-			m.Out.Revoked = append(m.Out.Revoked, key)
+}
+
+// retryDeferred goes on with the REGISTERs that wait for a rival to settle or to leave.
+func (m *Machine) retryDeferred() {
+	deferred := m.failover.deferred
+	m.failover.deferred = nil
+	for _, r := range deferred {
+		_, hasCandidates := m.Table.Find(r.service)
+		if hasCandidates || !m.Now.Before(r.deadline) {
+			m.registerBesideRival(r)
+		} else {
+			m.registerInSingleService(r)
 		}
 	}
 }
 
 // ElectsServices reports whether all members have a release with services, leases and drained instances.
-func (m *Machine) ElectsServices() bool { return !m.failover.members.older }
+func (m *Machine) ElectsServices() bool { return !m.failover.members.Older }

@@ -23,6 +23,7 @@ const (
 func (m *Machine) SetTime(now time.Time) {
 	before := m.Now
 	m.Now = now
+	m.election.SetTime(now)
 	if m.started.IsZero() {
 		m.started = now
 	}

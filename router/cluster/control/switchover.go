@@ -1,13 +1,11 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -62,26 +60,11 @@ type switchoverRequest struct {
 	answer    func(Switched)
 }
 
-// switchover is a switchover away from a session here.
-type switchover struct {
-	from, to wamp.ID       // sessions
-	timeout  time.Duration // as requested
-	deadline time.Time
-	force    bool
-	released bool      // a procedure was handed over, even if it has come back since
-	callees  []*callee // as they were at the start; the first one was asked for
-	outcome  Switched
-	answer   func(Switched)
-	origin   switchoverOrigin
-	// pauses reports that the successor has proved alive and the leases are back, so that new calls wait.
-	pauses bool
-	// refusal is why the successor is not fit, or "".
-	refusal  string
-	canceled bool
+// switchoverOrder is a switchover that the election here carries out.
+type switchoverOrder struct {
+	origin switchoverOrigin
+	answer func(Switched)
 }
-
-// refused reports whether the successor was found unfit before any call had to wait. Nothing moves then.
-func (o *switchover) refused() bool { return o.refusal != "" && !o.pauses }
 
 // switchoverOrigin identifies the request that started a switchover. peer is nil for one that was made here.
 type switchoverOrigin struct {
@@ -126,14 +109,6 @@ func (m *Machine) CancelSwitchover(number uint64) {
 	m.EndStep()
 }
 
-func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
-	for _, o := range m.failover.switchovers {
-		if o.origin == (switchoverOrigin{peer: from, number: number}) {
-			o.canceled = true
-		}
-	}
-}
-
 func (m *Machine) onSwitchoverAsk(from *Peer, a *switchoverAsk) {
 	if a.Procedure != nil {
 		a.Request.Registration = m.Table.IDOf(*a.Procedure)
@@ -156,211 +131,34 @@ func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer 
 		answer(failedSwitch(wamp.ErrNoSuchRegistration, "the realm has no registration %d", s.Registration))
 		return
 	}
-	p = m.electionOf(p)
-	from, to, outcome := m.planSwitchover(p, s.To)
-	if outcome.Error != nil || from == to {
-		answer(outcome)
-		return
+	m.lastAsk++
+	m.failover.orders[m.lastAsk] = switchoverOrder{origin: origin, answer: answer}
+	others := func(session wamp.ID) (keys []registry.ProcedureKey) {
+		for p := range m.ownCallees(session) {
+			keys = append(keys, p.Key)
+		}
+		return keys
 	}
-	o := &switchover{from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome, answer: answer, origin: origin}
-	m.addToSwitchover(o, p, from)
-	if !p.Key.IsService() {
-		m.addOtherElections(o, p)
-	}
-	for _, c := range o.callees {
-		m.listFollowers(o, c.p.Key)
-	}
-	slices.Sort(o.outcome.Procedures)
-	o.deadline = m.Now.Add(cmp.Or(s.Timeout, m.finishWithin(p)))
-	m.failover.switchovers = append(m.failover.switchovers, o)
+	m.election.Switch(election.Switchover{
+		Number: m.lastAsk, Election: m.electionOf(p).Key, To: s.To, Timeout: s.Timeout, Force: s.Force, Others: others,
+	})
 }
 
-// addOtherElections adds to the switchover of a procedure all else that its callee is active for and that the
-// successor has registered. A service moves only as a whole.
-func (m *Machine) addOtherElections(o *switchover, asked *registry.Procedure) {
-	for p, e := range m.ownCallees(o.from) {
-		v := p.Callees()
-		if _, follows := v.Follows(); follows || p == asked || m.joinsService(p) || v.Active() != e {
-			continue
-		}
-		to := v.Best(func(e *registry.Entry) bool { return e.Session == o.to })
-		if to != nil && (o.force || m.lacking(m.wake(p, e), to) == "") {
-			m.addToSwitchover(o, p, e)
+func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
+	for own, order := range m.failover.orders {
+		if order.origin == (switchoverOrigin{peer: from, number: number}) {
+			m.election.CancelSwitchover(own)
 		}
 	}
 }
 
-// listFollowers adds the procedures that move with a service to the outcome of a switchover.
-func (m *Machine) listFollowers(o *switchover, service registry.ProcedureKey) {
-	for _, p := range m.Table.Followers(service) {
-		v := p.Callees()
-		if v.Active() != nil && v.Best(func(e *registry.Entry) bool { return e.Session == o.to }) != nil {
-			o.outcome.Procedures = append(o.outcome.Procedures, p.Key.URI)
-		}
-	}
-}
-
-// planSwitchover returns the active callee here and the one with the given name, or an outcome with an error.
-func (m *Machine) planSwitchover(p *registry.Procedure, name string) (from, to *registry.Entry, outcome Switched) {
-	v := p.Callees()
-	subject := cmp.Or(p.Key.ServiceID(), p.Key.URI)
-	from = v.Active()
-	meant := func(e *registry.Entry) bool {
-		if name == "" {
-			return e != from
-		}
-		n := m.Table.NameOf(e)
-		return name == n.String() || name == n.Instance+"@"+n.AuthID || name == strconv.FormatUint(uint64(e.Session), 10)
-	}
-	to = v.Best(meant)
-	switch {
-	case v.Invoke != registry.First && v.Invoke != registry.Last:
-		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, v.Invoke)
-	case from == nil || from.Member != m.Self, m.joinsService(p),
-		slices.ContainsFunc(m.failover.switchovers, func(o *switchover) bool { return o.from == from.Session }):
-		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
-	case to == nil && name != "" && v.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Drained }) != nil:
-		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: spec.traffic drains it", name, subject)
-	case to == nil && name == "":
-		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", subject)
-	case to == nil:
-		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no callee %q", subject, name)
-	case name != "" && v.Best(func(e *registry.Entry) bool { return meant(e) && !m.sameInstance(e, to) }) != nil:
-		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", subject, name)
-	default:
-		outcome = Switched{From: m.Table.NameOf(from), To: m.Table.NameOf(to), Term: from.Standing().Term}
-		if handicap, why := to.Handicap(); handicap > 0 && to != from {
-			outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: %s", outcome.To, subject, why)
-		}
-	}
-	return from, to, outcome
-}
-
-// sameInstance reports whether two callees have the same instance and principal, or are both unnamed.
-func (m *Machine) sameInstance(a, b *registry.Entry) bool {
-	x, _, _ := m.Table.InstanceOf(a.Session)
-	y, _, _ := m.Table.InstanceOf(b.Session)
-	return x == y && m.Table.PrincipalOf(a.Session) == m.Table.PrincipalOf(b.Session)
-}
-
-// addToSwitchover adds an active callee to a switchover. Without failover it becomes a holder by that.
-func (m *Machine) addToSwitchover(o *switchover, p *registry.Procedure, e *registry.Entry) {
-	c := m.wake(p, e)
-	c.switchover = o
-	c.next.Switching = true
-	if !c.next.Phase.Holds() {
-		c.next.Phase = standing.Active
-	}
-	m.store(c)
-	o.callees = append(o.callees, c)
-	if !p.Key.IsService() {
-		o.outcome.Procedures = append(o.outcome.Procedures, p.Key.URI)
-	}
-}
-
-// advanceSwitchovers makes the callees of a switchover finish their calls, all at once, when their successor has
-// proved alive and they have released their leases.
-func (m *Machine) advanceSwitchovers() {
-	for _, o := range m.failover.switchovers {
-		if o.pauses || o.refused() {
-			continue
-		}
-		callees := m.calleesOf(o)
-		if len(callees) == 0 {
-			continue
-		}
-		to := callees[0].list.Find(func(e *registry.Entry) bool { return e.Session == o.to })
-		if to == nil || slices.ContainsFunc(callees, func(c *callee) bool { return m.whyUnfit(c, to) != "" }) || !m.provedAlive(to) {
-			continue
-		}
-		waits := false
-		for _, c := range callees {
-			if c.recall.since.IsZero() {
-				m.wake(c.p, c.entry)
-			}
-			waits = m.recallLease(c, standing.Switchover) || waits
-		}
-		if waits {
-			continue
-		}
-		o.pauses = true
-		for _, c := range callees {
-			c.next.Phase = standing.Finishing
-			m.store(c)
-		}
-	}
-}
-
-// calleesOf returns the callees of a switchover that still hold their procedures, as they are now.
-func (m *Machine) calleesOf(o *switchover) (callees []*callee) {
-	for _, c := range o.callees {
-		e := c.p.Callees().FindLocal(c.entry.Stamp)
-		if e != nil && c.switchover == o && e.Standing().Phase.Holds() {
-			callees = append(callees, m.callee(c.watch, c.p, e))
-		}
-	}
-	return callees
-}
-
-func (m *Machine) awaitsLeases(o *switchover) bool {
-	return slices.ContainsFunc(o.callees, func(c *callee) bool { return m.ownLease(c) != nil })
-}
-
-// answerSwitchovers answers the switchovers that are over.
-func (m *Machine) answerSwitchovers() {
-	f := &m.failover
-	f.requests = slices.DeleteFunc(f.requests, func(r *switchoverRequest) bool {
+// failLostSwitchovers answers the switchovers that were passed on over links that have broken.
+func (m *Machine) failLostSwitchovers() {
+	m.failover.requests = slices.DeleteFunc(m.failover.requests, func(r *switchoverRequest) bool {
 		lost := !r.peer.Linked || r.peer.linkCount != r.linkCount
 		if lost {
 			r.answer(failedSwitch(wamp.ErrUnavailable, "the link to the router of the active callee broke; the outcome of the switchover is unknown"))
 		}
 		return lost
 	})
-	f.switchovers = slices.DeleteFunc(f.switchovers, func(o *switchover) bool {
-		outcome, over := m.outcomeOf(o)
-		if over {
-			for _, c := range o.callees {
-				c.switchover = nil
-				m.again(c)
-				m.failover.dirty[c.p.ID] = struct{}{}
-			}
-			o.answer(outcome)
-		}
-		return over
-	})
-}
-
-func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
-	changing, finishing, released := false, false, false
-	for _, c := range o.callees {
-		switch e := c.p.Callees().FindLocal(c.entry.Stamp); {
-		case e != nil && e.Standing().Switching && e.Standing().Phase.Holds():
-			finishing = true
-		case e != nil && e.Standing().Switching:
-			changing, released = true, true
-		case c.switchover != nil:
-			released = true
-		}
-	}
-	o.released = o.released || released
-	v := o.callees[0].p.Callees()
-	active := v.Active()
-	switch {
-	case finishing && !released && o.canceled:
-		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
-	case finishing && !released && !o.force && !m.Now.Before(o.deadline) && m.awaitsLeases(o):
-		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
-	case finishing && !released && !o.force && !m.Now.Before(o.deadline):
-		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
-	case finishing || changing:
-		return Switched{}, false
-	case o.refusal != "" && (active == nil || active.Session != o.to):
-		return failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q cannot take over: %s", o.outcome.To, o.refusal), true
-	case o.released && v.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
-		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
-	case active == nil || active.Session != o.to:
-		return failedSwitch(wamp.ErrNoAvailableCallee, "%q left or could not be activated during the switchover", o.outcome.To), true
-	}
-	o.outcome.Term = active.Standing().Term
-	return o.outcome, true
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/wamp-operator/wamp-operator/internal/succession"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 )
 
@@ -158,23 +159,15 @@ func trueFirst(a, b bool) int {
 func (v *CalleeList) compareCandidates(a, b *Entry) int {
 	x, _ := a.Handicap()
 	y, _ := b.Handicap()
-	if x != y {
-		return cmp.Compare(x, y)
+	last := v.Invoke == Last || v.latestStays
+	order := succession.Compare(a.Standing().Succession(a.Stamp, x), b.Standing().Succession(b.Stamp, y), last)
+	switch {
+	case order != 0:
+		return order
+	case last:
+		return cmp.Compare(b.Session, a.Session)
 	}
-	if a.Standing().Incomplete != b.Standing().Incomplete {
-		return trueFirst(!a.Standing().Incomplete, !b.Standing().Incomplete)
-	}
-	if a.Standing().Rank != b.Standing().Rank {
-		return cmp.Compare(b.Standing().Rank, a.Standing().Rank)
-	}
-	order := cmp.Compare(a.Place(), b.Place())
-	if order == 0 {
-		order = compareEntries(*a, *b)
-	}
-	if v.Invoke == Last || v.latestStays {
-		return -order
-	}
-	return order
+	return cmp.Compare(a.Session, b.Session)
 }
 
 // Best returns the eligible callee that should be active among those that which selects, or nil.
@@ -297,7 +290,7 @@ func (t *Table) Backed(votes []Vote, now time.Time) bool {
 }
 
 // Admits reports whether the callee here with this stamp may get a call now. term is not 0 if the procedure
-// is exclusive. It takes no lock.
+// has an election. It takes no lock.
 func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term uint64, ok bool) {
 	v := p.Callees()
 	if !v.Guarded {
@@ -311,32 +304,21 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 	if candidate == nil || election.Paused(candidate) {
 		return 0, false
 	}
-	if v.followsFormerService(e, election, candidate) {
-		return 0, false
-	}
 	return t.TermOf(election, candidate, now)
 }
 
-// followsFormerService reports whether an exclusive procedure follows a service that was renamed or deleted, and in
-// which a callee has no valid term. The records of other routers can keep naming that service for a while.
-func (v *CalleeList) followsFormerService(e *Entry, election *CalleeList, candidate *Entry) bool {
-	if v.service == nil || !v.Exclusive || candidate.Standing().Exclusive {
-		return false
-	}
-	return !election.Exclusive || e.Standing().Service != v.service.key.ServiceID()
-}
-
-// TermOf returns the term of a holder here if the procedure is exclusive, and reports whether it is valid.
+// TermOf returns the term of a holder here, or 0 if the procedure has no election, and reports whether it is valid.
 func (t *Table) TermOf(v *CalleeList, e *Entry, now func() time.Time) (term uint64, ok bool) {
 	v, e = v.elected(e)
 	if e == nil || e.state != nil && e.state.unannounced {
 		return 0, false
 	}
-	if !v.Exclusive {
+	if !v.Held {
 		return 0, true
 	}
 	if !e.Standing().Phase.Holds() {
 		return 0, false
 	}
-	return e.state.Term, t.Backed(e.state.votes, now())
+	// A holder without a term only finishes the calls from before its election.
+	return e.state.Term, !v.Exclusive || e.state.Term == 0 || t.Backed(e.state.votes, now())
 }

@@ -103,6 +103,8 @@ type CalleeList struct {
 
 	division *division // nil unless spec.traffic divides the callees
 	service  *election // nil unless the list follows a service
+	// disputedBy has the services that the records name, if there are several.
+	disputedBy []*election
 
 	index atomic.Pointer[listIndex] // nil for a short list
 }

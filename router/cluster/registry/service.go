@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -35,8 +36,8 @@ func (k ProcedureKey) ServiceID() string {
 	return k.URI[len(servicePrefix):]
 }
 
-// election links the lists of a service's procedures to its own list. It outlives that list, which is removed with
-// its last candidacy.
+// election links the lists of a service's procedures to its own list. It exists while that list has a candidacy or a
+// record names the service.
 type election struct {
 	key  ProcedureKey
 	list atomic.Pointer[CalleeList]
@@ -44,61 +45,131 @@ type election struct {
 	mu sync.Mutex
 	// followers are the procedures whose lists point to this election.
 	followers map[*Procedure]struct{}
+	// disputed are the procedures whose records name this service and another one, as while routers have different
+	// declarations. Only package control uses it.
+	disputed map[*Procedure]struct{}
 }
 
 func (t *Table) election(key ProcedureKey) *election {
 	found, ok := t.elections.Load(key)
 	if !ok {
-		added := &election{key: key, followers: map[*Procedure]struct{}{}}
+		added := &election{key: key, followers: map[*Procedure]struct{}{}, disputed: map[*Procedure]struct{}{}}
 		added.list.Store(NoCallees)
 		found, _ = t.elections.LoadOrStore(key, added)
 	}
 	return found.(*election)
 }
 
-// linkService connects next, which is about to become the list of p, with the service that it follows or elects.
-func (t *Table) linkService(p *Procedure, next *CalleeList) {
-	if p.Key.IsService() {
-		t.election(p.Key).list.Store(next)
-		return
-	}
-	before := p.Callees().service
-	id := next.followedService()
-	switch {
-	case id == "":
-	case before != nil && before.key.ServiceID() == id:
-		next.service = before
-	default:
-		next.service = t.election(ServiceKey(p.Key.Realm, id))
-	}
-	if before == next.service {
-		return
-	}
-	if before != nil {
-		before.mu.Lock()
-		delete(before.followers, p)
-		before.mu.Unlock()
-	}
-	if after := next.service; after != nil {
-		after.mu.Lock()
-		after.followers[p] = struct{}{}
-		after.mu.Unlock()
+// forgetIfUnused removes an election that nothing refers to.
+func (t *Table) forgetIfUnused(e *election) {
+	if len(e.list.Load().Entries) == 0 && len(e.followers) == 0 && len(e.disputed) == 0 {
+		t.elections.Delete(e.key)
 	}
 }
 
-// followedService returns the id of the service that the records name, or "". While a procedure moves into or out
-// of a service, a callee has a tenure in the procedure's own list. The list follows no service for that time.
-func (v *CalleeList) followedService() (id string) {
+// linkService connects next, which is about to become the list of p, with the service that it follows or elects.
+func (t *Table) linkService(p *Procedure, next *CalleeList) {
+	if p.Key.IsService() {
+		own := t.election(p.Key)
+		own.list.Store(next)
+		t.forgetIfUnused(own)
+		return
+	}
+	before := p.Callees()
+	named := t.namedServices(p, next)
+	next.service = next.followed(named)
+	if len(named) > 1 {
+		next.disputedBy = named
+	}
+	for _, e := range before.disputedBy {
+		delete(e.disputed, p)
+	}
+	for _, e := range next.disputedBy {
+		e.disputed[p] = struct{}{}
+	}
+	if before.service != next.service {
+		before.service.setFollower(p, false)
+		next.service.setFollower(p, true)
+	}
+	for _, e := range before.disputedBy {
+		t.forgetIfUnused(e)
+	}
+	if before.service != nil {
+		t.forgetIfUnused(before.service)
+	}
+}
+
+// setFollower adds a follower to an election, which may be nil, or removes it.
+func (e *election) setFollower(p *Procedure, follows bool) {
+	if e == nil {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if follows {
+		e.followers[p] = struct{}{}
+	} else {
+		delete(e.followers, p)
+	}
+}
+
+// namedServices returns the services that the records of a list name. It returns none while a callee has a tenure in the
+// list itself.
+func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
-		return ""
+		return nil
 	}
 	for i := range v.Entries {
-		id = v.Entries[i].Standing().Service
-		if id != "" {
-			break
+		id := v.Entries[i].Standing().Service
+		if id != "" && !slices.ContainsFunc(named, func(e *election) bool { return e.key.ServiceID() == id }) {
+			named = append(named, t.election(ServiceKey(p.Key.Realm, id)))
 		}
 	}
-	return id
+	return named
+}
+
+// followed returns the one of the named services that decides for a list, or nil: the one whose holder has the procedure
+// in it, else the first.
+func (v *CalleeList) followed(named []*election) *election {
+	if len(named) == 0 {
+		return nil
+	}
+	best := named[0]
+	var term uint64
+	for _, e := range named {
+		holder := e.list.Load().Holder()
+		callee := v.SameSession(holder)
+		if len(named) > 1 && callee != nil && callee.Standing().Service == e.key.ServiceID() && holder.Standing().Term > term {
+			best = e
+			term = holder.Standing().Term
+		}
+	}
+	return best
+}
+
+// settleDisputes lets the disputed procedures of a service follow the right one after the list of the service has changed.
+func (t *Table) settleDisputes(service ProcedureKey) {
+	found, ok := t.elections.Load(service)
+	if !ok {
+		return
+	}
+	byID := func(a, b *Procedure) int { return cmp.Compare(a.ID, b.ID) }
+	for _, p := range slices.SortedFunc(maps.Keys(found.(*election).disputed), byID) {
+		v := p.Callees()
+		if v.followed(v.disputedBy) != v.service {
+			t.UpdateCallees(p, nil, nil)
+		}
+	}
+}
+
+// listDeclaration returns the declaration from which the list of a procedure or service is derived, or nil. The candidates
+// of a pool compete for its lease, so the policy of its calls does not apply to them.
+func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
+	d := t.Declaration(key)
+	if d != nil && (d.Invoke == RoundRobin || d.Invoke == Random) && key.IsService() {
+		return nil
+	}
+	return d
 }
 
 // Followers returns the procedures that follow a service, in no order.
@@ -130,12 +201,15 @@ func (v *CalleeList) SameSession(e *Entry) *Entry {
 }
 
 // elected returns the list in which a callee is elected, and its entry there. The entry is nil for a callee of a
-// service that has no candidacy.
+// service that has no candidacy, or whose record does not name the service.
 func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
 	if v.service == nil {
 		return v, e
 	}
 	list := v.service.list.Load()
+	if e.Standing().Service != v.service.key.ServiceID() {
+		return list, nil
+	}
 	return list, list.SameSession(e)
 }
 

@@ -27,8 +27,9 @@ func TestExclusiveProcedureNeedsATermOfItsService(t *testing.T) {
 		{"holder", standing.Standing{Declared: true, Exclusive: true, Tenure: active}, "billing", true, true},
 		{"holder whose router has yet to load exclusive", standing.Standing{Declared: true, Tenure: active}, "billing", true, true},
 		{"holder that has left the service", standing.Standing{Declared: true, Tenure: active}, "", true, false},
-		{"holder of a service that no router declares", standing.Standing{Declared: true, Tenure: active}, "billing", false, false},
-		{"standby of a service that no router declares", standing.Standing{}, "billing", false, false},
+		{"holder that has moved to another service", standing.Standing{Declared: true, Tenure: active}, "payments", true, false},
+		{"holder that has yet to hand a deleted service over", standing.Standing{Declared: true, Exclusive: true, Tenure: active}, "billing", false, true},
+		{"standby of a deleted service", standing.Standing{Declared: true}, "billing", false, false},
 	} {
 		table := New()
 		self := NewMember("a.1", "a")

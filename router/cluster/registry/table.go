@@ -163,14 +163,14 @@ func (t *Table) MatchPattern(realm, uri string) *Procedure {
 // UpdateCallees adds one callee to a procedure and removes those that drop selects. Both add and
 // drop may be nil. A procedure without callees is removed from the table.
 func (t *Table) UpdateCallees(p *Procedure, add *Entry, drop func(*Entry) bool) {
-	v := p.Callees().with(add, drop, t.Declaration(p.Key))
+	v := p.Callees().with(add, drop, t.listDeclaration(p.Key))
 	t.indexPublicIDs(p, p.Callees(), v)
 	t.publish(p, v)
 }
 
 // ReplaceCallee replaces the callee of a session by changed, which has the same stamp and public id.
 func (t *Table) ReplaceCallee(p *Procedure, changed *Entry) {
-	t.publish(p, p.Callees().replacing(changed, t.Declaration(p.Key)))
+	t.publish(p, p.Callees().replacing(changed, t.listDeclaration(p.Key)))
 }
 
 // publish makes v the list of a procedure.
@@ -183,6 +183,9 @@ func (t *Table) publish(p *Procedure, v *CalleeList) {
 	t.ListChanges.Add(1)
 	if t.OnCalleesChange != nil && len(v.Entries) > 0 {
 		t.OnCalleesChange(p)
+	}
+	if p.Key.IsService() {
+		t.settleDisputes(p.Key)
 	}
 	if len(v.Entries) == 0 {
 		t.Procedures.Delete(p.ID)

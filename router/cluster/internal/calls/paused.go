@@ -23,8 +23,8 @@ func finishing(v *registry.CalleeList, e *registry.Entry) bool {
 	return !e.Left() && v.Tenure(e).Phase == standing.Finishing
 }
 
-// Admitted reports whether the callee may get the call now, and returns its term if the procedure is
-// exclusive. The callee must ask under the lock with which it counts its invocations, so that none begins after
+// Admitted reports whether the callee may get the call now, and returns its term if the procedure has an
+// election. The callee must ask under the lock with which it counts its invocations, so that none begins after
 // it was found to have finished. It takes no lock.
 func (d *Delivery) Admitted() (term uint64, ok bool) {
 	if d.procedure == nil || !d.procedure.Callees().Guarded {

@@ -2,11 +2,17 @@
 // active, reachable or away. The callee's replica is its only writer. It includes what that replica has
 // derived from the WampProcedure, so replicas with different documents still choose the same callee.
 //
-// It has only the data and its encoding. Package control moves a callee through the phases (control/tenure.go), and
+// It has only the data and its encoding. Package election moves a callee through the phases, and
 // package registry derives from them which callee gets the calls (registry/active.go).
 package standing
 
-import "github.com/fxamacker/cbor/v2"
+import (
+	"cmp"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+)
 
 // Phase is the progress of a callee in holding a procedure that has one active callee.
 type Phase uint8
@@ -76,8 +82,11 @@ type Standing struct {
 	// spec.traffic gives the instance no calls. Both are set only while all replicas know these fields.
 	Service string `cbor:"23,keyasint,omitempty"`
 	Drained bool   `cbor:"24,keyasint,omitempty"`
-	// Incomplete reports that a standby of a service lacks a procedure that the last active instance had.
+	// Incomplete reports that another instance of the service, which is at least as healthy, has more of its procedures.
 	Incomplete bool `cbor:"25,keyasint,omitempty"`
+	// Barred reports that the role of the instance may not register all procedures of the service. Drained is set too,
+	// so that replicas of all releases pass it over.
+	Barred bool `cbor:"27,keyasint,omitempty"`
 
 	Tenure
 }
@@ -86,7 +95,9 @@ type Standing struct {
 type Tenure struct {
 	Phase Phase  `cbor:"13,keyasint,omitempty"`
 	Term  uint64 `cbor:"14,keyasint,omitempty"`
-	// Cause is why the activation began.
+	// Scope has the procedures of a tenure in a service. Replicas of link protocol 6 do not set it.
+	Scope cbor.ByteString `cbor:"26,keyasint,omitempty"`
+	// Cause is why the activation began. In phase Claiming, Recovered marks a callee that resumes a tenure.
 	Cause Cause `cbor:"15,keyasint,omitempty"`
 	// Successor is the stamp of the next callee, and Handover the cause of its activation, in phase Released.
 	Successor uint64 `cbor:"16,keyasint,omitempty"`
@@ -101,6 +112,14 @@ type Tenure struct {
 	CutOff bool `cbor:"21,keyasint,omitempty"`
 	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
+}
+
+// Succession returns the callee with this standing as package succession sees it.
+func (s *Standing) Succession(stamp uint64, health int) succession.Instance {
+	return succession.Instance{
+		Stamp: stamp, Place: cmp.Or(s.Place, stamp), Health: succession.Health(health),
+		Incomplete: s.Incomplete, Rank: s.Rank, Settled: s.Settled,
+	}
 }
 
 // SameInstance reports whether two registrations are of the same instance of the same principal. A client can choose

@@ -5,7 +5,7 @@ package wire
 // the versions, and how to raise the oldest one.
 const (
 	// Protocol is the version of this release, on links and in what routers add to gossip.
-	Protocol = 6
+	Protocol = 7
 	// OldestProtocol is the oldest version that this release supports.
 	OldestProtocol = 5
 

@@ -118,10 +118,13 @@ func encode(m Message) []byte {
 	return Append(nil, &f)
 }
 
+// lastWithOtherFrames is the last protocol that changed a frame. Later ones have changed control messages only.
+const lastWithOtherFrames = 6
+
 // golden returns the bytes of the examples by their names. They were written by the encoder of the release that
 // introduced the protocol, and must never change.
 func golden(t testing.TB, protocol int) map[string][]byte {
-	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", protocol))
+	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", min(protocol, lastWithOtherFrames)))
 	if err != nil {
 		t.Fatal(err)
 	}

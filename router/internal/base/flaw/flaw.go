@@ -75,4 +75,14 @@ const (
 	NoInbox         // a call does not wait for the earlier changes of its session
 	UnboundedMemory // a waiting call is copied although its budget is used up
 	LeakedMemory    // the memory of a waiting call is not returned
+
+	// These are flaws of the election. Its search must find each.
+	RequestStays      // a waiting lease request stays in an election that its procedure has left
+	RegroupAtOnce     // a regrouping does not wait for open calls
+	NoOverlap         // tenures and leases exclude each other only within one election
+	NoLeaseForwarding // a voter does not send the leases that it knows
+	UnconfirmedLease  // a renewal is answered before a majority knows it
+	OldTerm           // a claim keeps a term that is not above all that have ended
+	EarlyVote         // a router votes right after its start
+	ForgottenLease    // a router that has just started assumes that it knows all leases
 )

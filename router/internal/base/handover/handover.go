@@ -29,12 +29,27 @@ type Prober interface {
 	Drop(why string)
 }
 
+// Rules is what the election needs from the documents beyond the declarations. It is immutable.
+type Rules interface {
+	// Optional reports whether a successor need not have a procedure.
+	Optional(realm string, match wamp.Match, uri string) bool
+	// MayRegister reports false if a role is forbidden to register a procedure, whatever an authorizer answers.
+	MayRegister(realm, role string, match wamp.Match, uri string) bool
+}
+
+// SetRules passes rules to a *cluster.Node, for its next declarations. Package cluster sets it, because its exported names
+// are frozen.
+var SetRules func(node any, rules Rules)
+
 // Work describes unanswered invocations of one session.
 type Work struct {
 	// Oldest and Newest are their smallest and largest ids, or 0.
 	Oldest, Newest wamp.ID
 	// Calling reports that one of them began before the handover, and that the session waits for a call of its own.
 	Calling bool
+	// Awaited reports that the session waits for a call of its own to one of the selected procedures. It may be set
+	// without any invocation.
+	Awaited bool
 }
 
 // Done reports whether there are no invocations.
@@ -45,7 +60,7 @@ func (w *Work) Add(o Work) {
 	if w.Done() {
 		*w = o
 	} else if !o.Done() {
-		*w = Work{min(w.Oldest, o.Oldest), max(w.Newest, o.Newest), w.Calling || o.Calling}
+		*w = Work{Oldest: min(w.Oldest, o.Oldest), Newest: max(w.Newest, o.Newest), Calling: w.Calling || o.Calling}
 	}
 }
 

@@ -28,7 +28,7 @@ func (h *handler) retire(ctx context.Context) {
 		deadline = now.Add(24 * time.Hour)
 	}
 	if h.dealer.Registered() {
-		h.awaitLeases(ctx, now.Add(deadline.Sub(now)/2))
+		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
 		now = time.Now()
 	}
 	s := retiring{h.dealer, h}
@@ -47,11 +47,16 @@ func (h *handler) retire(ctx context.Context) {
 }
 
 // awaitLeases asks the session for its leases, and waits until it has released them, so that its background work
-// can finish. It is served meanwhile.
+// can finish. It is served meanwhile. The rest of the time is left for its open calls.
 func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
+	began := time.Now()
 	poll(ctx, func() bool { return !h.set.Node.RecallLeases(h.session.ID) })
+	if ctx.Err() != nil && h.set.Node.RecallLeases(h.session.ID) {
+		h.set.Log.Warn("ending a session whose job has not stopped within three quarters of the time left by drainTimeout or by its token",
+			"session", h.session.ID, "realm", h.realm.Name, "waited", time.Since(began).Round(time.Millisecond))
+	}
 }
 
 // withdraw ends the registrations of a session right before its GOODBYE.

@@ -1,0 +1,43 @@
+package control
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+)
+
+const (
+	// stableAfter is how long a callee must have been active for its earlier failures to be forgotten.
+	stableAfter = 5 * time.Minute
+	// maxFailbackWait bounds the back-off, unless failbackAfter is longer.
+	maxFailbackWait = 15 * time.Minute
+	// maxFailing bounds the instances whose failures are remembered for one procedure.
+	maxFailing = 64
+)
+
+// noteFailure counts that the last active callee, if it is a preferred instance, has been replaced for a cause.
+func (o *observed) noteFailure(cause standing.Cause, now time.Time) {
+	if o.lastPreferred == 0 {
+		return
+	}
+	if now.Sub(o.lastSince) >= stableAfter {
+		delete(o.failures, o.lastPreferred)
+	}
+	if cause != standing.CalleeLeft && cause != standing.Unreachable && cause != standing.Ejected {
+		return
+	}
+	if o.failures == nil || len(o.failures) >= maxFailing && o.failures[o.lastPreferred] == 0 {
+		o.failures = map[uint64]int{}
+	}
+	o.failures[o.lastPreferred]++
+}
+
+// failbackWait returns how long an instance must be healthy before a failback. The time doubles with each further
+// failure in a row.
+func (o *observed) failbackWait(identity uint64, declared time.Duration) time.Duration {
+	wait := declared
+	for range min(o.failures[identity]-1, 16) {
+		wait = min(max(2*wait, time.Second), max(declared, maxFailbackWait))
+	}
+	return wait
+}

@@ -1,0 +1,99 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// electionHost implements election.Host, whose comments describe the methods.
+type electionHost struct{ m *Machine }
+
+func (h electionHost) Peers() []*registry.Member {
+	peers := h.m.failover.peers[:0]
+	for _, p := range h.m.Peers {
+		peers = append(peers, p.Member)
+	}
+	h.m.failover.peers = peers
+	return peers
+}
+
+func (h electionHost) HasAllLists() bool {
+	replicas := h.m.Table.Quorum.Load()
+	heard := map[string]bool{h.m.Self.Replica: true}
+	for _, p := range h.m.Peers {
+		if p.Synced {
+			heard[p.Replica] = true
+		}
+	}
+	return replicas != 0 && int64(len(heard)) >= replicas
+}
+
+func (h electionHost) Relinking(list *registry.CalleeList) bool { return h.m.relinking(list) }
+
+func (h electionHost) Put(record registry.Record, handle registry.CalleeHandle) {
+	_, listed := h.m.OwnRecord(record.Key)
+	if !listed {
+		h.m.InsertOwn(record, handle)
+		return
+	}
+	h.m.updateRecord(h.m.Self, &record)
+	h.m.Own.insert(record)
+}
+
+func (h electionHost) Remove(key registry.RecordKey) { h.m.RemoveOwn(key) }
+
+func (h electionHost) Version() uint64 { return h.m.Own.Version }
+
+func (h electionHost) Acknowledged(version uint64) bool {
+	return !slices.ContainsFunc(h.m.Peers, func(p *Peer) bool { return p.Up.Load() && p.ackedVersion < version })
+}
+
+func (h electionHost) Registering(service election.Key, session wamp.ID) bool {
+	for _, a := range h.m.asks {
+		if a.key.Session == session && h.m.election.ServiceFor(a.key.Procedure()) == service.ServiceID() {
+			return true
+		}
+	}
+	return false
+}
+
+func (h electionHost) Revoke(key registry.RecordKey) {
+	if !h.m.withdrawRegistration(key) {
+		h.m.Out.Revoked = append(h.m.Out.Revoked, key)
+	}
+}
+
+func (h electionHost) Ping(callee *registry.Entry, key election.Key) election.Verdict {
+	return h.m.probe(callee, key)
+}
+
+func (h electionHost) DropIfSilent(session wamp.ID, deadline time.Time) {
+	p := h.m.ping(session)
+	if p != nil && p.dropAt.IsZero() {
+		p.dropAt = deadline
+	}
+}
+
+// observed returns what this member has seen of the active callee of an election.
+func (h electionHost) observed(key election.Key) *observed {
+	w := h.m.failover.watches[h.m.Table.IDOf(key)]
+	if w == nil {
+		return &observed{}
+	}
+	return &w.observed
+}
+
+func (h electionHost) Cause(key election.Key, list *registry.CalleeList, next *registry.Entry) standing.Cause {
+	return h.observed(key).causeOf(list, next)
+}
+
+func (h electionHost) Horizon(key election.Key) uint64 { return h.observed(key).newest }
+
+func (h electionHost) FailbackWait(key election.Key, identity uint64, declared time.Duration) time.Duration {
+	return h.observed(key).failbackWait(identity, declared)
+}

@@ -1,0 +1,94 @@
+package control
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// watch is the state from which the changes of a procedure's active callee are reported.
+type watch struct {
+	id       wamp.ID // held while the watch exists
+	publicID wamp.ID // the last one that the procedure had
+	key      registry.ProcedureKey
+	// announced is the last term of a holder here whose event was published to the sessions here.
+	announced uint64
+	observed
+}
+
+// touch marks a procedure for observation. It must be called before the list changes. It returns nil for procedures that
+// have no active callee to report.
+func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
+	w := m.failover.watches[p.ID]
+	if w == nil {
+		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) {
+			return nil
+		}
+		w = &watch{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
+		w.start(m.Table, p.Callees())
+		m.failover.watches[p.ID] = w
+	}
+	m.failover.dirty[p.ID] = struct{}{}
+	return w
+}
+
+// declaresActive reports whether a procedure is declared with failover or with one active callee.
+func (m *Machine) declaresActive(key registry.ProcedureKey) bool {
+	d := m.Table.Declaration(key)
+	return d != nil && (d.Failover != nil || d.Invoke != registry.RoundRobin && d.Invoke != registry.Random)
+}
+
+func (m *Machine) touchAll() {
+	for id := range m.failover.watches {
+		m.failover.dirty[id] = struct{}{}
+	}
+}
+
+// observeDirty reports the changes of active callees, and drops the watches that are not needed.
+func (m *Machine) observeDirty() {
+	f := &m.failover
+	if len(f.dirty) == 0 {
+		return
+	}
+	ids := slices.Sorted(maps.Keys(f.dirty))
+	f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
+	for _, id := range ids {
+		w := f.watches[id]
+		if w != nil && !m.observeWatch(w) {
+			f.timed[id] = struct{}{}
+		}
+	}
+}
+
+// observeWatch observes one procedure. It reports false if that has to wait.
+func (m *Machine) observeWatch(w *watch) bool {
+	v := registry.NoCallees
+	p, ok := m.Table.Procedures.Get(w.id)
+	if ok {
+		v = p.Callees()
+		w.publicID = p.PublicID()
+	}
+	if m.election.Pending(w.key) || !m.observe(w, v) {
+		return false
+	}
+	// Most procedures have only ever had one callee. Their state follows from the list.
+	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
+	if plain && !v.Guarded && !m.declaresActive(w.key) || m.restsInService(w.key, v) {
+		delete(m.failover.watches, w.id)
+		m.Table.Release(w.id)
+	}
+	return true
+}
+
+// restsInService reports whether a list needs no watch, because its service decides for all of its callees.
+func (m *Machine) restsInService(key registry.ProcedureKey, v *registry.CalleeList) bool {
+	if len(v.Entries) == 0 { // a pattern selects any number of procedures in the course of time
+		d := m.Table.Declaration(key)
+		return d != nil && d.Service != "" && !key.IsService()
+	}
+	service, follows := v.Follows()
+	return follows && v.Find(func(e *registry.Entry) bool { return e.Standing().Service != service.ServiceID() }) == nil
+}

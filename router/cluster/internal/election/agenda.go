@@ -1,0 +1,237 @@
+package election
+
+import (
+	"cmp"
+	"container/heap"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The election is level-triggered: an input only marks candidates as due, and Run derives what each of them has to do
+// from the present state. So the order of inputs within a step does not matter.
+
+const (
+	// maxDerivations bounds the work of one Run. The next one continues.
+	maxDerivations = 512
+	// maxStandbys is how many standbys of an election are derived before other elections have their turn.
+	maxStandbys = 32
+)
+
+// agenda has the work that is due.
+type agenda struct {
+	// queue has the elections whose field queued is set, each once.
+	queue []Key
+	// moving has the records of a regrouping. They are derived in the step in which it ends its tenure, so that no other
+	// router sees the procedures without a tenure.
+	moving []seatKey
+	timers timers
+}
+
+// pending is the part of the agenda that is kept with each election.
+type pending struct {
+	queued bool
+	// due has the sessions to derive, and allDue stands for all of this router. Candidates that have a tenure or are
+	// next in line are derived without a mark. So a change costs the same however many standbys there are.
+	due    map[wamp.ID]struct{}
+	allDue bool
+}
+
+func (p *pending) markDue(session wamp.ID) { add(&p.due, session) }
+
+// timer wakes a candidate, or with session 0 an election. Timers are never canceled: a needless derivation changes nothing.
+type timer struct {
+	at      time.Time
+	key     Key
+	session wamp.ID
+}
+
+// timers is a heap with the earliest timer first.
+type timers []timer
+
+func (t timers) Len() int           { return len(t) }
+func (t timers) Less(i, j int) bool { return t[i].at.Before(t[j].at) }
+func (t timers) Swap(i, j int)      { t[i], t[j] = t[j], t[i] }
+func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) }
+
+func (t *timers) Pop() any {
+	last := (*t)[len(*t)-1]
+	*t = (*t)[:len(*t)-1]
+	return last
+}
+
+func (m *Machine) setTimer(at time.Time, key Key, session wamp.ID) {
+	heap.Push(&m.agenda.timers, timer{at: at, key: key, session: session})
+}
+
+// wakeAt derives a candidate again at the first tick from a time on.
+func (m *Machine) wakeAt(c *candidate, at time.Time) {
+	if c.wakesAt.IsZero() || at.Before(c.wakesAt) {
+		c.wakesAt = at
+		m.setTimer(at, c.key, c.entry.Session)
+	}
+}
+
+// poll derives a candidate again at the next tick.
+func (m *Machine) poll(c *candidate) { m.wakeAt(c, m.now) }
+
+func (m *Machine) enqueue(el *election) {
+	if !el.queued {
+		el.queued = true
+		m.agenda.queue = append(m.agenda.queue, el.key)
+	}
+}
+
+// Wake derives the holder of an election again.
+func (m *Machine) Wake(key Key) {
+	el := m.elections[key]
+	if el != nil {
+		m.enqueue(el)
+	}
+}
+
+func (m *Machine) wakeSession(key Key, session wamp.ID) {
+	el := m.election(key)
+	el.markDue(session)
+	m.enqueue(el)
+}
+
+func (m *Machine) wakeAll() {
+	for _, key := range sortedKeys(m.elections) {
+		el := m.elections[key]
+		el.allDue = true
+		m.scheduleComparison(el)
+		m.enqueue(el)
+	}
+}
+
+// Pending reports whether an election has work left for a later Run.
+func (m *Machine) Pending(key Key) bool {
+	el := m.elections[key]
+	return el != nil && el.queued
+}
+
+// Tick handles the passing of time. It must be called every few tens of milliseconds, before Run.
+func (m *Machine) Tick() {
+	m.advanceFailbacks()
+	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
+		t := heap.Pop(&m.agenda.timers).(timer)
+		el := m.elections[t.key]
+		switch {
+		case t.session == 0:
+			m.expireLease(t.key)
+			m.Wake(t.key)
+		case el != nil && el.seats[t.session] != nil && el.seats[t.session].wakesAt.Equal(t.at):
+			el.seats[t.session].wakesAt = time.Time{}
+			m.wakeSession(t.key, t.session)
+		}
+	}
+}
+
+// Run derives the candidates that are due, as far as one step may take.
+func (m *Machine) Run() {
+	m.deriveMoving()
+	m.advanceSwitchovers()
+	limit := m.Derivations + maxDerivations
+	m.runQueue(limit)
+	m.endSwitchovers()
+	m.runQueue(limit)
+	m.cache = cache{}
+}
+
+func (m *Machine) runQueue(limit int) {
+	for len(m.agenda.queue) > 0 && m.Derivations < limit {
+		el := m.elections[m.agenda.queue[0]]
+		m.agenda.queue = m.agenda.queue[1:]
+		el.queued = false
+		m.reconcile(el)
+		m.deriveMoving()
+	}
+}
+
+func (m *Machine) deriveMoving() {
+	for len(m.agenda.moving) > 0 {
+		record := m.agenda.moving[0]
+		m.agenda.moving = m.agenda.moving[1:]
+		m.deriveSession(record.election, record.session)
+	}
+}
+
+// nextOf returns list.Next, without a search for each standby.
+func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
+	if m.cache.nextIn != list {
+		m.cache.next = list.Next()
+		m.cache.nextIn = list
+	}
+	return m.cache.next
+}
+
+// reconcile derives the due candidates of an election once.
+func (m *Machine) reconcile(el *election) {
+	list := m.list(el.key)
+	m.compare(el, list)
+	if el.allDue {
+		el.allDue = false
+		for i := range list.Entries {
+			if list.Entries[i].Member == m.self {
+				el.markDue(list.Entries[i].Session)
+			}
+		}
+	}
+	sessions := slices.Sorted(maps.Keys(el.tenured))
+	next := m.nextInLine(el.key, list)
+	if next != nil && next.Member == m.self && !slices.Contains(sessions, next.Session) {
+		sessions = append(sessions, next.Session)
+	}
+	for _, session := range sessions {
+		delete(el.due, session)
+	}
+	standbys := slices.Sorted(maps.Keys(el.due))
+	if len(standbys) > maxStandbys {
+		standbys = standbys[:maxStandbys]
+		m.enqueue(el)
+	}
+	for _, session := range append(sessions, standbys...) {
+		delete(el.due, session)
+		m.deriveSession(el.key, session)
+	}
+	if len(el.due) == 0 {
+		el.due = nil // clearing a map takes as long as it was ever large
+	}
+	if !el.queued && len(el.seats) == 0 && !m.needsState(el.key) {
+		delete(m.elections, el.key)
+	}
+}
+
+// nextInLine returns the candidate that has to act because a list has no holder, or nil.
+func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry {
+	_, follows := list.Follows()
+	switch {
+	case follows, list.Open(), len(list.Entries) == 0:
+		return nil
+	case !list.Held && m.declaresElection(key):
+		return list.Active()
+	case !list.Held, list.Holder() != nil:
+		return nil
+	}
+	return m.nextOf(list)
+}
+
+// needsState reports whether the terms and places of an election have to be remembered.
+func (m *Machine) needsState(key Key) bool {
+	list := m.list(key)
+	_, follows := list.Follows()
+	return list.Held && !follows || m.failoverOf(key) != nil && m.ServiceFor(key) == ""
+}
+
+func compareKeys(a, b Key) int {
+	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+}
+
+// sortedKeys returns the keys of a map in a fixed order, so that simulations are reproducible.
+func sortedKeys[V any](byKey map[Key]V) []Key {
+	return slices.SortedFunc(maps.Keys(byKey), compareKeys)
+}

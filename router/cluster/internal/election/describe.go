@@ -1,0 +1,157 @@
+package election
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Routers can have different declarations for a while. So each router writes what its own declarations say about its
+// candidates into their records, and all routers order the candidates by the records alone.
+
+// describe derives the part of a standing that follows from the declaration and from the name of the callee.
+func (m *Machine) describe(c *candidate) {
+	s := &c.next
+	if c.phase.holds() {
+		s.Switching = c.switchover != nil
+	}
+	if c.declared == nil && (c.key.IsService() || s.Service != "") {
+		return // the record is about to move, or to end with its tenure
+	}
+	s.Barred = m.isBarred(c)
+	s.Drained = s.Barred || !c.list.Open() && m.drains(c.key, c.instance, c.authID)
+	if m.servesUnelected(c) && (s.Drained || c.declared != nil) {
+		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
+	}
+	if c.declared == nil || m.awaitsIncumbent(c) {
+		m.describeUndeclared(c)
+		return
+	}
+	s.Declared = true
+	s.Exclusive = c.declared.Exclusive || m.isPool(c.key)
+	if s.Left {
+		return
+	}
+	if s.Service != "" { // the candidacy has rank and place
+		s.Instance = c.instance
+		s.Identity = c.identity
+		s.Principal = c.principal
+		s.Returning = false
+	} else {
+		m.deriveName(c)
+		m.inheritPlace(c)
+		m.deriveRank(c)
+		s.Incomplete = m.isIncomplete(c)
+	}
+	s.Returns = s.Identity != 0 && c.declared.ReturnWithin > 0 && !m.isPool(c.key)
+}
+
+// drains reports whether the declarations of this router give an instance no calls.
+func (m *Machine) drains(key Key, instance, authID string) bool {
+	d := m.table.Declaration(key)
+	return d != nil && !m.members.Older && d.Traffic.Drains(instance, authID)
+}
+
+// isUnelected reports whether the policy alone chooses the active callee of a procedure.
+func isUnelected(c *candidate) bool {
+	return !c.key.IsService() && len(c.list.Entries) > 0 && !c.list.Held && !c.list.Open()
+}
+
+// servesUnelected reports whether a callee gets the calls without a tenure.
+func (m *Machine) servesUnelected(c *candidate) bool {
+	return isUnelected(c) && c.phase == Standby && c.list.Active() == c.entry
+}
+
+// awaitsIncumbent reports whether a callee ignores a new declaration, because another callee serves without a tenure. That
+// one begins the election, so that it keeps the procedure and no term begins beside its open calls.
+func (m *Machine) awaitsIncumbent(c *candidate) bool {
+	return isUnelected(c) && c.phase == Standby && c.former == nil && c.list.Active() != nil
+}
+
+// describeUndeclared derives the standing of a callee without failover. Its procedure keeps an election while a lease
+// covers it, and while the policy alone would replace the holder.
+func (m *Machine) describeUndeclared(c *candidate) {
+	s := &c.next
+	leased := !c.list.Open() && m.leaseCovers(c.key, c)
+	*s = standing.Standing{
+		Declared: leased || outlastsDeclaration(c), Exclusive: leased && s.Exclusive,
+		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
+	}
+}
+
+func outlastsDeclaration(c *candidate) bool {
+	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == Released) {
+		return false
+	}
+	if c.list.Find(func(e *registry.Entry) bool { return e.Standing().Drained }) != nil {
+		return true
+	}
+	chosen := &c.list.Entries[0]
+	if c.list.Invoke == registry.Last {
+		chosen = &c.list.Entries[len(c.list.Entries)-1]
+	}
+	return c.next.Declared && chosen != c.entry
+}
+
+// deriveRank sets the rank of a candidate, and whether it has been healthy for failbackAfter.
+func (m *Machine) deriveRank(c *candidate) {
+	s := &c.next
+	s.Rank = m.rank(c)
+	handicap, _ := c.entry.Handicap()
+	if handicap > 0 || s.Rank == 0 {
+		c.healthySince = noTime
+		s.Settled = false
+		return
+	}
+	wait := m.host.FailbackWait(c.key, c.identity, c.declared.FailbackAfter)
+	if c.healthySince.IsZero() {
+		owner := m.session(c.entry.Session)
+		if !m.now.Before(owner.settlesAt) {
+			owner.healthySince = m.now
+			owner.settlesAt = m.now.Add(wait)
+		}
+		c.healthySince = owner.healthySince
+	}
+	settlesAt := c.healthySince.Add(wait)
+	s.Settled = s.Settled || !m.now.Before(settlesAt)
+	if !s.Settled {
+		m.wakeAt(c, settlesAt)
+	}
+}
+
+// rank returns the position of a candidate in failover.prefer, counted from the end. In a pool it returns the share of
+// the calls that its group gets, so that a canary gets the lease last.
+func (m *Machine) rank(c *candidate) int {
+	if m.isPool(c.key) {
+		return share(m.table.Declaration(c.key).Traffic, c.instance, c.authID)
+	}
+	if c.next.Identity == 0 {
+		return 0
+	}
+	at := slices.IndexFunc(c.declared.Prefer, func(preferred string) bool {
+		return instances.Match(preferred, c.instance, c.authID) && (strings.Contains(preferred, "@") || !c.nameTaken)
+	})
+	if at < 0 {
+		return 0
+	}
+	return len(c.declared.Prefer) - at
+}
+
+// share returns the percent of the calls that the group of an instance gets, or 0 without spec.traffic.
+func share(traffic *registry.Traffic, instance, authID string) int {
+	if traffic == nil {
+		return 0
+	}
+	at := traffic.Match(instance, authID)
+	if at >= 0 {
+		return traffic.Rules[at].Percent
+	}
+	rest := 100
+	for _, rule := range traffic.Rules {
+		rest -= rule.Percent
+	}
+	return max(rest, 0)
+}

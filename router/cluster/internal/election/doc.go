@@ -1,0 +1,2 @@
+// Package election decides which callee is active.
+package election

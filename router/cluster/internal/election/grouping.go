@@ -1,0 +1,296 @@
+package election
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A procedure is elected in its own list, or in the list of its service. There each session has one record, its
+// candidacy, and the records of its procedures name the service. So a take-over changes two records, however many
+// procedures there are.
+//
+// A tenure keeps the scope that it began with, and a record changes its election only while its session has no tenure
+// for it. When the declarations give a holder another scope, it hands over to itself: see regroup.
+
+// service is what the declarations of this router say about a service.
+type service struct {
+	scope   Scope
+	encoded cbor.ByteString
+	// listed are the procedures that the declarations name by their exact URI.
+	listed []Key
+	// pool reports that all instances get calls. The election then only decides who may take the lease.
+	pool bool
+}
+
+func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
+
+func isOpen(d *registry.Declaration) bool {
+	return d.Invoke == registry.RoundRobin || d.Invoke == registry.Random
+}
+
+// Declare applies the declarations in the table. procedures are the registered ones that have or had a declaration, in a
+// fixed order.
+func (m *Machine) Declare(procedures []*registry.Procedure) {
+	m.declared = m.readServices()
+	clear(m.rosters)
+	for _, p := range procedures {
+		list := p.Callees()
+		for i := range list.Entries {
+			m.noteRoster(p, nil, &list.Entries[i])
+		}
+		m.election(p.Key)
+	}
+	m.wakeAll()
+}
+
+func (m *Machine) readServices() map[Key]*service {
+	all := map[Key]*service{}
+	if m.members.Older || m.table.Flaw.Is(flaw.SplitService) {
+		return all
+	}
+	for key, d := range m.table.Declarations() {
+		if d.Service == "" || d.Failover == nil || key.IsService() {
+			continue
+		}
+		s := all[serviceKey(key, d.Service)]
+		if s == nil {
+			s = &service{pool: isOpen(d)}
+			all[serviceKey(key, d.Service)] = s
+		}
+		if d.Covers != nil {
+			s.scope.Patterns = append(s.scope.Patterns, key)
+		} else {
+			s.scope.Procedures = append(s.scope.Procedures, key)
+		}
+		if key.Match == registry.Exact {
+			s.listed = append(s.listed, key)
+		}
+	}
+	for _, s := range all {
+		s.scope = newScope(s.scope.Procedures, s.scope.Patterns)
+		s.encoded = s.scope.encode()
+		slices.SortFunc(s.listed, compareKeys)
+	}
+	return all
+}
+
+// declaresElection reports whether the records of a procedure need a standing.
+func (m *Machine) declaresElection(key Key) bool {
+	d := m.table.Declaration(key)
+	return d != nil && (d.Failover != nil || d.Traffic != nil)
+}
+
+// failoverOf returns the failover that is declared for a procedure or a service, or nil.
+func (m *Machine) failoverOf(key Key) *registry.Failover {
+	d := m.table.Declaration(key)
+	if d == nil || key.IsService() && m.declared[key] == nil {
+		return nil
+	}
+	return d.Failover
+}
+
+// declaredIn returns the service in which a procedure is declared, and its key. The service is nil if there is none.
+func (m *Machine) declaredIn(procedure Key) (Key, *service) {
+	if len(m.declared) == 0 || procedure.IsService() {
+		return Key{}, nil
+	}
+	d := m.table.Declaration(procedure)
+	if d == nil || d.Service == "" {
+		return Key{}, nil
+	}
+	key := serviceKey(procedure, d.Service)
+	return key, m.declared[key]
+}
+
+// ServiceFor returns the id of the service whose holder should get the calls of a procedure, or "".
+func (m *Machine) ServiceFor(procedure Key) string {
+	key, s := m.declaredIn(procedure)
+	if s == nil || s.pool {
+		return ""
+	}
+	return key.ServiceID()
+}
+
+func (m *Machine) isPool(key Key) bool {
+	s := m.declared[key]
+	return s != nil && s.pool
+}
+
+// declaredScope returns the encoded scope of a tenure that begins now.
+func (m *Machine) declaredScope(election Key) cbor.ByteString {
+	s := m.declared[election]
+	if s == nil {
+		return ""
+	}
+	return s.encoded
+}
+
+// isOutdated reports whether the declarations of this router group the procedures of a tenure otherwise.
+func (m *Machine) isOutdated(c *candidate) bool {
+	if !c.key.IsService() {
+		return m.ServiceFor(c.key) != ""
+	}
+	return c.next.Scope != m.declaredScope(c.key)
+}
+
+// deriveGroup derives which service the record of a procedure names.
+func (m *Machine) deriveGroup(c *candidate) {
+	s := &c.next
+	wanted := m.ServiceFor(c.key)
+	if c.list.Open() {
+		wanted = ""
+	}
+	if s.Service == wanted || s.Left || c.phase != Standby || m.awaitsIncumbent(c) {
+		return
+	}
+	var place uint64
+	if s.Service != "" {
+		candidacy := m.list(serviceKey(c.key, s.Service)).FindSession(m.self, c.entry.Session)
+		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !c.list.Open() {
+			waitFor(m.tenureOf(serviceKey(c.key, s.Service), candidacy).territory, c)
+			return
+		}
+		if candidacy != nil {
+			place = candidacy.Place()
+		}
+	}
+	s.Service = ""
+	if wanted == "" {
+		return
+	}
+	key := serviceKey(c.key, wanted)
+	candidacy := m.list(key).FindSession(m.self, c.entry.Session)
+	if candidacy != nil && candidacy.Standing().Phase.Holds() {
+		held := m.tenureOf(key, candidacy).territory
+		if !held.scope.contains(c.key) {
+			waitFor(held, c)
+			return
+		}
+	}
+	s.Service = wanted
+	joined := m.stand(key, c.entry, place)
+	if c.former != nil && joined.phase == Standby {
+		joined.former = c.former
+		m.agenda.moving = append(m.agenda.moving, seatKey{key, c.entry.Session})
+	}
+	c.former = nil
+}
+
+// stand returns the candidacy of the session of a callee in a service, and adds it if there is none. place is the one
+// that the session had in another service, or 0.
+func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidate {
+	c := m.find(key, callee.Session)
+	switch {
+	case c == nil:
+		invoke := registry.First // the candidates of single and of a pool are standbys too
+		if m.table.Declaration(key).Invoke == registry.Last {
+			invoke = registry.Last
+		}
+		first := standing.Standing{}
+		if place != callee.Stamp {
+			first.Place = place
+		}
+		record := registry.RecordKey{Realm: key.Realm, URI: key.URI, Session: callee.Session}
+		m.host.Put(registry.Record{Key: record, Stamp: callee.Stamp, Invoke: invoke, Detail: first.Encode()}, callee.Handle)
+	case c.next.Left:
+		m.Revive(c.procedure, c.entry, max(callee.Stamp, m.host.Horizon(key)+1))
+	default:
+		return c
+	}
+	return m.find(key, callee.Session)
+}
+
+// maintainCandidacy ends a candidacy whose session has no procedure of the service any more, and ejects it while one of
+// them is ejected. It reports false if it has changed the record.
+func (m *Machine) maintainCandidacy(c *candidate) bool {
+	if c.next.Left {
+		return true
+	}
+	own := m.rosters[c.key][c.entry.Session]
+	switch {
+	case own.isRegistered() && own.ejectedUntil() != c.entry.EjectedUntil:
+		record := c.procedure.Record(c.entry)
+		record.EjectedUntil = own.ejectedUntil()
+		m.host.Put(record, c.entry.Handle)
+		return false
+	case own.isRegistered():
+		return true
+	case m.host.Registering(c.key, c.entry.Session):
+		m.poll(c)
+		return true
+	}
+	m.End(c.procedure, c.entry, false)
+	return false
+}
+
+// regroup ends a tenure, and lets its session claim the elections in which its procedures are declared now. These claims
+// precede those of standbys, so the same instance goes on, in a new term.
+func (m *Machine) regroup(c *candidate) {
+	former := c.next.Tenure
+	if c.phase == Claiming {
+		former.Cause = c.cause
+	}
+	session := c.entry.Session
+	moves := c.key.IsService() && m.isOutdated(c)
+	if m.isOutdated(c) || former.Term == 0 { // no callee that is listed now is a newcomer in the next election
+		former.Horizon = max(former.Horizon, m.latestPlace(c))
+	}
+	m.resign(c)
+	c.former = &former
+	if moves {
+		for _, key := range m.proceduresOf(c.key, session) {
+			m.find(key, session).former = &former
+			m.agenda.moving = append(m.agenda.moving, seatKey{key, session})
+		}
+	}
+	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
+}
+
+// latestPlace returns the latest place among the callees of the procedures that a candidate has in its election.
+func (m *Machine) latestPlace(c *candidate) (latest uint64) {
+	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
+		list := m.list(key)
+		for i := range list.Entries {
+			latest = max(latest, list.Entries[i].Place(), list.Entries[i].Stamp)
+		}
+	}
+	return latest
+}
+
+// awaitsOwnTenure reports whether a procedure of a regrouping goes to a service in which its session has yet to stop the job
+// of an outdated tenure. The procedure would have no tenure meanwhile, and a standby could take it.
+func (m *Machine) awaitsOwnTenure(c *candidate) bool {
+	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
+		target, s := m.declaredIn(key)
+		if s == nil || target == c.key {
+			continue
+		}
+		other := m.find(target, c.entry.Session)
+		if other != nil && (other.phase == Active || other.phase == Stopping) && m.isOutdated(other) {
+			return true
+		}
+	}
+	return false
+}
+
+// ElectionOf returns the election that decides for the registration of a session of this router.
+func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
+	e := m.list(procedure).FindSession(m.self, session)
+	if e != nil {
+		return cmp.Or(m.serviceOfRecord(procedure, e), procedure)
+	}
+	for _, t := range m.overlapping(procedure, "") { // a holder keeps its tenure after it has unregistered
+		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session }) {
+			return t.election
+		}
+	}
+	key, _ := m.declaredIn(procedure)
+	return key
+}

@@ -1,0 +1,397 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Every change that the holder's router makes is the same handover, whatever its cause:
+//
+//  1. Active: the successor answers a ping, unless the holder is gone or is its own successor.
+//  2. Stopping: the job is asked to stop, and gets finishWithin to release the lease. Calls go on.
+//  3. Finishing: new calls wait, and the open ones get finishWithin. They may call their own service.
+//  4. The holder names its successor, claims again itself, or becomes a standby.
+//
+// If the cause disappears before the last step, the holder becomes Active again, in the same term. A switchover without
+// force and a failback are given up when their time is over. Any other handover goes on.
+
+const (
+	// defaultFinishWithin applies to procedures that declare no failover.
+	defaultFinishWithin = 20 * time.Second
+	// callbacksAfter is how long a handover waits before it suspects a callback. Most have ended by then.
+	callbacksAfter = 250 * time.Millisecond
+	// maxSuccessors is how many standbys a handover tries at a time.
+	maxSuccessors = 8
+	// recheck is how often a condition is checked that no event announces and that delays no call.
+	recheck = 100 * time.Millisecond
+)
+
+// change is a handover that is due.
+type change struct {
+	// to is the successor, or nil. With regroups, the holder is its own successor.
+	to       *registry.Entry
+	regroups bool
+	cause    standing.Cause
+	// planned reports that the holder could go on serving. The successor must answer a ping then.
+	planned bool
+}
+
+// hold makes one step of a holder.
+func (m *Machine) hold(c *candidate) {
+	m.deriveCutOff(c)
+	if !m.keepsMajority(c) && !c.next.Left && c.phase != Finishing {
+		c.next.Cause = standing.Recovered
+		m.regroup(c)
+		return
+	}
+	next, due := m.dueChange(c)
+	switch {
+	case !due || !m.mayProceed(c, next):
+		if c.phase != Active {
+			m.enter(c, Active)
+		}
+	case c.phase == Active:
+		m.enter(c, Stopping)
+	case c.phase == Stopping:
+		if m.mayPause(c, next) {
+			m.enter(c, Finishing) // calls are counted only after no more can be delivered
+		}
+	case !m.mayComplete(c, next):
+		c.next.Callbacks = m.needsCallbacks(c)
+		m.poll(c)
+	case next.regroups:
+		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
+		m.regroup(c)
+	case next.to == nil:
+		m.resign(c)
+	default:
+		c.next.Successor = next.to.Stamp
+		c.next.Handover = next.cause
+		if c.switchover != nil {
+			c.switchover.released = true
+		}
+		m.enter(c, Released)
+	}
+}
+
+// dueChange returns the handover that is due, and reports whether there is one.
+func (m *Machine) dueChange(c *candidate) (change, bool) {
+	s := &c.next
+	if m.isOutdated(c) { // the standbys are leaving this election
+		c.switchover = nil
+		return change{regroups: !s.Left}, true
+	}
+	next := m.successor(c)
+	switch {
+	case next.to != nil:
+		return next, true
+	case s.Left:
+		return change{cause: CauseOfLeaving(c.entry)}, true
+	case s.Barred, s.Drained && m.drainsAll(c):
+		return change{cause: standing.InstanceDrained}, true
+	case s.Term == 0: // it may hold the procedure only in order to hand it over
+		return change{regroups: true}, !s.Switching && !s.Drained
+	case s.Term < c.election.largestTerm && !m.hasRival(m.tenureOf(c.key, c.entry), m.needsMajority(c.list)):
+		// Another callee was active on the other side of a split. A fence would refuse this term for ever.
+		return change{regroups: true, cause: standing.Recovered}, true
+	}
+	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil
+}
+
+// drainsAll reports whether the declarations of this router drain every other candidate too. If they do not, a standby that
+// is marked as drained has other declarations, and the holder serves until the routers agree.
+func (m *Machine) drainsAll(c *candidate) bool {
+	return c.list.Find(func(e *registry.Entry) bool {
+		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
+			return false
+		}
+		instance, authID, _ := m.table.InstanceOf(e.Session)
+		return !m.drains(c.key, instance, authID)
+	}) == nil
+}
+
+// successor returns the change to the best standby that should replace the holder and is not known to be unfit.
+func (m *Machine) successor(c *candidate) change {
+	if c.next.Away && c.switchover == nil && m.hasReturned(c) {
+		return change{to: heir(c), cause: standing.Returned}
+	}
+	var unfit []*registry.Entry
+	for len(unfit) < maxSuccessors {
+		to, reason := m.choose(c, unfit)
+		if reason != succession.Requested {
+			c.switchover = nil
+		}
+		if to == nil {
+			break
+		}
+		next := change{to: to, cause: m.causeOf(c, to, reason), planned: !c.next.Left && !c.next.Unreachable}
+		if !next.planned {
+			return next
+		}
+		m.wakeAt(c, m.now.Add(recheck))
+		why := m.whyUnfit(c, to, reason)
+		if why == "" {
+			return next
+		}
+		m.noteUnfit(c, next, why, len(unfit) == 0)
+		unfit = append(unfit, to)
+	}
+	return change{}
+}
+
+// choose applies succession.Choose to the standbys of a holder, except for some.
+func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
+	s := &c.next
+	active := &succession.Active{
+		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: s.Drained, Pinned: s.Pinned, Horizon: s.Horizon,
+	}
+	standbys := func(yield func(succession.Instance) bool) {
+		for i := range c.list.Entries {
+			e := &c.list.Entries[i]
+			if e == c.entry || !e.Eligible() || e.Standing().Service != "" || slices.Contains(except, e) {
+				continue
+			}
+			standby := instanceOf(e, i)
+			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
+			standby.Settled = standby.Settled && c.declared != nil // without a declaration, the holder does not know its rank
+			if !yield(standby) {
+				return
+			}
+		}
+	}
+	best, reason := succession.Choose(active, standbys, c.list.Invoke == registry.Last)
+	waits := reason == succession.MoreComplete && m.stillRegisters(c, c.entry.Session)
+	if reason == succession.Stay || waits {
+		return nil, succession.Stay
+	}
+	return &c.list.Entries[best.ID], reason
+}
+
+func instanceOf(e *registry.Entry, id int) succession.Instance {
+	health, _ := e.Handicap()
+	instance := e.Standing().Succession(e.Stamp, health)
+	instance.ID = id
+	return instance
+}
+
+// causeOf returns the cause that reports name for a reason.
+func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Reason) standing.Cause {
+	switch reason {
+	case succession.Requested:
+		return standing.Switchover
+	case succession.Preferred:
+		return standing.Failback
+	case succession.Drained, succession.Healthier:
+		_, cause := c.entry.Handicap()
+		return cause
+	case succession.Vacant:
+		if c.next.Away && to == heir(c) {
+			return standing.Returned
+		}
+		return CauseOfLeaving(c.entry)
+	}
+	return standing.Registered
+}
+
+// CauseOfLeaving returns the cause of a change away from a callee whose registration has ended.
+func CauseOfLeaving(e *registry.Entry) standing.Cause {
+	switch {
+	case e.Standing().Away:
+		return standing.NotReturned
+	case e.Unreachable():
+		return standing.Unreachable
+	case e.Member.Draining.Load():
+		return standing.Drain
+	case !e.Member.Up.Load():
+		return standing.RouterLost
+	}
+	return standing.CalleeLeft
+}
+
+// whyUnfit returns why a standby must not be the successor of a holder, or "". It keeps pinging the standby.
+func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
+	forced := c.switchover != nil && c.switchover.force
+	if reason.NeedsAll() && !forced {
+		missing := m.missing(c, standby)
+		if len(missing) > 0 {
+			return fmt.Sprintf("it has not registered %q", missing[0].URI)
+		}
+	}
+	rosters := m.rosters[c.key]
+	if reason == succession.MoreComplete && rosters[standby.Session].size() <= rosters[c.entry.Session].size() {
+		return "it has no more procedures than the active instance"
+	}
+	if m.host.Ping(standby, c.key) == Silent {
+		return fmt.Sprintf("it did not answer a ping within %v", PingWait)
+	}
+	return ""
+}
+
+// PingWait is how long a standby may take to answer a ping before it counts as silent.
+const PingWait = 2 * time.Second
+
+func (m *Machine) noteUnfit(c *candidate, next change, why string, best bool) {
+	switch {
+	case c.switchover != nil:
+		c.switchover.refusal = why
+	case best && c.passedOver != next.to.Stamp:
+		c.passedOver = next.to.Stamp
+		m.logger.Warn("a standby cannot take over", "procedure", c.key.URI, "realm", c.key.Realm,
+			"standby", m.table.NameOf(next.to).String(), "cause", next.cause, "reason", why)
+	}
+}
+
+// mayProceed reports whether a handover may begin or go on.
+func (m *Machine) mayProceed(c *candidate, next change) bool {
+	switch {
+	case !next.planned, c.stepsBack:
+		return true
+	case next.cause == standing.Switchover:
+		return c.switchover.begun
+	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
+		return false
+	case next.cause == standing.Failback:
+		return m.mayFailBack(c)
+	}
+	return true
+}
+
+// mayPause reports whether the job has stopped, so that new calls may wait.
+func (m *Machine) mayPause(c *candidate, next change) bool {
+	switch {
+	case m.awaitsJob(c):
+		waitFor(m.ownLease(c).territory, c)
+		return false
+	case next.planned && next.cause == standing.Switchover:
+		return c.switchover.pauses
+	case next.planned && next.cause == standing.Failback:
+		return m.failbacks[c.entry.Session].pause > 0
+	}
+	return true
+}
+
+// awaitsJob reports whether a holder has a lease and is able to release it. If it is not able, the next claim waits instead.
+func (m *Machine) awaitsJob(c *candidate) bool {
+	return m.ownLease(c) != nil && !c.next.Unreachable && m.sessionOpen(c.entry.Session)
+}
+
+// mayComplete reports whether a holder that gets no new calls may end its tenure.
+func (m *Machine) mayComplete(c *candidate, next change) bool {
+	switch {
+	case m.awaitsJob(c), next.cause != standing.Switchover && m.keepsPlace(c):
+		return false
+	case next.planned && m.host.Ping(next.to, c.key) != Alive:
+		return false
+	}
+	return m.hasFinished(c, next) && (!next.regroups || !m.awaitsOwnTenure(c))
+}
+
+// hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.
+func (m *Machine) hasFinished(c *candidate, next change) bool {
+	session := c.entry.Session
+	if c.next.Left && !m.sessionOpen(session) || next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce) {
+		return true
+	}
+	own := m.workOf(c)
+	all := m.workOfSession(session)
+	switch {
+	case all.Done() && !all.callbacks && own.Done():
+		return true
+	case c.next.Left && !c.next.Away && own.Awaited && all.Calling:
+		return true // it has unregistered what its open calls need, so only the successor can answer them
+	case next.regroups:
+	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // its calls may never end
+		return true
+	case next.cause == standing.Switchover:
+		return c.switchover.force && !m.now.Before(c.switchover.deadline)
+	case next.cause == standing.Failback:
+		return false
+	}
+	if m.now.Sub(c.phaseSince) < c.finishWithin() {
+		return false
+	}
+	m.logger.Warn("the active callee has not finished its calls within failover.finishWithin",
+		"procedure", c.key.URI, "realm", c.key.Realm, "session", session, "cause", next.cause)
+	return true
+}
+
+func (s *seat) finishWithin() time.Duration {
+	if s.settings == nil {
+		return defaultFinishWithin
+	}
+	return s.settings.FinishWithin
+}
+
+// workOf returns what a candidate has to finish. A call that has ended for its caller may still run, so it counts for
+// another finishWithin. The calls of a pool do not depend on its election.
+func (m *Machine) workOf(c *candidate) handover.Work {
+	if m.isPool(c.key) {
+		return handover.Work{}
+	}
+	ended := m.now.Add(-c.finishWithin())
+	scope := scopeOfProcedure(c.key)
+	t := m.tenureOf(c.key, c.entry)
+	switch {
+	case t != nil:
+		scope = t.territory.scope
+	case m.declared[c.key] != nil:
+		scope = m.declared[c.key].scope
+	}
+	switch callee := c.entry.Handle.(type) {
+	case handover.ServiceCallee:
+		return callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
+			return scope.contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
+		}, ended)
+	case handover.Callee:
+		return callee.Unfinished(c.procedure.ID, ended)
+	}
+	return handover.Work{}
+}
+
+// sessionWork is the work of all elections that a session is handing over. They are handed over together, since their
+// calls may depend on each other.
+type sessionWork struct {
+	handover.Work
+	callbacks bool // it can still get more
+}
+
+func (m *Machine) workOfSession(session wamp.ID) sessionWork {
+	all, known := m.cache.work[session]
+	if known {
+		return all
+	}
+	for key := range m.sessions[session].finishing {
+		c := m.find(key, session)
+		all.Add(m.workOf(c))
+		all.callbacks = all.callbacks || c.next.Callbacks
+	}
+	if m.cache.work == nil {
+		m.cache.work = map[wamp.ID]sessionWork{}
+	}
+	m.cache.work[session] = all
+	return all
+}
+
+// needsCallbacks reports whether the open calls of a finishing holder may wait for calls back from other services. WAMP
+// does not link a call to its cause, so some new work gets through as well. To limit that, a procedure whose own calls
+// are stuck opens later, and the second half of the time is left to finish.
+func (m *Machine) needsCallbacks(c *candidate) bool {
+	waited := m.now.Sub(c.phaseSince)
+	limit := c.finishWithin()
+	if c.switchover != nil {
+		limit = cmp.Or(c.switchover.timeout, limit)
+	}
+	if c.next.Left || waited < callbacksAfter || waited >= limit/2 {
+		return false
+	}
+	return m.workOfSession(c.entry.Session).Calling && (waited >= limit/8 || !m.workOf(c).Calling)
+}

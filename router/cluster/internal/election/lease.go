@@ -1,0 +1,351 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// This file has the requests of callees for the lease. leasetable.go has what routers know about it.
+
+const (
+	// defaultLeaseDuration applies where the declaration has none.
+	defaultLeaseDuration = 5 * time.Second
+	// maxLeaseRequests is how many lease requests of a session may wait for one election.
+	maxLeaseRequests = 16
+)
+
+// LeaseRequest is the request of a session of this router for the lease of a procedure, or of the procedure's service.
+type LeaseRequest struct {
+	Procedure Key
+	Session   wamp.ID
+	// Wait delays the answer until it would differ from the last one, at most for a fifth of the lease's duration.
+	Wait bool
+}
+
+// Grant answers a LeaseRequest. control.Leased has the same fields, and describes them.
+type Grant struct {
+	Error     *registry.Error
+	Held      bool
+	Term      uint64
+	Duration  time.Duration
+	Recalled  bool
+	Exclusive bool
+}
+
+// Answer is a grant with its request. The host must call Done.
+type Answer struct {
+	Request LeaseRequest
+	Grant   Grant
+	Done    func(Grant)
+}
+
+// leaseSeat is the part of a seat that concerns the lease.
+type leaseSeat struct {
+	requests []*leaseRequest
+	// told is the last answer to the callee.
+	told Grant
+	// acks has the last serial that each router has acknowledged, by its stable name: two runs of it count once.
+	acks map[string]uint64
+	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
+	endsAt time.Time
+}
+
+// leaseRequest is a LeaseRequest without an answer.
+type leaseRequest struct {
+	LeaseRequest
+	done              func(Grant)
+	duration          time.Duration
+	askedAt, answerBy time.Time
+	// term, serial and renewedAt are those of the renewal that the request has caused; zero before that.
+	term, serial uint64
+	renewedAt    time.Time
+	// confirmed reports that enough routers know that renewal.
+	confirmed bool
+}
+
+func leaseDuration(settings *registry.Failover) time.Duration {
+	if settings == nil {
+		return defaultLeaseDuration
+	}
+	return cmp.Or(settings.LeaseDuration, defaultLeaseDuration)
+}
+
+func (m *Machine) refuse(r LeaseRequest, done func(Grant), uri, format string, args ...any) {
+	refusal := Grant{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
+	m.Out.Grants = append(m.Out.Grants, Answer{Request: r, Grant: refusal, Done: done})
+}
+
+// leaseCandidate returns the candidate through which a session takes the lease of a procedure, or nil. In a pool, an
+// instance becomes a candidate by asking, so a pool without a job has no election.
+func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
+	if r.Procedure.IsService() {
+		return nil
+	}
+	key := m.ElectionOf(r.Procedure, r.Session)
+	e := m.list(r.Procedure).FindSession(m.self, r.Session)
+	if m.isPool(key) && e != nil && !e.Left() {
+		return m.stand(key, e, 0)
+	}
+	return m.find(key, r.Session)
+}
+
+// Lease takes or renews the lease if the session is the holder. The request is answered once, in Out. Two answers in a row
+// that both report the lease as held have the same term, unless the callee has released the lease between them.
+func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
+	c := m.leaseCandidate(r)
+	switch {
+	case c == nil:
+		m.refuse(r, done, wamp.ErrNoSuchRegistration, "this session has not registered %q", r.Procedure.URI)
+	case c.list.Open() || c.declared == nil && !c.key.IsService() && m.ownLease(c) == nil:
+		m.refuse(r, done, wamp.ErrInvalidArgument,
+			"%q has no lease: it needs a WampService, or a WampProcedure with failover whose invoke is single, first or last", r.Procedure.URI)
+	case len(c.requests) >= maxLeaseRequests:
+		m.refuse(r, done, wamp.ErrUnavailable, "%d lease requests of this session have no answer yet", len(c.requests))
+	default:
+		request := &leaseRequest{LeaseRequest: r, done: done, duration: leaseDuration(c.settings), askedAt: m.now, answerBy: m.now}
+		if r.Wait {
+			request.answerBy = m.now.Add(request.duration / 5)
+		}
+		c.requests = append(c.requests, request)
+		m.serveNow(c)
+	}
+}
+
+// serveNow derives a candidate ahead of the agenda, so that a change of many other services costs it no lease. One that has
+// yet to be compared with its rivals waits for its turn.
+func (m *Machine) serveNow(c *candidate) {
+	if c.phase.holds() {
+		m.derive(c)
+	} else {
+		m.wakeSession(c.key, c.entry.Session)
+	}
+}
+
+// Release ends the lease that a session has for a procedure or its service, if it has one. Requests for that lease that
+// are still open are answered, so that none of them takes it again.
+func (m *Machine) Release(procedure Key, session wamp.ID) {
+	elections := []Key{m.ElectionOf(procedure, session)}
+	c := m.find(elections[0], session)
+	if c != nil {
+		m.refuseRequests(c.seat)
+		c.told = Grant{}
+	}
+	if !m.leases.byElection[elections[0]].isHeldBy(session) {
+		for _, t := range m.overlapping(procedure, "") {
+			elections = append(elections, t.election)
+		}
+	}
+	for _, key := range elections {
+		l := m.leases.byElection[key]
+		if l.isHeldBy(session) {
+			m.publishLease(key, &lease{session: session, term: l.term, until: l.until}, false)
+		}
+	}
+}
+
+// Retire asks the jobs of a session to stop, because the router is about to send the session away. It reports whether the
+// session still has a lease.
+func (m *Machine) Retire(id wamp.ID) (leased bool) {
+	s := m.session(id)
+	if !s.retiring {
+		s.retiring = true
+		for _, key := range sortedKeys(s.seats) {
+			m.wakeSession(key, id)
+		}
+	}
+	for key := range s.seats {
+		if m.leases.byElection[key].isHeldBy(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// ownLease returns the lease of a candidate if it lasts, else nil.
+func (m *Machine) ownLease(c *candidate) *lease {
+	l := m.leases.byElection[c.key]
+	if !l.isHeldBy(c.entry.Session) {
+		return nil
+	}
+	return l
+}
+
+// mustStop reports whether the job of a holder is asked to stop.
+func (m *Machine) mustStop(c *candidate) bool {
+	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].retiring
+}
+
+// mayLease reports whether a candidate may take or renew the lease now.
+func (m *Machine) mayLease(c *candidate, procedure Key) bool {
+	switch {
+	case !c.phase.holds() || c.next.Term == 0 || c.list.Holder() != c.entry:
+		return false
+	case c.told.Held && c.told.Term != c.next.Term: // the job of the former term has to stop first
+		return false
+	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRegister(c.entry.Session, procedure), c.next.Barred:
+		return false
+	case m.overlapsOtherLease(c):
+		return false
+	case !m.mustStop(c):
+		return true
+	}
+	return m.ownLease(c) != nil && c.told.Held && !m.isOverdue(c)
+}
+
+// overlapsOtherLease reports whether a lease of another session overlaps the tenure of a holder, as after a split.
+func (m *Machine) overlapsOtherLease(c *candidate) bool {
+	if m.table.Flaw.Is(flaw.IgnoredLease) {
+		return false
+	}
+	for _, t := range m.overlapping(c.key, c.next.Scope) {
+		if t.lease != nil && t.lease.session != c.entry.Session {
+			waitFor(t, c)
+			return true
+		}
+	}
+	return false
+}
+
+// isOverdue reports whether the time of a job to stop is over, so that renewals end.
+func (m *Machine) isOverdue(c *candidate) bool {
+	switch {
+	case c.handoverSince.IsZero():
+		return false
+	case c.switchover != nil: // without force, the switchover fails instead
+		return c.switchover.force && !m.now.Before(c.switchover.deadline)
+	}
+	return m.now.Sub(c.handoverSince) >= c.finishWithin()
+}
+
+// serveLease answers the lease requests of a candidate as far as it can, and watches for the end of its lease.
+func (m *Machine) serveLease(c *candidate) {
+	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
+		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.RequestStays) {
+			m.answer(r, Grant{Duration: r.duration}) // the next request finds the new election
+			return true
+		}
+		grant, final := m.grant(c, r)
+		switch {
+		case !final:
+			m.wakeAt(c, m.now.Add(recheck))
+			return false
+		case m.now.Before(r.answerBy) && (grant == c.told || !grant.Held && !c.told.Held):
+			m.wakeAt(c, r.answerBy)
+			return false
+		}
+		c.told = grant
+		m.answer(r, grant)
+		return true
+	})
+	m.watchLapse(c)
+}
+
+func (m *Machine) answer(r *leaseRequest, grant Grant) {
+	m.Out.Grants = append(m.Out.Grants, Answer{Request: r.LeaseRequest, Grant: grant, Done: r.done})
+}
+
+// refuseRequests answers the open requests of a seat without the lease.
+func (m *Machine) refuseRequests(s *seat) {
+	for _, r := range s.requests {
+		m.answer(r, Grant{Duration: r.duration})
+	}
+	s.requests = nil
+}
+
+// grant renews the lease for a request if it may, and returns the answer that the request would get now. final is false
+// while the renewal waits for the other routers.
+func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
+	exclusive := c.list.Exclusive && !m.members.Older && (!m.isPool(c.key) || m.needsMajority(c.list))
+	grant = Grant{Duration: r.duration, Exclusive: exclusive}
+	if r.serial == 0 {
+		if !m.mayLease(c, r.Procedure) {
+			return grant, true
+		}
+		r.serial = m.renewLease(c, r.duration)
+		r.term = c.next.Term
+		r.renewedAt = m.now
+	}
+	if m.ownLease(c) == nil || !c.phase.holds() || c.next.Term != r.term || !m.mayRegister(r.Session, r.Procedure) {
+		return grant, true
+	}
+	r.confirmed = m.isConfirmed(c, r.serial)
+	if !r.confirmed {
+		if m.now.Sub(r.renewedAt) >= min(voteWait, r.duration/4) {
+			r.serial = 0 // the renewal is sent again, since a link may have lost it
+		}
+		return grant, m.now.Sub(r.askedAt) >= r.duration
+	}
+	grant.Held = true
+	grant.Term = r.term
+	grant.Recalled = m.mustStop(c)
+	return grant, true
+}
+
+// renewLease makes the lease of a holder last for a duration from now, and returns the serial of that change.
+func (m *Machine) renewLease(c *candidate, duration time.Duration) uint64 {
+	c.endsAt = m.now.Add(duration)
+	l := &lease{session: c.entry.Session, term: c.next.Term, until: c.endsAt.Add(leaseMargin(duration))}
+	old := m.ownLease(c)
+	if old != nil && old.until.After(l.until) { // the duration was longer then
+		l.until = old.until
+	}
+	l.territory = m.tenureOf(c.key, c.entry).territory
+	m.publishLease(c.key, l, m.needsMajority(c.list))
+	return l.serial
+}
+
+// isConfirmed reports whether enough routers know a renewal, and the holder still has their votes.
+func (m *Machine) isConfirmed(c *candidate, serial uint64) bool {
+	if !m.needsMajority(c.list) {
+		return true
+	}
+	knowing := 1
+	for _, acked := range c.acks {
+		if acked >= serial {
+			knowing++
+		}
+	}
+	for _, peer := range m.host.Peers() {
+		if m.members.Older && peer.Up.Load() && peer.Protocol.Load() < ProtocolServices {
+			knowing++
+		}
+	}
+	return (m.isMajority(knowing) || m.table.Flaw.Is(flaw.UnconfirmedLease)) && m.table.Backed(c.binding, m.now)
+}
+
+func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
+	c := m.find(ack.Election, ack.Session)
+	if c == nil {
+		return
+	}
+	if c.acks == nil {
+		c.acks = map[string]uint64{}
+	}
+	c.acks[from.Replica] = max(c.acks[from.Replica], ack.Serial)
+	if slices.ContainsFunc(c.requests, func(r *leaseRequest) bool { return r.serial != 0 && !r.confirmed }) {
+		m.serveNow(c)
+	}
+}
+
+// watchLapse has a holder pinged shortly before its lease runs out. If it is still silent then, its session ends. Without
+// that, the standby would wait until failover.unresponsiveAfter.
+func (m *Machine) watchLapse(c *candidate) {
+	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == Released {
+		return
+	}
+	pingAt := c.endsAt.Add(-c.told.Duration / 4)
+	if m.now.Before(pingAt) {
+		m.wakeAt(c, pingAt)
+		return
+	}
+	if c.list.Best(func(e *registry.Entry) bool { return e != c.entry }) != nil {
+		m.host.DropIfSilent(c.entry.Session, c.endsAt)
+	}
+	c.endsAt = noTime
+}

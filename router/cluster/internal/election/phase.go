@@ -1,0 +1,90 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+)
+
+// Phase is the state of a candidate at its own router.
+type Phase uint8
+
+// The phases, in the order in which a candidate passes them.
+const (
+	Standby   Phase = iota
+	Claiming        // its router collects votes for a new term
+	Active          // it gets the calls, and may take the lease
+	Stopping        // its job is asked to stop; it still gets the calls
+	Finishing       // it finishes its open calls; new calls wait
+	Released        // it has named its successor, and waits until that one is active
+)
+
+// phaseRule is one row of the table of legal states.
+type phaseRule struct {
+	name string
+	// published is the phase in the record. Other routers need not tell Stopping from Active.
+	published standing.Phase
+	// next are the phases that may follow.
+	next []Phase
+	// handsOver reports that a planned handover is in progress, and namesSuccessor that the record has a successor.
+	handsOver, namesSuccessor bool
+}
+
+// phases is the table of legal states. A record in phase Standby has no tenure. Any other has one, with a term unless
+// the callee was serving when its procedure got an election.
+var phases = [...]phaseRule{
+	Standby:   {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
+	Claiming:  {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},
+	Active:    {name: "Active", published: standing.Active, next: []Phase{Stopping, Standby}},
+	Stopping:  {name: "Stopping", published: standing.Active, next: []Phase{Finishing, Active, Standby}, handsOver: true},
+	Finishing: {name: "Finishing", published: standing.Finishing, next: []Phase{Released, Active, Standby}, handsOver: true},
+	Released:  {name: "Released", published: standing.Released, next: []Phase{Standby}, namesSuccessor: true},
+}
+
+func (p Phase) String() string { return phases[p].name }
+
+// holds reports whether a candidate in this phase is the holder of its election.
+func (p Phase) holds() bool { return phases[p].published.Holds() }
+
+// enter is the only function that changes the phase of a candidate.
+func (m *Machine) enter(c *candidate, to Phase) {
+	if !slices.Contains(phases[c.phase].next, to) && m.violation == nil {
+		m.violation = fmt.Errorf("%s: session %d went from %v to %v", c.key.URI, c.entry.Session, c.phase, to)
+	}
+	if to == Stopping || c.phase == Stopping {
+		m.Out.Changed = append(m.Out.Changed, c.key)
+	}
+	switch {
+	case !phases[to].handsOver:
+		c.handoverSince = noTime
+	case c.handoverSince.IsZero():
+		c.handoverSince = m.now
+	}
+	c.phase = to
+	c.phaseSince = m.now
+	c.next.Phase = phases[to].published
+	c.next.Callbacks = false
+	c.stepsBack = c.stepsBack && to.holds()
+
+	session := c.entry.Session
+	delete(m.session(session).finishing, c.key)
+	if to == Finishing {
+		m.session(session).finishing[c.key] = struct{}{}
+	}
+	if to == Standby {
+		c.next.Tenure = standing.Tenure{}
+		c.ballot = ballot{}
+		delete(c.election.tenured, session)
+	} else {
+		add(&c.election.tenured, session)
+	}
+	m.enqueue(c.election)
+}
+
+// resign ends the tenure of a candidate, if it has one.
+func (m *Machine) resign(c *candidate) {
+	if c.phase != Standby {
+		m.enter(c, Standby)
+	}
+}

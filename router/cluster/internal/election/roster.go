@@ -1,0 +1,345 @@
+package election
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Each router counts the procedures of each instance. It marks its own candidates that have fewer than another one, and
+// those whose role may not register the rest of the service. All routers then order the candidates by these marks.
+
+const (
+	// compareDelay is the time from a change of a service's records to the comparison of its instances, unless the
+	// service has no holder.
+	compareDelay = 100 * time.Millisecond
+	// registerPause is how long an instance must have registered nothing before it counts as having all that it will have.
+	registerPause = time.Second
+)
+
+// roster has the procedures that a session has in a service. Those that are away count, since the instance has to bring
+// them back.
+type roster struct {
+	procedures map[Key]rosterEntry
+	// required counts the procedures that are not optional, and registered those that are not away.
+	required, registered int
+	// ejected has the end of the ejection of each procedure that is ejected.
+	ejected map[Key]uint32
+	// grewAt is when a procedure was last added.
+	grewAt time.Time
+}
+
+type rosterEntry struct{ required, away bool }
+
+// comparison is the result of the last comparison of the instances of a service.
+type comparison struct {
+	// most has, for each degree of health, the most procedures of an eligible candidate that is at least as healthy.
+	most [succession.Lost + 1]int
+	// compareAt is when the next comparison is due, or zero.
+	compareAt time.Time
+}
+
+// permission is the part of a seat that concerns the role of its session.
+type permission struct {
+	// forbidden is a procedure of the service that the role may not register, or the zero value. It outlasts the
+	// registration that revealed it.
+	forbidden Key
+	// revokeAt is when the registrations may be revoked again; see revokeIfOutdone.
+	revokeAt time.Time
+}
+
+func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
+
+func (r *roster) size() int {
+	if r == nil {
+		return 0
+	}
+	return r.required
+}
+
+func (r *roster) ejectedUntil() (until uint32) {
+	for _, end := range r.ejected {
+		until = max(until, end)
+	}
+	return until
+}
+
+// serviceOfRecord returns the key of the service that a record belongs to, or the zero value. The records of a pool name
+// no service, since their calls depend on no election.
+func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
+	if e.Standing().Service != "" {
+		return serviceKey(procedure, e.Standing().Service)
+	}
+	key, s := m.declaredIn(procedure)
+	if s == nil || !s.pool {
+		return Key{}
+	}
+	return key
+}
+
+// noteRoster keeps the rosters in step with a record. Either entry may be nil.
+func (m *Machine) noteRoster(p *registry.Procedure, old, next *registry.Entry) {
+	var from, to Key
+	if old != nil {
+		from = m.serviceOfRecord(p.Key, old)
+	}
+	if next != nil && (!next.Left() || next.Standing().Away) {
+		to = m.serviceOfRecord(p.Key, next)
+	}
+	if from.IsService() && from != to {
+		m.removeFromRoster(from, old.Session, p.Key)
+		m.noteRosterChange(from, old)
+	}
+	if to.IsService() {
+		m.addToRoster(to, p.Key, next)
+		m.noteRosterChange(to, next)
+	}
+}
+
+func (m *Machine) addToRoster(service, procedure Key, e *registry.Entry) {
+	if m.rosters[service] == nil {
+		m.rosters[service] = map[wamp.ID]*roster{}
+	}
+	r := m.rosters[service][e.Session]
+	if r == nil {
+		r = &roster{procedures: map[Key]rosterEntry{}}
+		m.rosters[service][e.Session] = r
+	}
+	if !r.remove(procedure) {
+		r.grewAt = m.now
+	}
+	added := rosterEntry{required: !m.isOptional(procedure), away: e.Left()}
+	r.procedures[procedure] = added
+	r.count(added, 1)
+	if e.EjectedUntil != 0 {
+		if r.ejected == nil {
+			r.ejected = map[Key]uint32{}
+		}
+		r.ejected[procedure] = e.EjectedUntil
+	}
+}
+
+func (m *Machine) removeFromRoster(service Key, session wamp.ID, procedure Key) {
+	r := m.rosters[service][session]
+	if r == nil {
+		return
+	}
+	r.remove(procedure)
+	if len(r.procedures) == 0 {
+		delete(m.rosters[service], session)
+	}
+	if len(m.rosters[service]) == 0 {
+		delete(m.rosters, service)
+	}
+}
+
+// remove removes a procedure, and reports whether the roster had it.
+func (r *roster) remove(procedure Key) bool {
+	old, had := r.procedures[procedure]
+	if had {
+		r.count(old, -1)
+		delete(r.procedures, procedure)
+		delete(r.ejected, procedure)
+	}
+	return had
+}
+
+func (r *roster) count(e rosterEntry, by int) {
+	if e.required {
+		r.required += by
+	}
+	if !e.away {
+		r.registered += by
+	}
+}
+
+func (m *Machine) noteRosterChange(service Key, e *registry.Entry) {
+	el := m.elections[service]
+	if el == nil {
+		return
+	}
+	m.scheduleComparison(el)
+	if el.seats[e.Session] != nil {
+		el.markDue(e.Session)
+	}
+	if len(el.seats) > 0 {
+		m.enqueue(el)
+	}
+	key := tenureKey{seatKey{service, e.Session}, e.Member.ID}
+	t := m.territories.tenures[key]
+	if t != nil && t.Scope == "" {
+		add(&m.territories.unscoped, key)
+	}
+}
+
+// proceduresOf returns the sorted procedures that a session has in a service.
+func (m *Machine) proceduresOf(service Key, session wamp.ID) []Key {
+	r := m.rosters[service][session]
+	if r == nil {
+		return nil
+	}
+	return sortedKeys(r.procedures)
+}
+
+func (m *Machine) isOptional(procedure Key) bool {
+	return m.rules != nil && m.rules.Optional(procedure.Realm, procedure.Match, procedure.URI)
+}
+
+// missing returns the procedures that a holder has, that a standby lacks and that are not optional.
+func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
+	own := m.rosters[c.key][c.entry.Session]
+	if own == nil {
+		return nil
+	}
+	other := m.rosters[c.key][standby.Session]
+	registered := func(procedure Key) bool {
+		if other == nil {
+			return false
+		}
+		e, ok := other.procedures[procedure]
+		return ok && !e.away
+	}
+	optional := func(procedure Key) bool { return !own.procedures[procedure].required }
+	return succession.Missing(maps.Keys(own.procedures), registered, optional, compareKeys)
+}
+
+// stillRegisters reports whether a session has just added a procedure to a service, and wakes a candidate when that is over.
+func (m *Machine) stillRegisters(c *candidate, session wamp.ID) bool {
+	r := m.rosters[c.key][session]
+	if r == nil || m.now.Sub(r.grewAt) >= registerPause {
+		return false
+	}
+	m.wakeAt(c, r.grewAt.Add(registerPause))
+	return true
+}
+
+func (m *Machine) scheduleComparison(el *election) {
+	if el.key.IsService() && el.compareAt.IsZero() && len(el.seats) > 0 {
+		el.compareAt = m.now.Add(compareDelay)
+		m.setTimer(el.compareAt, el.key, 0)
+	}
+}
+
+// compare compares the instances of a service, if that is due.
+func (m *Machine) compare(el *election, list *registry.CalleeList) {
+	if el.compareAt.IsZero() || m.now.Before(el.compareAt) && list.Holder() != nil {
+		return
+	}
+	var next comparison
+	for i := range list.Entries {
+		e := &list.Entries[i]
+		if !e.Eligible() {
+			continue
+		}
+		health, _ := e.Handicap()
+		for ; health < len(next.most); health++ {
+			next.most[health] = max(next.most[health], m.rosters[el.key][e.Session].size())
+		}
+	}
+	el.allDue = el.allDue || next.most != el.most
+	el.comparison = next
+	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
+		s := el.seats[session]
+		before := s.forbidden
+		s.forbidden = m.findForbidden(el.key, session, before)
+		if s.forbidden != before {
+			el.markDue(session)
+			m.logForbidden(el.key, session, s.forbidden)
+		}
+	}
+}
+
+// isIncomplete reports whether another candidate, which is at least as healthy, has more of the service.
+func (m *Machine) isIncomplete(c *candidate) bool {
+	health, _ := c.entry.Handicap()
+	return c.key.IsService() && m.rosters[c.key][c.entry.Session].size() < c.election.most[health]
+}
+
+func (m *Machine) isBarred(c *candidate) bool { return c.forbidden != Key{} }
+
+// mayRegister reports false if the role of a session is known to forbid a procedure.
+func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
+	info, ok := m.table.Sessions.Get(session)
+	return !ok || m.rules == nil || m.rules.MayRegister(procedure.Realm, info.AuthRole, procedure.Match, procedure.URI)
+}
+
+// findForbidden returns a procedure of a service that is not optional and that the role of a session may not register, or
+// the zero value. It considers the one found before, those that are listed, and those of instances that may register
+// all that the session has. So of two roles that each have only a part, neither bars the other.
+func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
+	s := m.declared[key]
+	forbids := func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
+	if s == nil || m.rules == nil || !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids) {
+		return Key{}
+	}
+	if before != (Key{}) && s.scope.contains(before) && forbids(before) {
+		return before
+	}
+	procedures := slices.Clone(s.listed)
+	own := m.proceduresOf(key, session)
+	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
+		if !slices.ContainsFunc(own, func(procedure Key) bool { return !m.mayRegister(other, procedure) }) {
+			procedures = append(procedures, m.proceduresOf(key, other)...)
+		}
+	}
+	at := slices.IndexFunc(procedures, forbids)
+	if at < 0 {
+		return Key{}
+	}
+	return procedures[at]
+}
+
+func (m *Machine) logForbidden(service Key, session wamp.ID, procedure Key) {
+	if procedure != (Key{}) {
+		m.logger.Warn("a callee cannot become active: its role may not register another procedure of the service",
+			"service", service.ServiceID(), "realm", service.Realm, "session", session, "procedure", procedure.URI)
+	}
+}
+
+// HasRosters reports whether a record belongs to a service.
+func (m *Machine) HasRosters() bool { return len(m.rosters) > 0 }
+
+// IsSettled reports whether no instance of a service has just registered a procedure.
+func (m *Machine) IsSettled(service Key) bool {
+	for _, r := range m.rosters[service] {
+		if m.now.Sub(r.grewAt) < registerPause {
+			return false
+		}
+	}
+	return len(m.rosters[service]) > 0
+}
+
+// revokeIfOutdone takes its procedures from a standby of a service with the policy single, once it is clear that it does
+// not have more than the holder. The holder can then register them.
+func (m *Machine) revokeIfOutdone(c *candidate) {
+	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
+		return
+	}
+	session := c.entry.Session
+	m.wakeAt(c, m.now.Add(registerPause))
+	holder := c.list.Holder()
+	if holder == nil || !holder.Eligible() || holder.Standing().Phase != standing.Active || m.now.Before(c.revokeAt) {
+		return
+	}
+	hasMore := m.rosters[c.key][session].size() > m.rosters[c.key][holder.Session].size()
+	if hasMore && !c.next.Drained || m.stillRegisters(c, session) {
+		return
+	}
+	c.revokeAt = m.now.Add(registerPause)
+	m.RevokeService(c.key, session)
+}
+
+// RevokeService revokes the registrations with the policy single that a session of this router has in a service.
+func (m *Machine) RevokeService(service Key, session wamp.ID) {
+	for _, key := range m.proceduresOf(service, session) {
+		e := m.list(key).FindSession(m.self, session)
+		if e != nil && !e.Left() && e.Invoke == registry.Single {
+			m.host.Revoke(registry.RecordKey{Realm: key.Realm, URI: key.URI, Match: key.Match, Session: session})
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package election
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Scope is a set of procedures. Both lists are sorted, and are never modified.
+type Scope struct {
+	// Procedures are named one by one, and Patterns select any number of them.
+	Procedures, Patterns []Key
+}
+
+// newScope returns the scope of some procedures and patterns. It leaves out what another pattern selects, so that
+// an entry which only changes the settings of a procedure does not change the scope.
+func newScope(procedures, patterns []Key) Scope {
+	var s Scope
+	slices.SortFunc(patterns, compareKeys)
+	prefix := -1 // the last prefix that was kept; those that it selects follow it directly
+	for _, key := range patterns {
+		if prefix >= 0 && selects(s.Patterns[prefix], key) {
+			continue
+		}
+		if key.Match == registry.Prefix {
+			prefix = len(s.Patterns)
+		}
+		s.Patterns = append(s.Patterns, key)
+	}
+	s.Procedures = slices.DeleteFunc(procedures, s.contains)
+	slices.SortFunc(s.Procedures, compareKeys)
+	return s
+}
+
+func scopeOfProcedure(key Key) Scope { return Scope{Procedures: []Key{key}} }
+
+// contains reports whether a procedure is in the scope.
+func (s Scope) contains(key Key) bool {
+	_, named := slices.BinarySearchFunc(s.Procedures, key, compareKeys)
+	return named || slices.ContainsFunc(s.Patterns, func(pattern Key) bool { return selects(pattern, key) })
+}
+
+func (s Scope) isEmpty() bool { return len(s.Procedures)+len(s.Patterns) == 0 }
+
+func asEntry(key Key) *v1alpha1.ServiceProcedure {
+	return &v1alpha1.ServiceProcedure{URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
+}
+
+// selects reports whether a pattern of a service selects a procedure.
+func selects(pattern, key Key) bool {
+	if pattern.Realm != key.Realm || !strings.HasPrefix(key.URI, head(pattern)) {
+		return false
+	}
+	return services.Selects(asEntry(pattern), v1alpha1.MatchPolicy(key.Match.String()), key.URI)
+}
+
+// head returns the text with which every URI begins that a pattern selects.
+func head(pattern Key) string {
+	if pattern.Match == registry.Wildcard {
+		return v1alpha1.LiteralHead(pattern.URI)
+	}
+	return pattern.URI
+}
+
+// encodedScope is a scope in a record, without the realm.
+type encodedScope struct {
+	_                    struct{} `cbor:",toarray"`
+	Procedures, Patterns []encodedKey
+}
+
+type encodedKey struct {
+	_     struct{} `cbor:",toarray"`
+	Match registry.Match
+	URI   string
+}
+
+// encode returns the scope as it stands in a record. Equal scopes have equal encodings.
+func (s Scope) encode() cbor.ByteString {
+	short := func(keys []Key) (encoded []encodedKey) {
+		for _, key := range keys {
+			encoded = append(encoded, encodedKey{Match: key.Match, URI: key.URI})
+		}
+		return encoded
+	}
+	b, err := cbor.Marshal(encodedScope{Procedures: short(s.Procedures), Patterns: short(s.Patterns)})
+	if err != nil {
+		panic(err) // numbers and strings can always be encoded
+	}
+	return cbor.ByteString(b)
+}
+
+// decodeScope returns the scope in a record. One that cannot be decoded stands for the whole realm.
+func decodeScope(realm string, text cbor.ByteString) Scope {
+	var encoded encodedScope
+	err := cbor.Unmarshal([]byte(text), &encoded)
+	if err != nil {
+		return Scope{Patterns: []Key{{Realm: realm, Match: registry.Prefix}}}
+	}
+	full := func(short []encodedKey) (keys []Key) {
+		for _, key := range short {
+			keys = append(keys, Key{Realm: realm, Match: key.Match, URI: key.URI})
+		}
+		return keys
+	}
+	return Scope{Procedures: full(encoded.Procedures), Patterns: full(encoded.Patterns)}
+}

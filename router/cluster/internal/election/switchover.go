@@ -1,0 +1,271 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Switchover is an order to make a standby the holder. control.Switchover describes its fields.
+type Switchover struct {
+	// Number identifies the order in its Outcome.
+	Number   uint64
+	Election Key
+	To       string
+	Timeout  time.Duration
+	Force    bool
+	// Others are the further lists in which the session of the holder has a record.
+	Others func(session wamp.ID) []Key
+}
+
+// Switched is the result of a Switchover. control.Switched has the same fields.
+type Switched struct {
+	Error      *registry.Error
+	From, To   registry.CalleeName
+	Term       uint64
+	Procedures []string
+}
+
+// Outcome ends a Switchover.
+type Outcome struct {
+	Number   uint64
+	Switched Switched
+}
+
+// switchover is a switchover away from a session of this router. Its elections pass the steps of the handover together.
+type switchover struct {
+	number   uint64
+	from, to wamp.ID
+	// elections are those that move. The first one was asked for.
+	elections []Key
+	timeout   time.Duration // as requested
+	deadline  time.Time
+	force     bool
+	outcome   Switched
+	// begun reports that the successor is fit, pauses that all jobs have stopped, and released that an election was handed
+	// over. Each stays set.
+	begun, pauses, released bool
+	// refusal is why the successor is not fit, or "".
+	refusal  string
+	canceled bool
+}
+
+// refused reports whether the successor was found unfit before any call had to wait. Nothing moves then.
+func (o *switchover) refused() bool { return o.refusal != "" && !o.pauses }
+
+func failedSwitch(uri, format string, args ...any) Switched {
+	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
+}
+
+// Switch starts a switchover away from a holder at this router. Its Outcome follows in Out.
+func (m *Machine) Switch(s Switchover) {
+	from, to, outcome := m.planSwitchover(s.Election, s.To)
+	if outcome.Error != nil || from == to {
+		m.Out.Outcomes = append(m.Out.Outcomes, Outcome{Number: s.Number, Switched: outcome})
+		return
+	}
+	o := &switchover{number: s.Number, from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome}
+	asked := m.find(s.Election, o.from)
+	o.deadline = m.now.Add(cmp.Or(s.Timeout, asked.finishWithin()))
+	m.addToSwitchover(o, asked)
+	if !s.Election.IsService() && s.Others != nil {
+		m.addOtherElections(o, s.Others(o.from))
+	}
+	slices.Sort(o.outcome.Procedures)
+	m.switchovers = append(m.switchovers, o)
+}
+
+// CancelSwitchover gives up a switchover, unless the holder has handed over already.
+func (m *Machine) CancelSwitchover(number uint64) {
+	for _, o := range m.switchovers {
+		o.canceled = o.canceled || o.number == number
+	}
+}
+
+// addOtherElections adds to the switchover of a procedure all else that its callee is active for and that the successor has
+// registered. A service moves only as a whole.
+func (m *Machine) addOtherElections(o *switchover, keys []Key) {
+	for _, key := range keys {
+		list := m.list(key)
+		active := list.Active()
+		_, follows := list.Follows()
+		if follows || key == o.elections[0] || m.ServiceFor(key) != "" || m.isPool(key) || active == nil || active.Session != o.from {
+			continue
+		}
+		c := m.find(key, o.from)
+		to := list.Best(func(e *registry.Entry) bool { return e.Session == o.to })
+		if to != nil && (o.force || len(m.missing(c, to)) == 0) {
+			m.addToSwitchover(o, c)
+		}
+	}
+}
+
+// addToSwitchover adds an active callee to a switchover. Without failover it becomes a holder by that.
+func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
+	c.switchover = o
+	if c.phase == Standby {
+		m.enter(c, Active)
+	}
+	c.next.Switching = true
+	m.store(c)
+	o.elections = append(o.elections, c.key)
+	if !c.key.IsService() {
+		o.outcome.Procedures = append(o.outcome.Procedures, c.key.URI)
+	}
+	for _, key := range m.proceduresOf(c.key, o.from) {
+		if m.list(key).Best(func(e *registry.Entry) bool { return e.Session == o.to }) != nil {
+			o.outcome.Procedures = append(o.outcome.Procedures, key.URI)
+		}
+	}
+}
+
+// planSwitchover returns the active callee and the one with the given name, or an outcome with an error.
+func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry, outcome Switched) {
+	list := m.list(key)
+	subject := cmp.Or(key.ServiceID(), key.URI)
+	from = list.Active()
+	meant := func(e *registry.Entry) bool {
+		if name == "" {
+			return e != from
+		}
+		n := m.table.NameOf(e)
+		return name == n.String() || name == n.Instance+"@"+n.AuthID || name == strconv.FormatUint(uint64(e.Session), 10)
+	}
+	to = list.Best(meant)
+	switch {
+	case list.Invoke != registry.First && list.Invoke != registry.Last:
+		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, list.Invoke)
+	case from == nil || from.Member != m.self, m.ServiceFor(key) != "",
+		slices.ContainsFunc(m.switchovers, func(o *switchover) bool { return o.from == from.Session }):
+		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
+	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Barred }) != nil:
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: its role may not register all procedures", name, subject)
+	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Drained }) != nil:
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: spec.traffic drains it", name, subject)
+	case to == nil && name == "":
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", subject)
+	case to == nil:
+		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no callee %q", subject, name)
+	case name != "" && list.Best(func(e *registry.Entry) bool { return meant(e) && !m.sameInstance(e, to) }) != nil:
+		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", subject, name)
+	default:
+		outcome = Switched{From: m.table.NameOf(from), To: m.table.NameOf(to), Term: from.Standing().Term}
+		handicap, why := to.Handicap()
+		if handicap > 0 && to != from {
+			outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: %s", outcome.To, subject, why)
+		}
+	}
+	return from, to, outcome
+}
+
+// sameInstance reports whether two callees have the same instance and principal, or are both unnamed.
+func (m *Machine) sameInstance(a, b *registry.Entry) bool {
+	x := m.nameOf(a.Session)
+	y := m.nameOf(b.Session)
+	return x.instance == y.instance && x.principal == y.principal
+}
+
+// holdersOf returns the candidates of a switchover that still hold their elections.
+func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
+	for _, key := range o.elections {
+		c := m.find(key, o.from)
+		if c != nil && c.switchover == o && c.phase.holds() {
+			holders = append(holders, c)
+		}
+	}
+	return holders
+}
+
+// advanceSwitchovers asks the jobs of a switchover to stop when its successor is fit and has answered a ping, and then
+// lets its calls wait.
+func (m *Machine) advanceSwitchovers() {
+	for _, o := range m.switchovers {
+		if o.pauses || o.refused() {
+			continue
+		}
+		holders := m.holdersOf(o)
+		if len(holders) == 0 {
+			continue
+		}
+		to := holders[0].list.Find(func(e *registry.Entry) bool { return e.Session == o.to })
+		unfit := func(c *candidate) bool { return m.whyUnfit(c, to, succession.Requested) != "" }
+		if to == nil || slices.ContainsFunc(holders, unfit) || m.host.Ping(to, o.elections[0]) != Alive {
+			continue
+		}
+		o.pauses = !slices.ContainsFunc(holders, m.awaitsJob)
+		if o.begun && !o.pauses {
+			continue
+		}
+		o.begun = true
+		for _, c := range holders {
+			if c.phase == Active {
+				m.enter(c, Stopping)
+			}
+			if c.phase == Stopping && o.pauses {
+				m.enter(c, Finishing)
+			}
+			m.store(c)
+		}
+	}
+}
+
+// endSwitchovers reports the switchovers that are over.
+func (m *Machine) endSwitchovers() {
+	m.switchovers = slices.DeleteFunc(m.switchovers, func(o *switchover) bool {
+		outcome, over := m.outcomeOf(o)
+		if !over {
+			return false
+		}
+		for _, key := range o.elections {
+			c := m.find(key, o.from)
+			if c != nil {
+				c.switchover = nil
+				m.wakeSession(key, o.from)
+			}
+		}
+		m.Out.Outcomes = append(m.Out.Outcomes, Outcome{Number: o.number, Switched: outcome})
+		return true
+	})
+}
+
+func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
+	holds := false
+	leased := false
+	awaitsSuccessor := false
+	for _, key := range o.elections {
+		e := m.list(key).FindSession(m.self, o.from)
+		switching := e != nil && e.Standing().Switching
+		holds = holds || switching && e.Standing().Phase.Holds()
+		awaitsSuccessor = awaitsSuccessor || switching && e.Standing().Phase == standing.Released
+		leased = leased || m.leases.byElection[key].isHeldBy(o.from)
+	}
+	mayGiveUp := holds && !o.released
+	overdue := mayGiveUp && !o.force && !m.now.Before(o.deadline)
+	list := m.list(o.elections[0])
+	active := list.Active()
+	switch {
+	case mayGiveUp && o.canceled:
+		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
+	case overdue && leased:
+		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
+	case overdue:
+		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
+	case holds || awaitsSuccessor:
+		return Switched{}, false
+	case o.refusal != "" && (active == nil || active.Session != o.to):
+		return failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q cannot take over: %s", o.outcome.To, o.refusal), true
+	case o.released && list.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
+		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
+	case active == nil || active.Session != o.to:
+		return failedSwitch(wamp.ErrNoAvailableCallee, "%q left or could not be activated during the switchover", o.outcome.To), true
+	}
+	o.outcome.Term = active.Standing().Term
+	return o.outcome, true
+}

@@ -1,0 +1,37 @@
+package realms
+
+import (
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// electionRules implements handover.Rules for one version of the documents.
+type electionRules struct {
+	services *services.Index
+	realms   map[string]*auth.Realm
+}
+
+// SetRules passes the optional procedures and the permissions of documents to the election. Declare must follow.
+func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
+	handover.SetRules(r.Node, electionRules{services: services.NewIndex(docs.Services, nil, docs.PartitionPolicy()), realms: realms})
+}
+
+// Optional implements handover.Rules.
+func (e electionRules) Optional(realm string, match wamp.Match, uri string) bool {
+	return e.services.Optional(realm, v1alpha1.MatchPolicy(match.String()), uri)
+}
+
+// MayRegister implements handover.Rules.
+func (e electionRules) MayRegister(realm, role string, match wamp.Match, uri string) bool {
+	rules := e.realms[realm]
+	if rules == nil {
+		return false
+	}
+	request := access.Request{Action: auth.Register, Match: match, URI: uri}
+	return !access.Decide(rules.Role(role), request, nil).Refuses(auth.Register)
+}

@@ -61,6 +61,8 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
+	case m.rosters[c.key][c.entry.Session].hasMisplaced(): // these records would get calls outside of the scope
+		return false
 	case c.former == nil && m.nextOf(c.list) != c.entry:
 		return false
 	}
@@ -181,7 +183,7 @@ func (m *Machine) hasMajority(c *candidate) bool {
 
 // mayHaveVoted reports whether an earlier run of this router may have given a vote that still counts.
 func (m *Machine) mayHaveVoted() bool {
-	return m.now.Sub(m.started) < VoteLife && !m.table.Flaw.Is(flaw.EarlyVote)
+	return m.now.Sub(m.started) < VoteLife
 }
 
 // occupied returns a territory that overlaps a claim and has a holder or a lease, or nil. Those of the claim's own session

@@ -26,15 +26,16 @@ const (
 // them back.
 type roster struct {
 	procedures map[Key]rosterEntry
-	// required counts the procedures that are not optional, and registered those that are not away.
-	required, registered int
+	// required counts the procedures that this router declares in the service and that are not optional. registered counts
+	// those that are not away, and misplaced those of them that this router declares elsewhere.
+	required, registered, misplaced int
 	// ejected has the end of the ejection of each procedure that is ejected.
 	ejected map[Key]uint32
 	// grewAt is when a procedure was last added.
 	grewAt time.Time
 }
 
-type rosterEntry struct{ required, away bool }
+type rosterEntry struct{ required, away, misplaced bool }
 
 // comparison is the result of the last comparison of the instances of a service.
 type comparison struct {
@@ -54,6 +55,8 @@ type permission struct {
 }
 
 func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
+
+func (r *roster) hasMisplaced() bool { return r != nil && r.misplaced > 0 }
 
 func (r *roster) size() int {
 	if r == nil {
@@ -113,7 +116,8 @@ func (m *Machine) addToRoster(service, procedure Key, e *registry.Entry) {
 	if !r.remove(procedure) {
 		r.grewAt = m.now
 	}
-	added := rosterEntry{required: !m.isOptional(procedure), away: e.Left()}
+	declaredIn, _ := m.declaredIn(procedure)
+	added := rosterEntry{required: declaredIn == service && !m.isOptional(procedure), away: e.Left(), misplaced: declaredIn != service}
 	r.procedures[procedure] = added
 	r.count(added, 1)
 	if e.EjectedUntil != 0 {
@@ -155,6 +159,9 @@ func (r *roster) count(e rosterEntry, by int) {
 	}
 	if !e.away {
 		r.registered += by
+	}
+	if !e.away && e.misplaced {
+		r.misplaced += by
 	}
 }
 

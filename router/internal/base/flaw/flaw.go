@@ -83,6 +83,5 @@ const (
 	NoLeaseForwarding // a voter does not send the leases that it knows
 	UnconfirmedLease  // a renewal is answered before a majority knows it
 	OldTerm           // a claim keeps a term that is not above all that have ended
-	EarlyVote         // a router votes right after its start
 	ForgottenLease    // a router that has just started assumes that it knows all leases
 )

@@ -1,0 +1,157 @@
+package election
+
+import (
+	"time"
+)
+
+// history is what the judge remembers.
+type history struct {
+	// fences has the largest term in which each procedure has been served.
+	fences [len(procedures)]uint64
+	// crashes counts the routers that have lost their memory. split reports that a link was cut, disturbed that anything
+	// has failed or was late, and switched that a switchover was ordered.
+	crashes                    int
+	split, disturbed, switched bool
+}
+
+// promises reports whether P8 holds in this world. Without a majority it holds until the first split.
+func (w *world) promises() bool { return w.stage.scenario.majority || !w.split }
+
+// admitted returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
+func (w *world) admitted(index int, procedure Key) (term uint64, ok bool) {
+	r := &w.routers[index]
+	if r.machine == nil {
+		return 0, false
+	}
+	p, listed := r.table().Find(procedure)
+	if !listed {
+		return 0, false
+	}
+	e := p.Callees().FindSession(r.self(), w.instances[index].session)
+	if e == nil || !p.Callees().Held && p.Callees().Active() != e {
+		return 0, false
+	}
+	return r.table().Admits(p, e.Stamp, func() time.Time { return r.clock() })
+}
+
+// judge checks P8 for each procedure, after each step of a router.
+func (w *world) judge() {
+	for i, procedure := range procedures {
+		var terms [len(w.instances)]uint64
+		var serves [len(w.instances)]bool
+		for index := range w.instances {
+			terms[index], serves[index] = w.admitted(index, procedure)
+			if serves[index] && !w.instances[index].calls[i].open {
+				w.instances[index].calls[i] = call{open: true, term: terms[index]}
+			}
+		}
+		if !w.promises() {
+			continue
+		}
+		if terms[0] != 0 && terms[1] != 0 && serves[0] && serves[1] {
+			w.fail("A and B both get the calls of %s", procedure.URI)
+		}
+		for index, term := range terms {
+			if serves[index] {
+				w.judgeCall(index, i, term)
+			}
+		}
+	}
+	a := w.instances[0].job
+	b := w.instances[1].job
+	if a.term != 0 && b.term != 0 && w.promises() {
+		w.fail("A and B both have the lease of %s", procedures[0].URI)
+	}
+}
+
+// judgeCall checks that an instance may get a call of a procedure in a term, which is 0 without an election.
+func (w *world) judgeCall(index, procedure int, term uint64) {
+	name := string(rune('A' + index))
+	uri := procedures[procedure].URI
+	if term != 0 && term < w.fences[procedure] {
+		w.fail("%s gets a call of %s in term %s, after one in term %s", name, uri, termName(term), termName(w.fences[procedure]))
+	}
+	w.fences[procedure] = max(w.fences[procedure], term)
+	for other := range w.instances {
+		open := w.instances[other].calls[procedure]
+		if open.open && !w.disturbed && (other != index || term != 0 && open.term != term) {
+			w.fail("%s gets a call of %s in term %s, while a call in term %s is open", name, uri, termName(term), termName(open.term))
+		}
+		running := w.instances[other].job.term
+		// A router without the declaration honors the leases that it knows, and asks no majority for others.
+		if procedure == 0 && running != 0 && running != term && (term != 0 || !w.split && w.crashes == 0) {
+			w.fail("%s gets a call of %s in term %s, while a job runs in term %s", name, uri, termName(term), termName(running))
+		}
+	}
+}
+
+// noteLostLease checks that a job is stopped without notice only after a fault.
+func (w *world) noteLostLease() {
+	if !w.disturbed {
+		w.fail("a lease was lost without a fault")
+	}
+}
+
+// noteCrash applies the exception of P8 for routers that are all lost: with a majority it takes two crashes, and without
+// one the crash of the only router that knows a lease or a term.
+func (w *world) noteCrash() {
+	if w.stage.scenario.majority && w.crashes < 2 {
+		return
+	}
+	var largest uint64
+	var known [len(w.instances)]bool
+	for i := range w.routers {
+		m := w.routers[i].machine
+		if m == nil {
+			continue
+		}
+		largest = max(largest, m.maxTerm)
+		for _, l := range m.leases.byElection {
+			running := w.instanceOf(l.session).job
+			if l.lasts() && l.term == running.term && l.until.Sub(m.now) >= running.until.Sub(w.now) {
+				known[l.session/100-1] = true
+			}
+		}
+	}
+	for i := range w.instances {
+		if !known[i] {
+			w.instances[i].job = job{}
+		}
+	}
+	for i := range w.fences {
+		if w.fences[i] > largest {
+			w.fences[i] = 0
+		}
+	}
+}
+
+// isRepaired reports whether nothing is broken or late, and all routers have the same declarations.
+func (w *world) isRepaired() bool {
+	for i := range w.routers {
+		if w.cut[i] || w.routers[i].machine == nil || w.routers[i].version != w.routers[0].version {
+			return false
+		}
+	}
+	return w.delayed == 0 && !w.instances[0].offline && !w.instances[1].offline
+}
+
+// unfinished returns what a repaired world has yet to reach, or "".
+func (w *world) unfinished() string {
+	version := w.routers[0].version
+	want := w.stage.scenario.edit.holders[version]
+	for _, procedure := range procedures {
+		_, a := w.admitted(0, procedure)
+		_, b := w.admitted(1, procedure)
+		switch {
+		case a == b:
+			return "not exactly one instance gets the calls of " + procedure.URI
+		case want == "B" && a, want == "A" && b && !w.disturbed && !w.switched:
+			return "the wrong instance gets the calls of " + procedure.URI
+		}
+	}
+	hasLease := w.stage.scenario.declarations(version)[procedures[0]] != nil
+	if hasLease == (w.instances[0].job.term == w.instances[1].job.term) {
+		return "the job does not run as declared"
+	}
+	return ""
+}

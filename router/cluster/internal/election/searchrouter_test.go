@@ -1,0 +1,394 @@
+package election
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/google/btree"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A router of the search is the real Machine on a real registry.Table. This file stands in for package control: it copies
+// lists over ordered links, and drops the list of a router that no other has reached for a tick.
+
+const (
+	routers = 3
+	// firstSerial lies above all small numbers and below all terms; see isCounter.
+	firstSerial = 1 << 40
+)
+
+// stage has the tables and members into which a world is loaded. A search has one for all of its worlds.
+type stage struct {
+	scenario *scenario
+	world    *world
+	tables   [routers]*registry.Table
+	// loaded has the version of the declarations in each table, plus one.
+	loaded  [routers]int
+	members map[[3]int]*registry.Member
+	// trace is nil unless a trace is being written.
+	trace *[]string
+}
+
+// member returns what one router knows about a run of a router.
+func (s *stage) member(at, of, run int) *registry.Member {
+	m := s.members[[3]int{at, of, run}]
+	if m == nil {
+		m = registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", of, run)), fmt.Sprint("r", of))
+		m.Protocol.Store(ProtocolScopes)
+		s.members[[3]int{at, of, run}] = m
+	}
+	return m
+}
+
+// router is the state of one router.
+type router struct {
+	stage *stage
+	index int
+	// machine is nil while the router is down. run counts its starts.
+	machine *Machine
+	run     int
+	// version is that of its declarations: 0 before the edit, 1 after it.
+	version int
+	links   [routers]link
+	records []record
+	// changes are those of its own records that are not sent yet.
+	changes []record
+}
+
+// link is what a router knows about its link to another one.
+type link struct {
+	run, count int
+	up, synced bool
+	// silent reports that the link is broken, and that this router will notice that at the next tick.
+	silent bool
+}
+
+// record is an entry in a list. In a packet, removed tells the removal of one.
+type record struct {
+	key     Key
+	entry   registry.Entry
+	votes   []registry.Vote
+	removed bool
+}
+
+// packet is a change of a list, a whole list, or a message.
+type packet struct {
+	from, to int
+	records  []record
+	whole    bool
+	message  Message
+}
+
+func (r *router) table() *registry.Table { return r.stage.tables[r.index] }
+
+func (r *router) self() *registry.Member { return r.stage.member(r.index, r.index, r.run) }
+
+func (r *router) peer(index int) *registry.Member {
+	return r.stage.member(r.index, index, r.links[index].run)
+}
+
+// clock returns the time at the router. That of router 1 is behind, so its terms cannot rely on it.
+func (r *router) clock() time.Time {
+	if r.index == 1 {
+		return r.stage.world.now.Add(-time.Hour)
+	}
+	return r.stage.world.now
+}
+
+// start starts a run of the router without any memory.
+func (r *router) start() {
+	r.run++
+	r.records = nil
+	r.machine = New(r, r.table(), r.self(), slog.New(slog.DiscardHandler))
+	r.machine.leases.serial = firstSerial << r.index
+	r.load()
+	r.step(r.declare)
+}
+
+// load puts the state of the router into its table.
+func (r *router) load() {
+	if r.machine == nil {
+		return
+	}
+	t := r.table()
+	t.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+		t.UpdateCallees(p, nil, func(*registry.Entry) bool { return true })
+	})
+	r.loadDeclarations()
+	r.loadMembers()
+	for _, services := range []bool{true, false} {
+		for i := range r.records {
+			if r.records[i].key.IsService() == services {
+				t.UpdateCallees(t.FindOrAdd(r.records[i].key), &r.records[i].entry, nil)
+			}
+		}
+	}
+	r.machine.host = r
+	all := &r.machine.territories
+	all.parts = btree.NewWithFreeListG(16, isBefore, btree.NewFreeListG[part](0))
+	for _, territories := range all.byElection {
+		for _, t := range territories {
+			for _, p := range t.scope.parts(t) {
+				all.parts.ReplaceOrInsert(p)
+			}
+		}
+	}
+}
+
+func (r *router) loadDeclarations() {
+	if r.stage.loaded[r.index] != r.version+1 {
+		r.stage.loaded[r.index] = r.version + 1
+		r.table().SetDeclared(r.stage.scenario.declarations(r.version))
+	}
+}
+
+// loadMembers sets the members from the links. Each link that stands has just confirmed a heartbeat.
+func (r *router) loadMembers() {
+	r.self().Up.Store(true)
+	for i, l := range r.links {
+		if i == r.index {
+			continue
+		}
+		for run := 1; run <= l.run; run++ {
+			up := l.up && run == l.run
+			m := r.stage.member(r.index, i, run)
+			m.Up.Store(up)
+			m.Connected.Store(up)
+			m.LinkCount.Store(uint64(l.count))
+			m.LastConfirmed.Store(0)
+			if up {
+				m.LastConfirmed.Store(registry.MonotonicNanos(r.clock()))
+			}
+		}
+	}
+}
+
+func (r *router) declare() {
+	r.loadDeclarations()
+	var procedures []*registry.Procedure
+	r.table().Procedures.Each(func(_ wamp.ID, p *registry.Procedure) { procedures = append(procedures, p) })
+	slices.SortFunc(procedures, func(a, b *registry.Procedure) int { return compareKeys(a.Key, b.Key) })
+	for _, p := range procedures {
+		r.table().UpdateCallees(p, nil, nil)
+	}
+	r.machine.Declare(procedures)
+}
+
+// step passes an input to the machine, and carries out the output.
+func (r *router) step(input func()) {
+	w := r.stage.world
+	m := r.machine
+	r.loadMembers()
+	m.SetTime(r.clock())
+	input()
+	members := Members{CutOff: true}
+	for _, l := range r.links {
+		members.Hash = members.Hash*64 + uint64(l.count)*2
+		if l.up {
+			members.Hash++
+			members.CutOff = false
+		}
+	}
+	m.SetMembers(members)
+	m.Run()
+	if len(m.agenda.queue) > 0 {
+		w.fail("r%d does not come to rest", r.index)
+	}
+	r.flush()
+	out := m.Out
+	m.Out = Output{}
+	for _, e := range out.Messages {
+		r.send(int(e.To.Replica[1]-'0'), &packet{message: e.Message})
+	}
+	for _, a := range out.Grants {
+		w.answer(a)
+	}
+	err := m.Check()
+	if err != nil {
+		w.fail("r%d: %v", r.index, err)
+	}
+	w.judge()
+}
+
+func (r *router) flush() {
+	if len(r.changes) == 0 {
+		return
+	}
+	for to := range routers {
+		r.send(to, &packet{records: r.changes})
+	}
+	r.changes = nil
+}
+
+func (r *router) send(to int, p *packet) {
+	if r.links[to].up && !r.links[to].silent {
+		p.from = r.index
+		p.to = to
+		r.stage.world.packets = append(r.stage.world.packets, p)
+	}
+}
+
+// greet sends what a new link begins with.
+func (r *router) greet(to int) {
+	for _, message := range r.machine.Greeting(r.peer(to)) {
+		r.send(to, &packet{message: message})
+	}
+	list := &packet{whole: true}
+	for _, own := range r.records {
+		if own.entry.Member == r.self() {
+			list.records = append(list.records, own)
+		}
+	}
+	r.send(to, list)
+}
+
+func (r *router) receive(p *packet) {
+	from := r.peer(p.from)
+	if p.message != nil {
+		r.machine.Receive(from, p.message)
+		return
+	}
+	if p.whole {
+		r.removeWhere(func(old record) bool {
+			kept := func(next record) bool { return next.key == old.key && next.entry.Session == old.entry.Session }
+			return old.entry.Member == from && !slices.ContainsFunc(p.records, kept)
+		})
+		r.links[p.from].synced = true
+		r.machine.NoteList()
+	}
+	for _, next := range p.records {
+		next.entry.Member = from
+		next.entry.Handle = nil
+		next.votes = nil
+		r.apply(next)
+	}
+}
+
+func (r *router) removeWhere(which func(record) bool) {
+	for _, old := range slices.Clone(r.records) {
+		if which(old) {
+			old.removed = true
+			r.apply(old)
+		}
+	}
+}
+
+// apply adds, replaces or removes a record, as package control does.
+func (r *router) apply(next record) {
+	t := r.table()
+	p := t.FindOrAdd(next.key)
+	before := p.Callees()
+	old := before.FindSession(next.entry.Member, next.entry.Session)
+	r.records = slices.DeleteFunc(r.records, func(other record) bool { return other.key == next.key && other.entry.Session == next.entry.Session })
+	if next.removed {
+		t.UpdateCallees(p, nil, func(e *registry.Entry) bool { return e == old })
+		r.machine.Changed(p, before, old, nil)
+		return
+	}
+	r.records = append(r.records, next)
+	slices.SortFunc(r.records, func(a, b record) int {
+		return cmp.Or(compareKeys(a.key, b.key), cmp.Compare(a.entry.Session, b.entry.Session))
+	})
+	t.UpdateCallees(p, &next.entry, func(e *registry.Entry) bool { return e == old })
+	r.machine.Changed(p, before, old, &next.entry)
+}
+
+// Put implements Host.
+func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
+	next := record{key: own.Key.Procedure()}
+	next.entry = registry.Entry{Stamp: own.Stamp, Session: own.Key.Session, Invoke: own.Invoke, Member: r.self(), Handle: handle}
+	next.votes = r.machine.Votes(next.key, &next.entry)
+	next.entry.SetStanding(own.Detail, next.votes)
+	p := r.table().FindOrAdd(next.key)
+	old := p.Callees().FindSession(r.self(), own.Key.Session)
+	if old == nil {
+		described := r.machine.Describe(p, &next.entry)
+		next.entry.SetStanding(described.Encode(), nil)
+	}
+	r.narrate(next.key, old, &next.entry)
+	r.changes = append(r.changes, next)
+	r.apply(next)
+}
+
+// Remove implements Host.
+func (r *router) Remove(key registry.RecordKey) {
+	next := record{key: key.Procedure(), removed: true}
+	next.entry = *r.machine.list(next.key).FindSession(r.self(), key.Session)
+	r.changes = append(r.changes, next)
+	r.apply(next)
+}
+
+// narrate adds a change of a phase or a term to the trace. old may be nil.
+func (r *router) narrate(key Key, old, next *registry.Entry) {
+	s := next.Standing()
+	if r.stage.trace == nil || old == nil || old.Standing().Phase == s.Phase && old.Standing().Term == s.Term {
+		return
+	}
+	published := []string{"a standby", "claiming", "active", "finishing", "released"}
+	r.stage.world.note("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
+}
+
+// Peers implements Host.
+func (r *router) Peers() (peers []*registry.Member) {
+	for i, l := range r.links {
+		if i != r.index && l.run > 0 {
+			peers = append(peers, r.peer(i))
+		}
+	}
+	return peers
+}
+
+// HasAllLists implements Host.
+func (r *router) HasAllLists() bool {
+	return r.links[(r.index+1)%routers].synced && r.links[(r.index+2)%routers].synced
+}
+
+// Ping implements Host. Instances answer at once.
+func (r *router) Ping(callee *registry.Entry, _ Key) Verdict {
+	if callee.Member.Up.Load() {
+		return Alive
+	}
+	return Silent
+}
+
+// The rest of Host concerns reports, returns and the policy single, which the search leaves to the simulation.
+
+func (*router) Relinking(*registry.CalleeList) bool                            { return false }
+func (*router) Version() uint64                                                { return 0 }
+func (*router) Acknowledged(uint64) bool                                       { return true }
+func (*router) Registering(Key, wamp.ID) bool                                  { return false }
+func (*router) Revoke(registry.RecordKey)                                      {}
+func (*router) DropIfSilent(wamp.ID, time.Time)                                {}
+func (*router) Horizon(Key) uint64                                             { return 0 }
+func (*router) FailbackWait(_ Key, _ uint64, wait time.Duration) time.Duration { return wait }
+func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause {
+	return standing.Registered
+}
+
+// callee is the handle of a session.
+type callee struct {
+	stage   *stage
+	session wamp.ID
+}
+
+func (callee) WaitRoom(context.Context) error { return nil }
+
+// UnfinishedOf implements handover.ServiceCallee.
+func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) handover.Work {
+	own := c.stage.world.instanceOf(c.session)
+	for i, procedure := range procedures {
+		if own.session == c.session && own.calls[i].open && selects(procedure.Match, procedure.URI) {
+			return handover.Work{Oldest: 1, Newest: 1}
+		}
+	}
+	return handover.Work{}
+}

@@ -1,0 +1,350 @@
+package election
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+	"unsafe"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// The search copies and compares states by reflection, so a new field of the machine is covered without a change here.
+
+// shared are the types whose values are immutable or belong to the search. They are not copied.
+var shared = map[reflect.Type]bool{
+	reflect.TypeFor[*registry.Member]():   true,
+	reflect.TypeFor[*registry.Table]():    true,
+	reflect.TypeFor[*registry.Failover](): true,
+	reflect.TypeFor[registry.Entry]():     true,
+	reflect.TypeFor[map[Key]*service]():   true,
+	reflect.TypeFor[Scope]():              true,
+	reflect.TypeFor[Key]():                true,
+	reflect.TypeFor[time.Time]():          true,
+	reflect.TypeFor[*packet]():            true,
+	reflect.TypeFor[*stage]():             true,
+}
+
+// notCopied are the fields that a copy shares or rebuilds.
+var notCopied = map[string]bool{"logger": true, "parts": true}
+
+// notCompared are the fields that follow from others, or only count.
+var notCompared = map[string]bool{
+	"logger": true, "parts": true, "headLengths": true, "timers": true, "declared": true, "table": true, "host": true, "stage": true,
+	"Derivations": true, "overlaps": true, "scope": true,
+}
+
+// memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
+var memory = map[string]time.Duration{"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second}
+
+const defaultMemory = 3 * time.Second
+
+func settable(v reflect.Value) reflect.Value {
+	return reflect.NewAt(v.Type(), unsafe.Pointer(v.UnsafeAddr())).Elem()
+}
+
+// structField is a field of a struct as the search treats it.
+type structField struct {
+	index            int
+	copied, compared bool
+	memory           time.Duration
+}
+
+// reflection copies and hashes worlds. It caches what it has learned about types.
+type reflection struct {
+	fields map[reflect.Type][]structField
+	flat   map[reflect.Type]bool
+	copies map[unsafe.Pointer]reflect.Value
+
+	tokens  []uint64
+	visited map[unsafe.Pointer]uint64
+	now     time.Time
+}
+
+func newReflection() *reflection {
+	return &reflection{
+		fields: map[reflect.Type][]structField{}, flat: map[reflect.Type]bool{},
+		copies: map[unsafe.Pointer]reflect.Value{}, visited: map[unsafe.Pointer]uint64{},
+	}
+}
+
+func (r *reflection) fieldsOf(t reflect.Type) []structField {
+	fields, ok := r.fields[t]
+	if ok {
+		return fields
+	}
+	for i := range t.NumField() {
+		f := t.Field(i)
+		field := structField{index: i, copied: !notCopied[f.Name] && !r.isFlat(f.Type), compared: !notCompared[f.Name], memory: defaultMemory}
+		special, ok := memory[f.Name]
+		if ok {
+			field.memory = special
+		}
+		fields = append(fields, field)
+	}
+	r.fields[t] = fields
+	return fields
+}
+
+// isFlat reports whether an assignment copies a value of a type deeply enough.
+func (r *reflection) isFlat(t reflect.Type) bool {
+	flat, ok := r.flat[t]
+	if ok {
+		return flat
+	}
+	switch kind := t.Kind(); {
+	case shared[t]:
+		flat = true
+	case kind == reflect.Array:
+		flat = r.isFlat(t.Elem())
+	case kind == reflect.Struct:
+		flat = !slices.ContainsFunc(r.fieldsOf(t), func(f structField) bool { return f.copied })
+	default:
+		flat = kind != reflect.Pointer && kind != reflect.Map && kind != reflect.Slice
+	}
+	r.flat[t] = flat
+	return flat
+}
+
+// copyOf returns a deep copy of a world.
+func (r *reflection) copyOf(w *world) *world {
+	clear(r.copies)
+	r.deepen(reflect.ValueOf(&w).Elem())
+	return w
+}
+
+// deepen replaces what a value refers to by copies.
+func (r *reflection) deepen(v reflect.Value) {
+	t := v.Type()
+	switch t.Kind() {
+	case reflect.Struct:
+		for _, f := range r.fieldsOf(t) {
+			if f.copied {
+				r.deepen(settable(v.Field(f.index)))
+			}
+		}
+	case reflect.Array:
+		r.deepenElements(v)
+	case reflect.Slice:
+		if v.Len() == 0 {
+			v.SetZero()
+			return
+		}
+		v.Set(reflect.AppendSlice(reflect.Zero(t), v))
+		r.deepenElements(v)
+	case reflect.Pointer:
+		r.deepenPointer(v)
+	case reflect.Map:
+		r.deepenMap(v)
+	}
+}
+
+func (r *reflection) deepenElements(v reflect.Value) {
+	if r.isFlat(v.Type().Elem()) {
+		return
+	}
+	for i := range v.Len() {
+		r.deepen(v.Index(i))
+	}
+}
+
+func (r *reflection) deepenPointer(v reflect.Value) {
+	if v.IsNil() {
+		return
+	}
+	copied, ok := r.copies[v.UnsafePointer()]
+	if !ok {
+		copied = reflect.New(v.Type().Elem())
+		copied.Elem().Set(v.Elem())
+		r.copies[v.UnsafePointer()] = copied
+		r.deepen(copied.Elem())
+	}
+	v.Set(copied)
+}
+
+func (r *reflection) deepenMap(v reflect.Value) {
+	if v.IsNil() {
+		return
+	}
+	t := v.Type()
+	copied := reflect.MakeMap(t)
+	if v.Len() > 0 {
+		key := reflect.New(t.Key()).Elem()
+		value := reflect.New(t.Elem()).Elem()
+		for entry := v.MapRange(); entry.Next(); {
+			key.SetIterKey(entry)
+			value.SetIterValue(entry)
+			if !r.isFlat(t.Elem()) {
+				r.deepen(value)
+			}
+			copied.SetMapIndex(key, value)
+		}
+	}
+	v.Set(copied)
+}
+
+// hashOf returns a hash of a world in which times count from now, and terms and serials only by their order.
+func (r *reflection) hashOf(w *world) uint64 {
+	clear(r.visited)
+	r.tokens = append(r.tokens[:0], uint64(w.now.UnixMicro()))
+	r.now = w.now
+	r.walk(reflect.ValueOf(w).Elem(), defaultMemory)
+	var counters []uint64
+	for _, token := range r.tokens {
+		if isCounter(token) {
+			counters = append(counters, token)
+		}
+	}
+	slices.Sort(counters)
+	counters = slices.Compact(counters)
+	sum := uint64(0)
+	for _, token := range r.tokens {
+		if isCounter(token) {
+			rank, _ := slices.BinarySearch(counters, token)
+			token = firstSerial + uint64(rank)
+		}
+		sum = mix(sum, token)
+	}
+	return sum
+}
+
+func mix(sum, token uint64) uint64 {
+	sum = (sum ^ token) * 0x9e3779b97f4a7c15
+	return (sum ^ sum>>29) + 1
+}
+
+// isCounter reports whether a number is a term or a serial. Nothing else in a world is of their size.
+func isCounter(n uint64) bool { return n >= firstSerial && n < 1<<53 }
+
+func (r *reflection) add(token uint64) { r.tokens = append(r.tokens, token) }
+
+func (r *reflection) addText(text string) { r.add(xxhash.Sum64String(text) | 1<<63) }
+
+// walk adds the tokens of an addressable value.
+func (r *reflection) walk(v reflect.Value, memory time.Duration) {
+	switch v.Kind() {
+	case reflect.Bool:
+		if v.Bool() {
+			r.add(1)
+		} else {
+			r.add(0)
+		}
+	case reflect.Int, reflect.Int32, reflect.Int64:
+		r.add(uint64(v.Int()))
+	case reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+		r.add(v.Uint())
+	case reflect.String:
+		r.addText(v.String())
+	case reflect.Slice, reflect.Array:
+		r.add(uint64(v.Len()))
+		for i := range v.Len() {
+			r.walk(v.Index(i), memory)
+		}
+	case reflect.Struct:
+		r.walkStruct(v, memory)
+	case reflect.Pointer:
+		r.walkPointer(v)
+	case reflect.Interface:
+		if !v.IsNil() {
+			r.walk(settable(v).Elem(), memory)
+		}
+	case reflect.Map:
+		r.walkMap(v)
+	}
+}
+
+func (r *reflection) walkStruct(v reflect.Value, memory time.Duration) {
+	at := unsafe.Pointer(v.UnsafeAddr())
+	switch v.Type() {
+	case reflect.TypeFor[time.Time]():
+		r.addTime(*(*time.Time)(at), memory)
+	case reflect.TypeFor[Key]():
+		r.addText((*Key)(at).URI)
+	case reflect.TypeFor[registry.Entry]():
+		e := (*registry.Entry)(at)
+		r.add(e.Stamp)
+		r.addText(string(e.Member.ID))
+		r.walk(reflect.ValueOf(e.Standing()).Elem(), memory)
+	case reflect.TypeFor[Machine]():
+		outer := r.now
+		r.now = (*Machine)(at).now // each router has its own clock
+		r.walkFields(v)
+		r.now = outer
+	case reflect.TypeFor[seat]():
+		s := *(*seat)(at)
+		if s.phase != Finishing && s.phase != Released { // other phases do not depend on their age
+			s.phaseSince = noTime
+		}
+		r.add(uint64(r.now.Sub(cmp.Or(s.phaseSince, r.now))))
+		r.walkFields(reflect.ValueOf(&s).Elem())
+	default:
+		r.walkFields(v)
+	}
+}
+
+func (r *reflection) walkFields(v reflect.Value) {
+	for _, f := range r.fieldsOf(v.Type()) {
+		if f.compared {
+			r.walk(v.Field(f.index), f.memory)
+		}
+	}
+}
+
+func (r *reflection) addTime(t time.Time, memory time.Duration) {
+	if t.IsZero() && memory > 0 {
+		r.add(0)
+		return
+	}
+	r.add(uint64(max(t.Sub(r.now), -memory)+time.Minute) / uint64(time.Millisecond))
+}
+
+func (r *reflection) walkPointer(v reflect.Value) {
+	switch {
+	case v.IsNil():
+		r.add(0)
+	case v.Type() == reflect.TypeFor[*registry.Member]():
+		r.addText(string((*registry.Member)(v.UnsafePointer()).ID))
+	case shared[v.Type()]:
+		r.walk(v.Elem(), defaultMemory)
+	case r.visited[v.UnsafePointer()] != 0:
+		r.add(r.visited[v.UnsafePointer()])
+	default:
+		r.visited[v.UnsafePointer()] = uint64(len(r.visited) + 1)
+		r.walk(v.Elem(), defaultMemory)
+	}
+}
+
+// walkMap adds the entries of a map in the order of their keys' tokens.
+func (r *reflection) walkMap(v reflect.Value) {
+	r.add(uint64(v.Len()))
+	if v.Len() == 0 {
+		return
+	}
+	type entry struct {
+		key   uint64
+		value reflect.Value
+	}
+	entries := make([]entry, 0, v.Len())
+	key := reflect.New(v.Type().Key()).Elem()
+	values := reflect.MakeSlice(reflect.SliceOf(v.Type().Elem()), v.Len(), v.Len())
+	for all := settable(v).MapRange(); all.Next(); {
+		key.SetIterKey(all)
+		start := len(r.tokens)
+		r.walk(key, defaultMemory)
+		next := entry{value: values.Index(len(entries))}
+		for _, token := range r.tokens[start:] {
+			next.key = mix(next.key, token)
+		}
+		r.tokens = r.tokens[:start]
+		next.value.SetIterValue(all)
+		entries = append(entries, next)
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.key, b.key) })
+	for _, e := range entries {
+		r.add(e.key | 1<<63)
+		r.walk(e.value, defaultMemory)
+	}
+}

@@ -1,0 +1,372 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A world has three routers and two instances, A at router 0 and B at router 1. Both register two procedures, and keep
+// asking for the lease of the first. An instance that is admitted always has an open call, which ends at the next tick.
+
+const (
+	// tick is the unit of time. It is VoteLife, and just longer than a heartbeat backs a holder.
+	tick = time.Second
+	// searchLease is the leaseDuration, and the finishWithin too.
+	searchLease = 3 * tick
+	realm       = "r"
+)
+
+var (
+	procedures = [...]Key{{Realm: realm, URI: "svc.a"}, {Realm: realm, URI: "svc.b"}}
+	epoch      = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+)
+
+// world is one state of the search.
+type world struct {
+	stage     *stage
+	now       time.Time
+	routers   [routers]router
+	instances [2]instance
+	// packets are those in flight, the oldest first.
+	packets []*packet
+	// cut has the broken links, by the router that they do not touch.
+	cut [routers]bool
+	// delayed is the link whose packets wait, as from*routers+to, or 0. delayedTicks counts the ticks since then.
+	delayed, delayedTicks int
+	// faults and deviations are what is left of the bound.
+	faults, deviations int
+	history
+	failure string
+}
+
+// instance is a client.
+type instance struct {
+	// session is 0 while it has none. sessions counts them, and offline reports that it does not try to connect.
+	session  wamp.ID
+	sessions int
+	offline  bool
+	// askedAt is when its open lease request was sent, or zero. After an error it rests until the next tick.
+	askedAt  time.Time
+	rests    bool
+	releases bool
+	job      job
+	calls    [len(procedures)]call
+}
+
+// job runs while its instance believes that it has the lease, even without a session.
+type job struct {
+	term  uint64
+	until time.Time
+}
+
+type call struct {
+	open bool
+	term uint64
+}
+
+func instanceName(session wamp.ID) string { return string(rune('A' + session/100 - 1)) }
+
+func termName(term uint64) string {
+	if term == 0 {
+		return "none"
+	}
+	elapsed := time.UnixMicro(int64(term)).Sub(epoch)
+	return fmt.Sprintf("%d.%d", elapsed/time.Second, elapsed%time.Second/time.Microsecond)
+}
+
+func (w *world) instanceOf(session wamp.ID) *instance { return &w.instances[session/100-1] }
+
+func (w *world) note(format string, args ...any) {
+	if w.stage.trace != nil {
+		*w.stage.trace = append(*w.stage.trace, fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *world) fail(format string, args ...any) {
+	if w.failure == "" {
+		w.failure = fmt.Sprintf(format, args...)
+		w.note("VIOLATION: %s", w.failure)
+	}
+}
+
+// newWorld returns a world in which A has been active for a while.
+func newWorld(s *stage) *world {
+	w := &world{stage: s, now: epoch}
+	s.world = w
+	for i := range w.routers {
+		w.routers[i] = router{stage: s, index: i}
+		w.routers[i].start()
+	}
+	w.connectRouters()
+	w.instances[1].offline = true
+	for i := range 12 {
+		w.settle()
+		w.instances[1].offline = i < 2
+		w.tick()
+	}
+	w.settle()
+	return w
+}
+
+// load makes the world the one on its stage.
+func (w *world) load() {
+	w.stage.world = w
+	for i := range w.routers {
+		w.routers[i].load()
+	}
+	for i := range w.instances {
+		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.stage.scenario.faults+1); session++ {
+			w.listSession(session, session == w.instances[i].session)
+		}
+	}
+}
+
+var sessionDetails = map[string]string{
+	"A": string(wamp.MustDict(wamp.CBOR, map[string]any{"instance": "A"}).Raw),
+	"B": string(wamp.MustDict(wamp.CBOR, map[string]any{"instance": "B"}).Raw),
+}
+
+func (w *world) listSession(session wamp.ID, listed bool) {
+	for _, t := range w.stage.tables {
+		if !listed {
+			t.Sessions.Delete(session)
+			continue
+		}
+		info := registry.SessionInfo{Realm: realm, Session: session, Details: sessionDetails[instanceName(session)]}
+		t.Sessions.Set(session, &registry.Session{SessionInfo: info})
+	}
+}
+
+// next makes the step that comes next unless the search deviates, and reports whether there was one. Packets arrive in the
+// order in which they were sent, and then the instances act.
+func (w *world) next() bool {
+	at := slices.IndexFunc(w.packets, func(p *packet) bool { return p.from*routers+p.to != w.delayed })
+	if at >= 0 {
+		p := w.packets[at]
+		w.packets = slices.Delete(w.packets, at, at+1)
+		w.narrate(p)
+		w.routers[p.to].step(func() { w.routers[p.to].receive(p) })
+		return true
+	}
+	return w.act(0) || w.act(1)
+}
+
+func (w *world) settle() {
+	for steps := 0; w.failure == "" && w.next(); steps++ {
+		if steps > 1000 {
+			w.fail("the routers exchange messages without end")
+		}
+	}
+}
+
+// isQuiet reports whether only the search can make the next step.
+func (w *world) isQuiet() bool {
+	flows := slices.ContainsFunc(w.packets, func(p *packet) bool { return p.from*routers+p.to != w.delayed })
+	return !flows && !w.wantsToAct(0) && !w.wantsToAct(1)
+}
+
+func (w *world) narrate(p *packet) {
+	if w.stage.trace == nil {
+		return
+	}
+	switch m := p.message.(type) {
+	case *Vote:
+		if m.Request.Term != 0 {
+			w.note("  r%d gets the vote of r%d for term %s: granted %t, binding %t", p.to, p.from, termName(m.Request.Term), m.Granted, m.Binding)
+		}
+	case *News:
+		if m.Serial != 0 && m.Remaining == 0 {
+			w.note("  r%d learns from r%d that %s has released its lease", p.to, p.from, instanceName(m.Session))
+		} else if m.Serial != 0 {
+			w.note("  r%d learns from r%d that the lease of %s lasts for %v", p.to, p.from, instanceName(m.Session), m.Remaining)
+		}
+	}
+}
+
+func (w *world) wantsToAct(index int) bool {
+	own := &w.instances[index]
+	if w.routers[index].machine == nil || own.offline {
+		return false
+	}
+	return own.session == 0 || own.releases || own.askedAt.IsZero() && !own.rests
+}
+
+// act lets an instance connect, release its lease or ask for it, and reports whether it did.
+func (w *world) act(index int) bool {
+	if !w.wantsToAct(index) {
+		return false
+	}
+	own := &w.instances[index]
+	r := &w.routers[index]
+	switch {
+	case own.session == 0:
+		own.sessions++
+		own.session = wamp.ID(100*(index+1) + own.sessions)
+		w.listSession(own.session, true)
+		w.note("  %s registers at r%d", instanceName(own.session), index)
+		stamp := uint64(10 * (w.instances[0].sessions + w.instances[1].sessions))
+		r.step(func() {
+			for _, p := range procedures {
+				key := registry.RecordKey{Realm: realm, URI: p.URI, Session: own.session}
+				r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: registry.First}, callee{w.stage, own.session})
+			}
+		})
+	case own.releases:
+		own.releases = false
+		own.job = job{}
+		w.note("  %s stops its job and releases the lease", instanceName(own.session))
+		r.step(func() { r.machine.Release(procedures[0], own.session) })
+	default:
+		own.askedAt = w.now
+		r.step(func() { r.machine.Lease(LeaseRequest{Procedure: procedures[0], Session: own.session, Wait: true}, nil) })
+	}
+	return true
+}
+
+// answer passes a grant to its instance.
+func (w *world) answer(a Answer) {
+	own := w.instanceOf(a.Request.Session)
+	if own.session != a.Request.Session {
+		return
+	}
+	until := own.askedAt.Add(a.Grant.Duration)
+	own.askedAt = noTime
+	own.rests = a.Grant.Error != nil
+	switch {
+	case !a.Grant.Held:
+		if own.job.term != 0 {
+			w.note("  %s has lost the lease", instanceName(own.session))
+			w.noteLostLease()
+		}
+		own.releases = own.job.term != 0
+		own.job = job{}
+	case a.Grant.Recalled:
+		own.releases = true
+	case w.now.Before(until):
+		if own.job.term != a.Grant.Term {
+			w.note("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
+		}
+		own.job = job{term: a.Grant.Term, until: until}
+	}
+}
+
+// tick lets a unit of time pass.
+func (w *world) tick() {
+	w.now = w.now.Add(tick)
+	w.note("%v", w.now.Sub(epoch))
+	if w.delayed != 0 {
+		w.delayedTicks++
+	}
+	for i := range w.instances {
+		own := &w.instances[i]
+		own.rests = false
+		own.calls = [len(procedures)]call{}
+		if !w.now.Before(own.job.until) {
+			own.job = job{}
+		}
+	}
+	for i := range w.routers {
+		r := &w.routers[i]
+		for j := range r.links {
+			if r.links[j].silent {
+				r.links[j] = link{run: r.links[j].run, count: r.links[j].count}
+			}
+		}
+		if r.machine != nil {
+			r.loadMembers()
+		}
+	}
+	for i := range w.routers {
+		r := &w.routers[i]
+		if r.machine != nil {
+			r.step(func() {
+				r.removeWhere(func(old record) bool { return w.isGone(r, old.entry.Member) })
+				r.machine.Tick()
+			})
+		}
+	}
+}
+
+// isGone reports whether neither a router nor one that it is linked to has a link to a member.
+func (w *world) isGone(r *router, m *registry.Member) bool {
+	of := int(m.Replica[1] - '0')
+	if of == r.index || m.Up.Load() {
+		return false
+	}
+	third := routers - of - r.index
+	return !r.links[third].up || !w.routers[third].links[of].up || m != w.stage.member(r.index, of, w.routers[of].run)
+}
+
+// connectRouters brings up each link that is not cut, between routers that run.
+func (w *world) connectRouters() {
+	for third := range routers {
+		a := &w.routers[(third+1)%routers]
+		b := &w.routers[(third+2)%routers]
+		if w.cut[third] || a.machine == nil || b.machine == nil {
+			continue
+		}
+		if a.links[b.index].up && b.links[a.index].up && !a.links[b.index].silent && !b.links[a.index].silent {
+			continue
+		}
+		a.links[b.index] = link{run: b.run, count: a.links[b.index].count + 1, up: true}
+		b.links[a.index] = link{run: a.run, count: b.links[a.index].count + 1, up: true}
+		a.step(func() { a.greet(b.index) })
+		b.step(func() { b.greet(a.index) })
+	}
+}
+
+// breakLink loses the packets between two routers. The first one notices at once, the second one too unless it is late.
+func (w *world) breakLink(first, second int, late bool) {
+	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool { return p.from+p.to == first+second })
+	for _, side := range [][2]int{{second, first}, {first, second}} {
+		r := &w.routers[side[0]]
+		l := &r.links[side[1]]
+		if late && side[0] == second && l.up {
+			l.silent = true
+			continue
+		}
+		*l = link{run: l.run, count: l.count}
+		if r.machine != nil {
+			r.step(func() {})
+		}
+	}
+}
+
+func (w *world) crash(index int) {
+	w.crashes++
+	w.routers[index].machine = nil
+	w.routers[index].records = nil
+	if index < len(w.instances) {
+		w.dropSession(index)
+	}
+	w.breakLink((index+1)%routers, index, false)
+	w.breakLink((index+2)%routers, index, false)
+	w.routers[index].links = [routers]link{}
+	w.noteCrash()
+}
+
+// dropSession ends the session of an instance, which does not notice: its job goes on.
+func (w *world) dropSession(index int) {
+	own := &w.instances[index]
+	w.listSession(own.session, false)
+	*own = instance{sessions: own.sessions, offline: own.offline, job: own.job}
+}
+
+// disconnect ends the session of an instance at a router that runs.
+func (w *world) disconnect(index int) {
+	r := &w.routers[index]
+	session := w.instances[index].session
+	w.instances[index].offline = true
+	w.dropSession(index)
+	r.step(func() {
+		for _, key := range slices.Concat(r.machine.Candidacies(session), procedures[:]) {
+			p, _ := r.table().Find(key)
+			r.machine.End(p, p.Callees().FindSession(r.self(), session), false)
+		}
+		r.machine.CloseSession(session)
+	})
+}

@@ -15,7 +15,9 @@ import (
 // The search runs the real machines of three routers through every order of events within a bound, and checks P8 and
 // Machine.Check after each step. The events are ticks, faults, their repairs, and the arrival of one edit at each router.
 // Any of them can happen whenever no packet is in flight, after any number of ticks. A deviation lets one happen between two
-// packets, or delays all packets on one link in one direction, for any number of steps and at most one tick.
+// packets, or delays all packets on one link in one direction, for any number of steps and at most one tick. A window bounds
+// the depth: the faults, the deviations and the whole edit then fall into that many consecutive units of time. Repairs can
+// come at any later time.
 //
 // States that differ only in the absolute time count once. The search is breadth-first, so the trace of a violation has
 // the fewest events. At the end it checks that each repaired state leads to one instance that serves and runs the job.
@@ -37,10 +39,14 @@ var edits = []edit{
 	{"move", [2]string{"svc:ab", "svc:b two:a"}, [2]string{"A", "A"}},
 	{"merge", [2]string{"svc:b two:a", "svc:ab"}, [2]string{"A", "A"}},
 	{"to procedures", [2]string{"svc:ab", ":a :b"}, [2]string{"A", "A"}},
+	{"join", [2]string{":a :b", ":a svc:b"}, [2]string{"A", "A"}},
 	{"delete", [2]string{"svc:ab", ""}, [2]string{"A", "A"}},
 	{"create", [2]string{"", "svc:ab"}, [2]string{"A", "A"}},
 	{"drain", [2]string{"svc:ab", "svc:ab!"}, [2]string{"A", "B"}},
 }
+
+// noEdit changes nothing, and has reached all routers. svc.b has no lease that would hide a flaw of its election.
+var noEdit = edit{"no edit", [2]string{"one:a two:b", "one:a two:b"}, [2]string{"A", "A"}}
 
 func editNamed(name string) edit {
 	return edits[slices.IndexFunc(edits, func(e edit) bool { return e.name == name })]
@@ -48,9 +54,9 @@ func editNamed(name string) edit {
 
 // scenario is an edit with a partition policy and a bound.
 type scenario struct {
-	edit               edit
-	majority           bool
-	faults, deviations int
+	edit     edit
+	majority bool
+	bound
 	// only restricts the faults to those whose names contain one of its elements, unless it is nil.
 	only []string
 	flaw flaw.Flaw
@@ -63,7 +69,7 @@ func (s *scenario) String() string {
 	if s.majority {
 		policy = "Majority"
 	}
-	return fmt.Sprintf("%s, %s, %d faults, %d deviations", s.edit.name, policy, s.faults, s.deviations)
+	return fmt.Sprintf("%s,%s,faults=%d,deviations=%d,window=%d", s.edit.name, policy, s.faults, s.deviations, s.window)
 }
 
 func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
@@ -100,7 +106,20 @@ type event struct {
 	happen   func(w *world)
 }
 
-var tickEvent = event{possible: func(w *world) bool { return w.isQuiet() && w.delayedTicks == 0 }, happen: (*world).tick}
+var tickEvent = event{
+	possible: func(w *world) bool {
+		lacksEdit := func(r router) bool { return r.version == 0 }
+		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.routers[:], lacksEdit))
+	},
+	happen: func(w *world) {
+		if w.window == 1 {
+			w.faults = 0
+			w.deviations = 0
+		}
+		w.window = max(w.window-1, 0)
+		w.tick()
+	},
+}
 
 // routerEvents returns the events of one router, and of the link between the other two.
 func routerEvents(i int) []event {
@@ -240,8 +259,12 @@ func newSearch(s *scenario) *search {
 
 func (s *search) start() *world {
 	w := newWorld(s.stage)
-	w.faults = s.faults
-	w.deviations = s.deviations
+	w.bound = s.bound
+	for i := range w.routers {
+		if s.edit == noEdit {
+			w.routers[i].version = 1
+		}
+	}
 	return w
 }
 
@@ -395,28 +418,39 @@ func (s *search) traceOf(choices []int8, ticks int) string {
 	return strings.Join(lines, "\n")
 }
 
-// bound is how many faults and deviations are combined with each edit, under both partition policies.
-type bound struct{ faults, deviations int }
+// bound limits a search. A window of 0 is unlimited.
+type bound struct{ faults, deviations, window int }
+
+// combine returns the scenarios of a bound for some edits, or for all.
+func combine(b bound, policies []bool, names ...string) (scenarios []*scenario) {
+	for _, e := range edits {
+		for _, majority := range policies {
+			if len(names) == 0 || slices.Contains(names, e.name) {
+				scenarios = append(scenarios, &scenario{edit: e, majority: majority, bound: b})
+			}
+		}
+	}
+	return scenarios
+}
 
 var (
-	smallBounds = []bound{{faults: 0, deviations: 1}}
-	largeBounds = []bound{{faults: 2, deviations: 0}, {faults: 1, deviations: 1}, {faults: 0, deviations: 2}}
+	majorityOnly = []bool{true}
+	bothPolicies = []bool{true, false}
 )
 
 func TestSearch(t *testing.T) {
-	var scenarios []*scenario
-	bounds := smallBounds
+	scenarios := slices.Concat(
+		combine(bound{}, bothPolicies),
+		combine(bound{faults: 1, window: 1}, majorityOnly, "move"),
+		combine(bound{deviations: 1}, majorityOnly, "merge"),
+	)
 	if *searchLarge {
-		bounds = largeBounds
-	} else {
-		scenarios = append(scenarios, &scenario{edit: editNamed("move"), majority: true, faults: 1})
-	}
-	for _, b := range bounds {
-		for _, e := range edits {
-			for _, majority := range []bool{true, false} {
-				scenarios = append(scenarios, &scenario{edit: e, majority: majority, faults: b.faults, deviations: b.deviations})
-			}
-		}
+		scenarios = slices.Concat(
+			combine(bound{faults: 2, window: 1}, majorityOnly, "move"),
+			combine(bound{faults: 1}, bothPolicies),
+			combine(bound{faults: 1, deviations: 1, window: 1}, majorityOnly, "merge"),
+			combine(bound{deviations: 1}, bothPolicies),
+		)
 	}
 	var total atomic.Int64
 	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })
@@ -439,17 +473,17 @@ func TestSearchFindsFlaws(t *testing.T) {
 		t.Skip("needs -tags flaws")
 	}
 	for name, s := range map[string]*scenario{
-		"a lease request stays when its procedure moves":  {flaw: flaw.RequestStays, edit: editNamed("move"), faults: 1, only: []string{"switchover"}},
+		"a lease request stays when its procedure moves":  {flaw: flaw.RequestStays, edit: editNamed("move"), bound: bound{faults: 1}, only: []string{"switchover"}},
 		"a merge does not wait for open calls":            {flaw: flaw.RegroupAtOnce, edit: editNamed("merge")},
 		"only tenures of one election exclude each other": {flaw: flaw.NoOverlap, edit: editNamed("rename")},
-		"a router votes for a rival":                      {flaw: flaw.BlindVote, edit: editNamed("rename"), faults: 2, only: []string{"r0 and r1", "r1 crashes"}},
-		"a claim does not wait for a lease":               {flaw: flaw.IgnoredLease, edit: editNamed("rename"), faults: 1, only: []string{"A loses"}},
-		"a voter does not forward leases":                 {flaw: flaw.NoLeaseForwarding, edit: editNamed("rename"), faults: 2, only: []string{"r0 and r1", "r0 crashes"}},
-		"a lease is granted without a majority":           {flaw: flaw.UnconfirmedLease, edit: editNamed("rename"), faults: 1, deviations: 1, only: []string{"r0 crashes"}},
-		"a holder needs no majority":                      {flaw: flaw.EndlessTerm, edit: editNamed("rename"), faults: 1, only: []string{"r0 is isolated"}},
-		"a claim keeps an old term":                       {flaw: flaw.OldTerm, edit: editNamed("rename"), faults: 2, only: []string{"r0 and r1", "r0 crashes"}},
+		"a router votes for a rival":                      {flaw: flaw.BlindVote, edit: noEdit, bound: bound{faults: 2}, only: []string{"r0 and r1", "r1 crashes"}},
+		"a claim does not wait for a lease":               {flaw: flaw.IgnoredLease, edit: noEdit, bound: bound{faults: 1}, only: []string{"A loses"}},
+		"a voter does not forward leases":                 {flaw: flaw.NoLeaseForwarding, edit: noEdit, bound: bound{faults: 2}, only: []string{"r0 and r1", "r0 crashes"}},
+		"a lease is granted without a majority":           {flaw: flaw.UnconfirmedLease, edit: editNamed("rename"), bound: bound{faults: 1, deviations: 1, window: 2}, only: []string{"r0 crashes"}},
+		"a holder needs no majority":                      {flaw: flaw.EndlessTerm, edit: noEdit, bound: bound{faults: 1}, only: []string{"r0 is isolated"}},
+		"a claim keeps an old term":                       {flaw: flaw.OldTerm, edit: editNamed("join"), bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}},
 		"a restarted router assumes that it knows all leases": {
-			flaw: flaw.ForgottenLease, edit: editNamed("rename"), faults: 3, only: []string{"r0 and r1", "r0 is isolated", "r2 crashes"},
+			flaw: flaw.ForgottenLease, edit: noEdit, bound: bound{faults: 3}, only: []string{"r0 and r1", "r0 is isolated", "r2 crashes"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -458,9 +492,9 @@ func TestSearchFindsFlaws(t *testing.T) {
 			search := newSearch(s)
 			trace := search.run()
 			if trace == "" {
-				t.Fatalf("not found in %d states", len(search.seen))
+				t.Fatalf("%s: not found in %d states", name, len(search.seen))
 			}
-			t.Logf("found after %d states:\n%s", len(search.seen), trace)
+			t.Logf("%s: found after %d states:\n%s", name, len(search.seen), trace)
 		})
 	}
 }

@@ -31,6 +31,8 @@ type stage struct {
 	scenario *scenario
 	world    *world
 	tables   [routers]*registry.Table
+	// listed has the procedures that were added to each table since it was last emptied.
+	listed [routers][]*registry.Procedure
 	// loaded has the version of the declarations in each table, plus one.
 	loaded  [routers]int
 	members map[[3]int]*registry.Member
@@ -120,15 +122,18 @@ func (r *router) load() {
 		return
 	}
 	t := r.table()
-	t.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-		t.UpdateCallees(p, nil, func(*registry.Entry) bool { return true })
-	})
+	for _, p := range r.stage.listed[r.index] {
+		if len(p.Callees().Entries) > 0 {
+			t.UpdateCallees(p, nil, func(*registry.Entry) bool { return true })
+		}
+	}
+	r.stage.listed[r.index] = r.stage.listed[r.index][:0]
 	r.loadDeclarations()
 	r.loadMembers()
 	for _, services := range []bool{true, false} {
 		for i := range r.records {
 			if r.records[i].key.IsService() == services {
-				t.UpdateCallees(t.FindOrAdd(r.records[i].key), &r.records[i].entry, nil)
+				t.UpdateCallees(r.procedure(r.records[i].key), &r.records[i].entry, nil)
 			}
 		}
 	}
@@ -142,6 +147,16 @@ func (r *router) load() {
 			}
 		}
 	}
+}
+
+// procedure returns a procedure of the table, and adds it if there is none.
+func (r *router) procedure(key Key) *registry.Procedure {
+	p, ok := r.table().Find(key)
+	if !ok {
+		p = r.table().FindOrAdd(key)
+		r.stage.listed[r.index] = append(r.stage.listed[r.index], p)
+	}
+	return p
 }
 
 func (r *router) loadDeclarations() {
@@ -285,7 +300,7 @@ func (r *router) removeWhere(which func(record) bool) {
 // apply adds, replaces or removes a record, as package control does.
 func (r *router) apply(next record) {
 	t := r.table()
-	p := t.FindOrAdd(next.key)
+	p := r.procedure(next.key)
 	before := p.Callees()
 	old := before.FindSession(next.entry.Member, next.entry.Session)
 	r.records = slices.DeleteFunc(r.records, func(other record) bool { return other.key == next.key && other.entry.Session == next.entry.Session })
@@ -308,7 +323,7 @@ func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
 	next.entry = registry.Entry{Stamp: own.Stamp, Session: own.Key.Session, Invoke: own.Invoke, Member: r.self(), Handle: handle}
 	next.votes = r.machine.Votes(next.key, &next.entry)
 	next.entry.SetStanding(own.Detail, next.votes)
-	p := r.table().FindOrAdd(next.key)
+	p := r.procedure(next.key)
 	old := p.Callees().FindSession(r.self(), own.Key.Session)
 	if old == nil {
 		described := r.machine.Describe(p, &next.entry)

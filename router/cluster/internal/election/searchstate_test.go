@@ -38,7 +38,7 @@ var notCompared = map[string]bool{
 }
 
 // memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
-var memory = map[string]time.Duration{"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second}
+var memory = map[string]time.Duration{"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": voteWait, "claimedAt": voteWait}
 
 const defaultMemory = 3 * time.Second
 

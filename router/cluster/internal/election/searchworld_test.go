@@ -37,8 +37,8 @@ type world struct {
 	cut [routers]bool
 	// delayed is the link whose packets wait, as from*routers+to, or 0. delayedTicks counts the ticks since then.
 	delayed, delayedTicks int
-	// faults and deviations are what is left of the bound.
-	faults, deviations int
+	// bound is what is left of it.
+	bound
 	history
 	failure string
 }

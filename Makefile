@@ -32,6 +32,7 @@ export RAPID_SEED = $(TEST_SEED)
 
 CONFORMANCE := ./router/internal/testing/conformance
 SIMULATION := ./router/cluster/internal/simulation
+ELECTION := ./router/cluster/internal/election
 
 # packages_that_mention returns the packages of this module with a test file that matches a regular expression.
 packages_that_mention = $(sort $(patsubst %/,./%,$(dir $(shell grep -rlE '$(1)' --include '*_test.go' api charts cmd controllers internal router))))
@@ -103,7 +104,7 @@ test-race: kube-tool ## Test router, controllers and commands with the race dete
 
 .PHONY: test-flaws
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
-	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) -run Flaw
+	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) $(ELECTION) -run Flaw
 
 .PHONY: test-seeds
 test-seeds: ## Run the seeds of test/seeds.txt, which once found a fault

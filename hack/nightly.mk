@@ -13,7 +13,7 @@ NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
 PARTS ?= seeds long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
-NIGHTLY_long = test-long test-growth 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos release-check
+NIGHTLY_long = search test-long test-growth 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos release-check
 NIGHTLY_pods = e2e-long e2e-ipv6
 
 .PHONY: nightly
@@ -23,6 +23,10 @@ nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, a
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
 	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfRenamedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+
+.PHONY: search
+search: ## Try every order of events in the election, within the bounds of docs/guarantees.md
+	$(GO_TEST) $(ELECTION) -count=1 -v -timeout 0 -run 'TestSearch$$' -args -search.large
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)

@@ -14,7 +14,7 @@
 //	P5       Judge.Answered, Judge.CheckOutcome, Judge.CheckOnce, Judge.CheckInterrupted, Judge.CheckPrompt
 //	P6       Judge.CheckOutcome, Judge.CheckSingle
 //	P7       Judge.CheckOrder, Judge.Piece, Judge.Result
-//	P8       Terms, CheckLease
+//	P8       Fence, Terms, CheckLease
 //
 // The judge keeps no list of calls, so a test can judge millions of them and drop each one afterwards. It is not
 // safe for concurrent use.

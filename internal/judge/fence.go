@@ -1,0 +1,117 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Work is what a callee does for a procedure in a term: a call that it has not answered, or its background job.
+type Work struct {
+	Procedure string
+	// Callee identifies the session. It must be comparable.
+	Callee any
+	// Term is 0 for a call without one.
+	Term uint64
+	Job  bool
+	// Life of a job ends when its lease runs out, or when it stops. A test moves the end with each renewal.
+	Life Span
+}
+
+func (w *Work) String() string {
+	kind := "a call"
+	if w.Job {
+		kind = "the job"
+	}
+	return fmt.Sprintf("%s of %v in term %d from %v", kind, w.Callee, w.Term, w.Life.From)
+}
+
+// Fence checks P8 for each procedure, as a database sees it that refuses the writes of earlier terms. It knows
+// nothing of services, so no edit of a declaration hides a violation from it.
+//
+// Each function but Report stands for an exception in docs/guarantees.md, and never applies if it is nil.
+type Fence struct {
+	Report func(Violation)
+
+	// Undeclared: some router may have had no election for the procedure when the work began.
+	Undeclared func(w *Work) bool
+	// CutOff: the callee of a call may have been cut off or paused, so that it works on the call after its term.
+	CutOff func(call *Work) bool
+	// Forgotten: all routers that knew the term of the earlier work were lost or cut off, and clocks differ.
+	Forgotten func(earlier, later *Work) bool
+
+	// open has the work of each procedure that had not ended when the last one began.
+	open map[string][]*Work
+	// latest has the first work in the largest term of each procedure.
+	latest map[string]*Work
+}
+
+// Begin checks work that begins now, at w.Life.From. Work must be reported in the order of its beginning.
+func (f *Fence) Begin(w *Work) {
+	if f.open == nil {
+		f.open = map[string][]*Work{}
+		f.latest = map[string]*Work{}
+	}
+	open := slices.DeleteFunc(f.open[w.Procedure], func(other *Work) bool { return other.Life.To <= w.Life.From })
+	f.open[w.Procedure] = open
+	if w.Term == 0 {
+		f.checkWithoutTerm(w, open)
+		return
+	}
+	for _, other := range open {
+		f.checkOverlap(other, w)
+	}
+	f.checkTerm(w)
+	f.open[w.Procedure] = append(open, w)
+}
+
+// checkWithoutTerm checks a call that has no term. A lease outlasts its declaration, so the call must not go to
+// another callee while a lease lasts.
+func (f *Fence) checkWithoutTerm(call *Work, open []*Work) {
+	if call.Job || !applies(f.Undeclared, call) {
+		f.report("no term", "%v has no term", call)
+	}
+	for _, other := range open {
+		if other.Job && other.Callee != call.Callee && !applies(f.Undeclared, other) {
+			f.report("lease", "%v begins during %v", call, other)
+		}
+	}
+}
+
+func (f *Fence) checkOverlap(earlier, later *Work) {
+	if earlier.Callee == later.Callee && earlier.Term == later.Term {
+		return
+	}
+	stale := earlier
+	if later.Term < earlier.Term {
+		stale = later
+	}
+	switch {
+	case earlier.Job && later.Job:
+		f.report("two leases", "%v begins during %v", later, earlier)
+	case stale.Job:
+		f.report("lease", "%v begins during %v", later, earlier)
+	case !applies(f.CutOff, stale):
+		f.report("open call", "%v begins during %v", later, earlier)
+	}
+}
+
+func (f *Fence) checkTerm(w *Work) {
+	latest := f.latest[w.Procedure]
+	switch {
+	case latest == nil, w.Term > latest.Term:
+		f.latest[w.Procedure] = w
+	case w.Term == latest.Term && w.Callee != latest.Callee:
+		f.report("shared term", "%v follows %v", w, latest)
+	case w.Term == latest.Term:
+	case appliesTo(f.Forgotten, latest, w):
+		f.latest[w.Procedure] = w
+	case w.Job || !applies(f.CutOff, w):
+		f.report("term", "%v follows %v", w, latest)
+	}
+}
+
+// report reports a violation. The first argument of the format is the work that has just begun.
+func (f *Fence) report(rule, format string, w *Work, others ...any) {
+	text := fmt.Sprintf(format, append([]any{w}, others...)...)
+	f.Report(Violation{Promise: "P8", Rule: rule, Text: w.Procedure + ": " + text})
+}

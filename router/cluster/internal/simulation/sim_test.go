@@ -20,6 +20,7 @@ var (
 	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
 	simCalm    = flag.Bool("sim.calm", false, "play the load without faults, so that almost no exception applies")
 	simFocus   = flag.Bool("sim.focus", false, "put the whole load on a few procedures with few callees, so that rare races are frequent")
+	simOnly    = flag.String("sim.only", "", "in TestSimulationOfEditedServices, count only failures that contain this text")
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 

@@ -153,10 +153,10 @@ type simRealm struct {
 }
 
 // post runs f after the event, or when the router wakes.
-func (r *simRealm) post(list *[]simPost, order uint64, f func()) {
-	r.w.net.bubble.post(list, order, func() {
-		if r.node.dead || r.node.paused {
-			r.node.input(f)
+func (n *simNode) post(list *[]simPost, order uint64, f func()) {
+	n.net.bubble.post(list, order, func() {
+		if n.dead || n.paused {
+			n.input(f)
 		} else {
 			f()
 		}
@@ -204,17 +204,17 @@ func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter
 // Cancel implements dealer.Realm.
 func (r *simRealm) Cancel(number uint64, i *cluster.Interruption) {
 	own := *i
-	r.post(&r.w.net.bubble.posts, number, func() { r.Realm.Cancel(number, &own) })
+	r.node.post(&r.w.net.bubble.posts, number, func() { r.Realm.Cancel(number, &own) })
 }
 
 // Return implements dealer.Realm.
 func (r *simRealm) Return(d *cluster.Delivery) {
-	r.post(&r.w.net.bubble.posts, uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
+	r.node.post(&r.w.net.bubble.posts, uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
 }
 
 // Retry implements dealer.Realm.
 func (r *simRealm) Retry(c *cluster.Call) {
-	r.post(&r.w.net.bubble.resends, uint64(callNumber(c.Payload.Args)), func() {
+	r.node.post(&r.w.net.bubble.resends, uint64(callNumber(c.Payload.Args)), func() {
 		r.w.callOf(c.Payload).lost++
 		r.w.stats.Again++
 		r.Realm.Retry(c)
@@ -223,7 +223,7 @@ func (r *simRealm) Retry(c *cluster.Call) {
 
 // Ended implements dealer.Realm.
 func (r *simRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
-	r.post(&r.w.net.bubble.posts, uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
+	r.node.post(&r.w.net.bubble.posts, uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
 }
 
 // simTarget is the dealer's callee as the cluster gets it. It shows the world which calls the callee refuses.

@@ -96,6 +96,10 @@ func (w *simWorld) someCrash(silent bool) {
 func (w *simWorld) kill(n *simNode, silent bool) {
 	w.net.crash(n, silent)
 	n.died = w.net.now
+	w.killed(n)
+}
+
+func (w *simWorld) endSessions(n *simNode) {
 	for _, s := range slices.Clone(w.sessions[n]) {
 		s.end()
 	}
@@ -140,6 +144,7 @@ func (w *simWorld) leave(n *simNode, then func()) {
 	w.stats.Leaves++
 	w.net.note("drain %s", n.id)
 	n.step((*control.Machine).Drain)
+	w.draining(n)
 	deadline := w.net.now.Add(3 * time.Second)
 	var wait func()
 	wait = func() {

@@ -257,6 +257,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		}
 	}})
 	n.m = n.core.Machine
+	n.m.Resume = func(f func(*control.Machine)) { n.later(0, func() { n.step(f) }) }
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
 	// Backlogs are small here, so only small steps end in the middle of one.
@@ -345,6 +346,11 @@ func (n *simNode) Go(f func()) { n.later(n.net.between(0, 5*time.Millisecond), f
 func (n *simNode) Output(out control.Output) {
 	n.callbacks = append(n.callbacks, out.Callbacks...)
 	n.revocations = append(n.revocations, out.Revoked...)
+	for _, e := range out.MetaEvents {
+		if e.Announcement != nil {
+			n.later(n.net.between(0, time.Millisecond), e.Announcement.Published)
+		}
+	}
 }
 
 // AfterStep implements core.Driver.

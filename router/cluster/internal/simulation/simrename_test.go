@@ -1,8 +1,6 @@
 package simulation
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,41 +25,6 @@ func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to str
 		declared[key] = d
 	}
 	return declared
-}
-
-// renameService renames the service that has the lease. Each router learns that at a time of its own.
-func (w *simWorld) renameService(from, to string) {
-	w.net.declare = renamed(w.net.declare, from, to)
-	w.net.note("the service %s is renamed to %s", from, to)
-	for _, n := range w.net.nodes {
-		n.later(w.net.between(0, 400*time.Millisecond), func() {
-			w.net.note("%s loads the declarations", n.id)
-			n.step(func(m *control.Machine) { m.SetDeclared(w.net.declare) })
-		})
-	}
-}
-
-// withRenamings renames the service billing several times during the faults. The last name is the first one again.
-func withRenamings(w *simWorld) {
-	const renamings = 4
-	name := func(number int) string { return strings.TrimSuffix(fmt.Sprint("billing", number%renamings), "0") }
-	at := 1500 * time.Millisecond
-	for i := range renamings {
-		at += w.net.between(200*time.Millisecond, 1900*time.Millisecond)
-		w.net.after(at, func() { w.renameService(name(i), name(i+1)) })
-	}
-}
-
-// TestSimulationOfRenamedServices checks P8 while a service with a lease is renamed.
-func TestSimulationOfRenamedServices(t *testing.T) {
-	t.Parallel()
-	seeds := *simSeeds
-	if seeds == simDefaultSeeds {
-		seeds = min(seeds, 6)
-	}
-	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-		return playFailover(seed, append(options, withRenamings)...).simWorld
-	})
 }
 
 // Two instances register different procedures, at routers that know their service under different names.

@@ -58,6 +58,9 @@ type simWorld struct {
 	fillOnceIn int
 	// stallOnceIn is the same for a connection that stays full for longer than routers keep the order.
 	stallOnceIn int
+
+	// equip gives a router that has started its dealer. draining and killed end its sessions.
+	equip, draining, killed func(*simNode)
 }
 
 // simStats counts what a world went through.
@@ -83,6 +86,9 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
 		policies: simPolicies, features: simFeatures, endEvery: 55 * time.Millisecond, stallOnceIn: 1500,
 	}
+	w.equip = w.equipForCalls
+	w.draining = func(*simNode) {}
+	w.killed = w.endSessions
 	w.judge = w.newJudge()
 	for _, p := range simProcedures {
 		w.records[p] = &judge.Procedure{
@@ -133,6 +139,11 @@ const simMemory = 10 << 10
 
 func (w *simWorld) adopt(n *simNode) *simNode {
 	w.stats.Members++
+	w.equip(n)
+	return n
+}
+
+func (w *simWorld) equipForCalls(n *simNode) {
 	limit := int64(0)
 	if w.tight {
 		limit = simMemory
@@ -152,7 +163,6 @@ func (w *simWorld) adopt(n *simNode) *simNode {
 	n.calls.Returned = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
-	return n
 }
 
 // play runs the world: a while of trouble, then quiet, then the verdict.

@@ -1,0 +1,204 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// simClient connects a client of package servicetest to a router. It is the servicetest.Conn of that client, and the
+// session.Router and session.Handler of its session.
+type simClient struct {
+	w        *simEdits
+	node     *simNode
+	id       wamp.ID
+	instance string
+	client   servicetest.Client
+	conn     *simConn
+	dealer   *dealer.Client
+	// closed reports that the end of the connection is on its way to the router.
+	closed bool
+}
+
+func (w *simEdits) openClient(n *simNode, instance string, client servicetest.Client) *simClient {
+	w.session++
+	c := &simClient{w: w, node: n, id: w.session, instance: instance, client: client}
+	w.net.note("%v connects to %s as session %d", client, n.id, c.id)
+	c.conn = &simConn{node: n, receive: client.Receive, next: &simMessage{bytes: simHello}}
+	session.New(w.net.bubble.ctx, session.Config{Logger: w.net.logger}, c.conn).Run(c)
+	r := w.routers[n]
+	r.clients = append(r.clients, c)
+	return c
+}
+
+// client returns the open session with an id, or nil.
+func (r *simEditedRouter) client(id wamp.ID) *simClient {
+	for _, c := range r.clients {
+		if c.id == id {
+			return c
+		}
+	}
+	return nil
+}
+
+// pending implements cluster.Host.Pending.
+func (r *simEditedRouter) pending(f func(cluster.Callee, cluster.Caller)) {
+	for _, c := range slices.Clone(r.clients) {
+		c.dealer.Pending(func(caller cluster.Caller) { f(c.dealer, caller) })
+	}
+}
+
+// Send implements servicetest.Conn.
+func (c *simClient) Send(m *wamp.Message) {
+	if !c.closed {
+		needsStep := m.Type == wamp.Register || m.Type == wamp.Unregister || m.Type == wamp.Call && strings.HasPrefix(m.URI, "wamp.")
+		c.conn.write(simMessage{bytes: encoded(m), needsStep: needsStep})
+	}
+}
+
+// Close implements servicetest.Conn.
+func (c *simClient) Close() {
+	if !c.closed {
+		c.closed = true
+		c.conn.write(simMessage{needsStep: true})
+	}
+}
+
+// drop ends the connection from the side of the router.
+func (c *simClient) drop() {
+	c.Close()
+	c.client.Ended()
+}
+
+func (c *simClient) sendAway() {
+	if !c.closed {
+		c.node.cluster.SendAway(c.id)
+		c.drop()
+	}
+}
+
+func (c *simClient) revoke(k registry.RecordKey) {
+	c.dealer.Revoke(c.node.m.Table.IDOf(k.Procedure()), wamp.ErrProcedureAlreadyExists)
+	for c.node.core.Admit() {
+	}
+}
+
+// Join implements session.Router.
+func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
+	joined.ID = c.id
+	joined.Realm = "realm1"
+	joined.Access = simAccess
+	joined.Identity, _ = simAccess.Load().Admit(joined.JoinContext(), &auth.Attempt{Guest: "someone"})
+	joined.Identity.Instance = c.instance
+	c.dealer = c.w.routers[c.node].dealer.Join(joined)
+	details := map[string]any{"authmethod": joined.Identity.Method}
+	if c.instance != "" {
+		details["instance"] = c.instance
+	}
+	c.node.realm.Joined(&registry.SessionInfo{
+		Realm: "realm1", Session: c.id, AuthID: joined.Identity.AuthID, AuthRole: joined.Identity.Role.Name,
+		Details: string(wamp.MustDict(wamp.CBOR, details).Raw),
+	})
+	return c, nil
+}
+
+// Handle implements session.Handler.
+func (c *simClient) Handle(m *wamp.Message) {
+	switch m.Type {
+	case wamp.Call:
+		c.dealer.Call(m)
+	case wamp.Yield:
+		c.dealer.Yield(m)
+	case wamp.Register:
+		c.dealer.Register(m)
+	case wamp.Unregister:
+		c.dealer.Unregister(m)
+	}
+	for (m.Type == wamp.Register || m.Type == wamp.Unregister) && c.node.core.Admit() {
+	}
+}
+
+// Forget implements session.Handler.
+func (c *simClient) Forget() { c.dealer.Forget() }
+
+// Leave implements session.Handler.
+func (c *simClient) Leave() {
+	if !c.closed {
+		c.w.net.fail("the router has ended %v", c.client)
+	}
+	c.node.cluster.CloseSession(c.id)
+	c.dealer.Leave()
+	r := c.w.routers[c.node]
+	r.clients = slices.DeleteFunc(r.clients, func(other *simClient) bool { return other == c })
+}
+
+// simCalleeHandle is the dealer's callee as the cluster gets it. A simConn has no pings, so it answers them here.
+type simCalleeHandle struct {
+	*dealer.Client
+	client *simClient
+}
+
+var _ handover.Prober = simCalleeHandle{}
+
+// Probe implements handover.Prober.
+func (h simCalleeHandle) Probe(answered func()) bool {
+	n := h.client.node
+	n.later(n.net.between(0, 5*time.Millisecond), func() {
+		if !h.client.closed {
+			answered()
+		}
+	})
+	return true
+}
+
+// Drop implements handover.Prober.
+func (h simCalleeHandle) Drop(why string) {
+	n := h.client.node
+	n.net.note("%s drops %v: %s", n.id, h.client.client, why)
+	n.later(0, h.client.drop)
+}
+
+// simClientRealm is the cluster.Realm of the dealer and the meta procedures. It applies the rules of simdealer_test.go.
+type simClientRealm struct {
+	*cluster.Realm
+	w    *simEdits
+	node *simNode
+}
+
+func (r *simClientRealm) post(order uint64, f func()) {
+	r.node.post(&r.w.net.bubble.posts, order, f)
+}
+
+// Register implements dealer.Realm.
+func (r *simClientRealm) Register(reg cluster.Registration, done func(wamp.ID, error)) {
+	reg.Callee = simCalleeHandle{Client: reg.Callee.(*dealer.Client), client: r.w.routers[r.node].client(reg.Session)}
+	r.Realm.Register(reg, done)
+}
+
+// Cancel implements dealer.Realm.
+func (r *simClientRealm) Cancel(number uint64, i *cluster.Interruption) {
+	own := *i
+	r.post(number, func() { r.Realm.Cancel(number, &own) })
+}
+
+// Return implements dealer.Realm.
+func (r *simClientRealm) Return(d *cluster.Delivery) { r.post(0, func() { r.Realm.Return(d) }) }
+
+// Ended implements dealer.Realm.
+func (r *simClientRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
+	r.post(uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
+}
+
+// Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
+func (*simClientRealm) Refresh(context.Context) {}

@@ -1,0 +1,249 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
+	"github.com/wamp-operator/wamp-operator/router/meta"
+)
+
+// simEdits is the servicetest.Driver of the simulation. It has the faults of simWorld. Its routers get their
+// declarations from documents, and run real sessions, dealers and meta procedures.
+type simEdits struct {
+	*simWorld
+	scenario *servicetest.Scenario
+	world    *servicetest.World
+	terms    simTerms
+	routers  map[*simNode]*simEditedRouter
+	// edits is the number of edits so far.
+	edits int
+}
+
+// simEditedRouter is what a router of simEdits has beside its simNode.
+type simEditedRouter struct {
+	dealer  *dealer.Dealer
+	clients []*simClient
+	// edit is the number of the edit that it has loaded.
+	edit int
+}
+
+// TestSimulationOfEditedServices plays the scenarios of package servicetest.
+func TestSimulationOfEditedServices(t *testing.T) {
+	t.Parallel()
+	var mu sync.Mutex
+	var total servicetest.Stats
+	seeds := *simSeeds
+	if seeds == simDefaultSeeds {
+		seeds = min(seeds, 16)
+	}
+	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
+		w := playEdits(t, seed, options...)
+		mu.Lock()
+		defer mu.Unlock()
+		total.Add(w.world.Stats)
+		return w.simWorld
+	})
+	t.Logf("%+v", total)
+	if !failed && seeds >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 4*total.Switchovers) < seeds {
+		t.Error("too few edits, nested calls, finished jobs or switchovers")
+	}
+}
+
+func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
+	t.Parallel()
+	for seed := range *simRepeats {
+		first := playEdits(t, seed, traced).net.trace
+		second := playEdits(t, seed, traced).net.trace
+		for i := range first {
+			if i >= len(second) || first[i] != second[i] {
+				t.Fatalf("the runs of seed %d part at line %d: %s", seed, i, first[i])
+			}
+		}
+	}
+}
+
+func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
+	w := &simEdits{simWorld: newSimWorld(seed), scenario: servicetest.Generate(seed), terms: newSimTerms(), routers: map[*simNode]*simEditedRouter{}}
+	s := w.net
+	w.size = min(w.size, 5)
+	s.quorum = 0
+	if w.scenario.Majority {
+		s.quorum = w.size
+	}
+	w.trouble = w.troubleOf(w.scenario.Kind)
+	s.heeds = func(failure string) bool { return strings.Contains(failure, *simOnly) }
+	s.sent = nil
+	s.arriving = nil
+	s.starting = func(n *simNode) {
+		w.place(n)
+		w.terms.watch(n)
+	}
+	w.equip = w.equipRouter
+	w.killed = w.endClients
+	w.draining = w.sendClientsAway
+	for _, o := range options {
+		o(w.simWorld)
+	}
+	w.world = servicetest.New(w.scenario, w, w.size)
+	w.world.Fence.CutOff = w.cutOff
+	w.world.Fence.Forgotten = w.forgotten
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
+		w.playScenario()
+	})
+	return w
+}
+
+// troubleOf returns the faults of routers for a kind of scenario. An orderly restart needs the whole router, so only
+// the oracle has it where no call may fail.
+func (w *simEdits) troubleOf(kind servicetest.Kind) simTrouble {
+	switch kind {
+	case servicetest.Crashes:
+		return simTrouble{crash: 3 * time.Second, leave: 6 * time.Second}
+	case servicetest.Splits:
+		return w.someTrouble()
+	}
+	return simTrouble{}
+}
+
+func (w *simEdits) playScenario() {
+	s := w.net
+	s.declare = w.compile(w.scenario.Documents(w.size))
+	for range w.size {
+		w.start()
+	}
+	s.run(s.now.Add(1500 * time.Millisecond))
+	w.world.Start()
+	s.run(s.now.Add(servicetest.Warmup))
+	w.end = s.now.Add(servicetest.Busy)
+	w.cause(w.trouble, w.end)
+	s.run(w.end)
+	w.calm()
+	s.run(s.now.Add(servicetest.Quiet))
+	s.after(0, w.world.Probe)
+	end := s.now.Add(servicetest.ProbeTime)
+	for answered := false; !answered && s.now.Before(end); answered = w.world.Answered() {
+		s.run(s.now.Add(20 * time.Millisecond))
+	}
+	if s.failed == nil {
+		w.world.Judge()
+	}
+}
+
+// compile returns the declarations of documents, as a router derives them.
+func (w *simEdits) compile(documents string) map[registry.ProcedureKey]registry.Declaration {
+	docs, err := config.ParseDocuments("simulation.yaml", []byte(documents))
+	if err != nil {
+		w.net.fail("%v in\n%s", err, documents)
+		return nil
+	}
+	declared, err := realms.DeclarationsOf(docs)
+	if err != nil {
+		w.net.fail("%v in\n%s", err, documents)
+	}
+	return declared
+}
+
+func (w *simEdits) equipRouter(n *simNode) {
+	realm := &simClientRealm{Realm: n.realm, w: w, node: n}
+	r := &simEditedRouter{dealer: dealer.New("realm1", realm, meta.New(meta.Config{Realm: realm}), dealer.Limits{}), edit: w.edits}
+	w.routers[n] = r
+	n.dealerPending = r.pending
+	n.revoked = func(k registry.RecordKey) {
+		if c := r.client(k.Session); c != nil {
+			c.revoke(k)
+		}
+	}
+}
+
+// endClients ends the sessions of a router that has ended.
+func (w *simEdits) endClients(n *simNode) {
+	for _, c := range w.routers[n].clients {
+		w.net.after(0, c.client.Ended)
+	}
+}
+
+// sendClientsAway ends the sessions of a router that stops, which keeps their places.
+func (w *simEdits) sendClientsAway(n *simNode) {
+	for _, c := range w.routers[n].clients {
+		n.later(w.net.between(0, 90*time.Millisecond), c.sendAway)
+	}
+}
+
+// cutOff reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
+// before the next term began: unlike a real callee, it reads a call at the moment of the delivery.
+func (w *simEdits) cutOff(call *judge.Work) bool {
+	return w.scenario.Kind == servicetest.Splits && call.Life.From < w.Now() && !w.calmSince(simEpoch.Add(call.Life.From))
+}
+
+// forgotten is the exception of simTerms.
+func (w *simEdits) forgotten(earlier, later *judge.Work) bool {
+	n := servicetest.ConnOf(later).(*simClient).node
+	return w.terms.unknownAt(n, earlier.Term) && w.terms.withinSkew(w.net, earlier.Term, later.Term)
+}
+
+// Now implements servicetest.Driver.
+func (w *simEdits) Now() time.Duration { return w.elapsed() }
+
+// After implements servicetest.Driver.
+func (w *simEdits) After(d time.Duration, f func()) { w.net.after(d, f) }
+
+// Logf implements servicetest.Driver.
+func (w *simEdits) Logf(format string, args ...any) { w.net.note(format, args...) }
+
+// Failf implements servicetest.Driver.
+func (w *simEdits) Failf(format string, args ...any) {
+	w.net.fail("%s; the scenario has %v", fmt.Sprintf(format, args...), w.scenario)
+}
+
+// Connect implements servicetest.Driver.
+func (w *simEdits) Connect(instance string, client servicetest.Client) (servicetest.Conn, bool) {
+	n := w.idle()
+	if n == nil {
+		return nil, false
+	}
+	return w.openClient(n, instance, client), true
+}
+
+// Declare implements servicetest.Driver. Routers that start get the latest declarations.
+func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
+	s := w.net
+	declared := w.compile(documents)
+	s.declare = declared
+	w.edits++
+	edit := w.edits
+	behind := func(n *simNode) bool { return w.routers[n].edit < edit }
+	for _, n := range s.live() {
+		n.later(s.between(0, lag), func() {
+			if behind(n) {
+				s.note("%s loads edit %d", n.id, edit)
+				w.routers[n].edit = edit
+				n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+			}
+		})
+	}
+	var watch func()
+	watch = func() {
+		if slices.ContainsFunc(s.live(), behind) {
+			s.after(20*time.Millisecond, watch)
+			return
+		}
+		loaded()
+	}
+	watch()
+}

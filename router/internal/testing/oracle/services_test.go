@@ -1,0 +1,293 @@
+package oracle
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var traceLines = flag.Int("oracle.trace", 80, "how many lines TestEditedServices shows before a failure")
+
+// TestEditedServices plays the scenarios of package servicetest on whole routers. Those with nothing but edits run on
+// one replica too, by the same rules.
+func TestEditedServices(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			scenario := servicetest.Generate(seed)
+			if scenario.Kind == servicetest.Edits {
+				playServices(t, scenario, seed, 1)
+			}
+			playServices(t, scenario, seed, 3)
+		})
+	}
+}
+
+// serviceRun is the servicetest.Driver of whole routers in virtual time.
+type serviceRun struct {
+	scenario *servicetest.Scenario
+	cluster  *routertest.Cluster
+	// ctx ends with the run.
+	ctx   context.Context
+	began time.Time
+	// clients are the goroutines of the connections.
+	clients sync.WaitGroup
+
+	// declaring serializes the edits and the starts of routers. It is a channel because a goroutine that waits for a
+	// mutex keeps virtual time from passing.
+	declaring chan struct{}
+	// loaded has the number of the edit that each router has. It is guarded by declaring.
+	loaded []int
+
+	// mu guards the world and the fields below.
+	mu     sync.Mutex
+	random *rand.Rand
+	// edits has the documents after each edit, and at index 0 those of the start.
+	edits   []string
+	outages []*outage
+	trace   []string
+	failure string
+}
+
+func playServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, replicas int) {
+	r := &serviceRun{scenario: scenario, random: rand.New(rand.NewPCG(seed, 3)), edits: []string{scenario.Documents(replicas)}}
+	routertest.Run(t, routertest.Config{Replicas: replicas, Documents: r.edits[0], Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer r.clients.Wait()
+		defer cancel()
+		r.cluster = c
+		r.ctx = ctx
+		r.began = time.Now()
+		r.declaring = make(chan struct{}, 1)
+		r.loaded = make([]int, replicas)
+		r.play(servicetest.New(scenario, r, replicas))
+	})
+	if r.failure != "" {
+		t.Errorf("make oracle FIRST=%d SEEDS=1\n%v, on %d replicas\n%s\n%s",
+			seed, scenario, replicas, r.failure, strings.Join(r.trace[max(0, len(r.trace)-*traceLines):], "\n"))
+	}
+}
+
+func (r *serviceRun) play(w *servicetest.World) {
+	w.Fence.CutOff = r.cutOff
+	r.do(w.Start)
+	time.Sleep(servicetest.Warmup)
+	for r.scenario.Kind != servicetest.Edits && r.Now() < servicetest.Warmup+servicetest.Busy {
+		r.inject(r.someFault())
+	}
+	time.Sleep(max(0, servicetest.Warmup+servicetest.Busy-r.Now()) + servicetest.Quiet)
+	r.do(w.Probe)
+	answered := false
+	for end := r.Now() + servicetest.ProbeTime; !answered && r.Now() < end; {
+		time.Sleep(10 * ms)
+		r.do(func() { answered = w.Answered() })
+	}
+	r.do(w.Judge)
+}
+
+// do calls f with the lock, unless the run has ended or failed.
+func (r *serviceRun) do(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ctx.Err() == nil && r.failure == "" {
+		f()
+	}
+}
+
+// callersReplica is never restarted in order.
+const callersReplica = 2
+
+func (r *serviceRun) someFault() fault {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	kinds := map[servicetest.Kind][]faultKind{
+		servicetest.Planned: {drain}, servicetest.Crashes: {drain, kill, kill}, servicetest.Splits: {drain, kill, pause, split, split},
+	}[r.scenario.Kind]
+	f := fault{
+		kind: kinds[r.random.IntN(len(kinds))], replica: r.random.IntN(r.cluster.Size()),
+		after: time.Duration(r.random.IntN(3000)) * ms, lasts: time.Duration(100+r.random.IntN(4000)) * ms,
+	}
+	if f.kind == drain {
+		f.replica %= callersReplica
+	}
+	return f
+}
+
+func (r *serviceRun) inject(f fault) {
+	c := r.cluster
+	time.Sleep(f.after)
+	o := &outage{fault: f, span: span{r.Now(), forever}}
+	r.do(func() {
+		r.outages = append(r.outages, o)
+		r.Logf("FAULT %s of r%d", f.kind, f.replica)
+	})
+	switch f.kind {
+	case drain:
+		<-c.Drain(f.replica)
+		r.start(f.replica)
+	case kill:
+		c.Kill(f.replica)
+		time.Sleep(f.lasts)
+		r.start(f.replica)
+	case pause:
+		c.Pause(f.replica)
+		time.Sleep(f.lasts)
+		c.Resume(f.replica)
+	case split:
+		c.Split(f.replica)
+		time.Sleep(f.lasts)
+		c.Heal()
+	}
+	r.do(func() { r.Logf("the %s of r%d ends", f.kind, f.replica) })
+	c.Settle()
+	r.do(func() { o.to = r.Now() })
+}
+
+// start starts a router with the latest documents.
+func (r *serviceRun) start(replica int) {
+	r.declaring <- struct{}{}
+	defer func() { <-r.declaring }()
+	r.mu.Lock()
+	r.loaded[replica] = len(r.edits) - 1
+	documents := r.edits[r.loaded[replica]]
+	r.mu.Unlock()
+	r.cluster.Declare(documents, []int{}...) // no router that runs gets them
+	r.cluster.Start(replica)
+}
+
+// cutOff reports whether the router of a callee was paused or split off while the callee worked on a call.
+func (r *serviceRun) cutOff(call *judge.Work) bool {
+	replica := servicetest.ConnOf(call).(*serviceConn).replica
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		return (o.kind == pause || o.kind == split) && o.replica == replica && o.overlaps(span{call.Life.From, r.Now()}.widen(transit))
+	})
+}
+
+// Now implements servicetest.Driver.
+func (r *serviceRun) Now() time.Duration { return time.Since(r.began) }
+
+// After implements servicetest.Driver.
+func (r *serviceRun) After(d time.Duration, f func()) { time.AfterFunc(d, func() { r.do(f) }) }
+
+// Logf implements servicetest.Driver.
+func (r *serviceRun) Logf(format string, args ...any) {
+	if r.failure == "" {
+		r.trace = append(r.trace, fmt.Sprintf("%.4f ", r.Now().Seconds())+fmt.Sprintf(format, args...))
+	}
+}
+
+// Failf implements servicetest.Driver.
+func (r *serviceRun) Failf(format string, args ...any) {
+	if r.failure == "" {
+		r.failure = fmt.Sprintf("after %v: ", r.Now()) + fmt.Sprintf(format, args...)
+	}
+}
+
+// Declare implements servicetest.Driver.
+func (r *serviceRun) Declare(documents string, lag time.Duration, loaded func()) {
+	edit := len(r.edits)
+	r.edits = append(r.edits, documents)
+	pending := r.cluster.Size()
+	for replica := range r.cluster.Size() {
+		time.AfterFunc(time.Duration(r.random.Int64N(int64(lag))), func() {
+			r.load(replica, edit, documents)
+			r.do(func() {
+				pending--
+				if pending == 0 {
+					loaded()
+				}
+			})
+		})
+	}
+}
+
+// load gives the documents of an edit to a router, unless it has later ones or does not run.
+func (r *serviceRun) load(replica, edit int, documents string) {
+	r.declaring <- struct{}{}
+	defer func() { <-r.declaring }()
+	if r.loaded[replica] < edit && slices.Contains(r.cluster.Running(), replica) {
+		r.loaded[replica] = edit
+		r.do(func() { r.Logf("r%d loads edit %d", replica, edit) })
+		r.cluster.Declare(documents, replica)
+	}
+}
+
+// Connect implements servicetest.Driver.
+func (r *serviceRun) Connect(instance string, client servicetest.Client) (servicetest.Conn, bool) {
+	ready := r.cluster.Ready()
+	if len(ready) == 0 {
+		return nil, false
+	}
+	c := &serviceConn{replica: ready[r.random.IntN(len(ready))]}
+	if instance == "" && r.scenario.Kind == servicetest.Planned {
+		c.replica = callersReplica
+	}
+	c.ctx, c.cancel = context.WithCancel(r.ctx)
+	r.Logf("%v connects to r%d", client, c.replica)
+	r.clients.Go(func() {
+		defer r.do(client.Ended)
+		defer c.cancel()
+		r.converse(c, instance, client)
+	})
+	return c, true
+}
+
+// converse opens a session, and passes its messages to the client until the connection ends.
+func (r *serviceRun) converse(c *serviceConn, instance string, client servicetest.Client) {
+	dialer := transport.Dialer{NetDial: r.cluster.NetDial}
+	url := "ws://" + r.cluster.Address(c.replica) + "/ws"
+	if instance != "" {
+		url += "?instance=" + instance
+	}
+	conn, err := dialer.Dial(c.ctx, url, wamp.MessagePack)
+	if err != nil {
+		return
+	}
+	c.conn = conn
+	context.AfterFunc(c.ctx, conn.Abort)
+	c.Send(wamptest.Hello(routertest.Realm, wamp.MessagePack))
+	for {
+		frame, err := conn.ReadMessage()
+		if err != nil {
+			return
+		}
+		var m wamp.Message
+		err = wamp.Decode(wamp.MessagePack, bytes.Clone(frame), &m)
+		r.do(func() {
+			if err != nil {
+				r.Failf("%v cannot decode a message: %v", client, err)
+				return
+			}
+			client.Receive(&m)
+		})
+	}
+}
+
+// serviceConn implements servicetest.Conn.
+type serviceConn struct {
+	replica int
+	ctx     context.Context
+	cancel  context.CancelFunc
+	// conn is set before WELCOME, so before the client sends anything.
+	conn transport.Conn
+}
+
+// Send implements servicetest.Conn. The reader notices a connection that has failed.
+func (c *serviceConn) Send(m *wamp.Message) { _ = c.conn.Send(m) }
+
+// Close implements servicetest.Conn.
+func (c *serviceConn) Close() { c.cancel() }

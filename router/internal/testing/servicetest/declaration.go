@@ -1,0 +1,144 @@
+package servicetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// procedures are those of the application. Three are enough to split, merge and move.
+var procedures = []string{"svc.a", "svc.b", "svc.c"}
+
+// serviceNames are few, so that a name often returns with other procedures.
+var serviceNames = []string{"red", "green", "blue", "black"}
+
+// A procedure's home is the name of its WampService, or one of these.
+const (
+	undeclared    = ""
+	wampProcedure = "(WampProcedure)"
+)
+
+// declaration is one version of the WampServices and WampProcedures. All have the same settings.
+type declaration struct {
+	// homes has the home of each of procedures. It is not changed after a step has it.
+	homes []string
+	// byPattern makes a service that has all procedures select them by their prefix.
+	byPattern     bool
+	leaseDuration time.Duration
+	// drained, canary and preferred are names of instances, or empty.
+	drained, canary, preferred string
+}
+
+// proceduresOf returns the procedures with a home.
+func (d declaration) proceduresOf(home string) (uris []string) {
+	for i, uri := range procedures {
+		if d.homes[i] == home {
+			uris = append(uris, uri)
+		}
+	}
+	return uris
+}
+
+// services returns the names of the WampServices.
+func (d declaration) services() []string {
+	return slices.DeleteFunc(slices.Clone(serviceNames), func(name string) bool { return !slices.Contains(d.homes, name) })
+}
+
+// unusedName returns a name that no WampService has.
+func (d declaration) unusedName(random *rand.Rand) string {
+	return pick(random, slices.DeleteFunc(slices.Clone(serviceNames), func(name string) bool { return slices.Contains(d.homes, name) }))
+}
+
+// moved returns the declaration in which some procedures have another home.
+func (d declaration) moved(uris []string, home string) declaration {
+	d.homes = slices.Clone(d.homes)
+	for _, uri := range uris {
+		d.homes[slices.Index(procedures, uri)] = home
+	}
+	return d
+}
+
+// regrouped returns the declaration after an edit that gives procedures another home, and the name of the edit.
+func (d declaration) regrouped(random *rand.Rand, mayDelete bool) (declaration, string) {
+	services := d.services()
+	homeless := slices.Concat(d.proceduresOf(wampProcedure), d.proceduresOf(undeclared))
+	if len(services) == 0 || len(homeless) > 0 && random.IntN(2) == 0 {
+		return d.moved(homeless, pick(random, append(services, d.unusedName(random)))), "into a service"
+	}
+	service := pick(random, services)
+	own := d.proceduresOf(service)
+	others := slices.DeleteFunc(services, func(name string) bool { return name == service })
+	one := []string{pick(random, own)}
+	switch choice := random.IntN(8); {
+	case choice == 0:
+		return d.moved(own, wampProcedure), "to WampProcedures"
+	case choice == 1 && mayDelete:
+		return d.moved(own, undeclared), "delete"
+	case choice <= 3 && len(others) > 0:
+		other := pick(random, others)
+		return d.moved(slices.Concat(own, d.proceduresOf(other)), pick(random, []string{other, other, d.unusedName(random)})), "merge"
+	case choice <= 4 && len(others) > 0:
+		return d.moved(one, pick(random, others)), "move"
+	case choice <= 6 && len(own) > 1:
+		return d.moved(one, d.unusedName(random)), "split"
+	}
+	return d.moved(own, d.unusedName(random)), "rename"
+}
+
+// documents returns the realm, the cluster and a declaration as YAML.
+func (s *Scenario) documents(d declaration, replicas int) string {
+	var b strings.Builder
+	b.WriteString(routertest.OpenRealm)
+	write := func(kind, name, spec string) {
+		fmt.Fprintf(&b, "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: {%s}}\n", kind, name, spec)
+	}
+	if s.Majority {
+		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
+	}
+	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, invoke: " + s.invoke + d.traffic()
+	failover := fmt.Sprintf("leaseDuration: %v, returnWithin: 2s, finishWithin: %v", d.leaseDuration, finishWithin)
+	if d.preferred != "" {
+		failover += ", failbackAfter: 500ms, prefer: [" + d.preferred + "]"
+	}
+	for _, name := range d.services() {
+		uris := d.proceduresOf(name)
+		entries := "{uri: " + strings.Join(uris, "}, {uri: ") + "}"
+		if d.byPattern && len(uris) == len(procedures) {
+			entries = "{uri: svc., match: prefix}"
+		}
+		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, entries, failover))
+	}
+	for _, uri := range d.proceduresOf(wampProcedure) {
+		spec := common + ", uri: " + uri
+		if !s.pool() {
+			spec += fmt.Sprintf(", failover: {%s, exclusive: %t}", failover, s.Majority)
+		}
+		write("WampProcedure", uri, spec)
+	}
+	return b.String()
+}
+
+// traffic returns the field traffic with a leading comma, or nothing.
+func (d declaration) traffic() string {
+	var entries []string
+	if d.drained != "" {
+		entries = append(entries, "{instances: "+d.drained+", percent: 0}")
+	}
+	if d.canary != "" && d.canary != d.drained {
+		entries = append(entries, "{instances: "+d.canary+", percent: 20}")
+	}
+	if entries == nil {
+		return ""
+	}
+	return ", traffic: [" + strings.Join(entries, ", ") + "]"
+}
+
+func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }
+
+func between(random *rand.Rand, least, most time.Duration) time.Duration {
+	return least + time.Duration(random.Int64N(int64(most-least)))
+}

@@ -1,0 +1,183 @@
+package servicetest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// instance is one session of a program. The program connects again when it ends.
+type instance struct {
+	*session
+	program program
+	// registrations has the id of each procedure that is registered.
+	registrations map[string]wamp.ID
+	// registering is the number of REGISTER and UNREGISTER without an answer.
+	registering int
+	// working has the calls that it has not answered.
+	working map[*judge.Work]bool
+	jobs    []*job
+	// stopping reports that the program has got SIGTERM, and unregistering that its jobs have ended since.
+	stopping, unregistering bool
+}
+
+func (w *World) startInstance(p program) {
+	i := &instance{session: w.newSession(p.name), program: p, registrations: map[string]wamp.ID{}, working: map[*judge.Work]bool{}}
+	i.joined = i.start
+	i.unrequested = i.receive
+	i.ended = i.restart
+	w.instances[p.name] = i
+	i.connect(p.name)
+}
+
+// ConnOf returns the connection on which work began.
+func ConnOf(work *judge.Work) Conn { return work.Callee.(callee).conn }
+
+// callee is an instance as the judge gets it. It keeps the connection after the end of the session.
+type callee struct {
+	*instance
+	conn Conn
+}
+
+func (i *instance) newWork(uri string, term uint64) *judge.Work {
+	return &judge.Work{Procedure: uri, Callee: callee{i, i.conn}, Term: term, Life: judge.Since(i.w.driver.Now())}
+}
+
+func (i *instance) start() {
+	for _, index := range i.w.random.Perm(len(i.program.uris)) {
+		i.register(i.program.uris[index])
+	}
+}
+
+// register tries until the procedure is registered, as a standby of single has to.
+func (i *instance) register(uri string) {
+	if i.stopping {
+		return
+	}
+	i.registering++
+	options := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": i.w.scenario.invoke})
+	i.request(&wamp.Message{Type: wamp.Register, URI: uri, Dict: options}, func(m *wamp.Message) {
+		i.registering--
+		if m == nil || m.Type == wamp.Error {
+			i.after(retryAfter, func() { i.register(uri) })
+			return
+		}
+		i.w.driver.Logf("%v has registered %s", i, uri)
+		i.registrations[uri] = m.ID
+		if slices.Contains(i.w.scenario.jobs, uri) && i.jobOf(uri) == nil {
+			i.startJob(uri)
+		}
+	})
+}
+
+func (i *instance) receive(m *wamp.Message) {
+	id := m.ID
+	if m.Type == wamp.Unregistered {
+		revoked, _ := m.Dict.Uint("registration")
+		id = wamp.ID(revoked)
+	}
+	index := slices.IndexFunc(procedures, func(uri string) bool { return i.registrations[uri] == id })
+	switch {
+	case m.Type == wamp.Invocation && index < 0:
+		i.w.driver.Failf("P1: %v got an INVOCATION of the registration %d, which it does not have", i, id)
+	case m.Type == wamp.Invocation:
+		i.invoked(procedures[index], m)
+	case index >= 0:
+		uri := procedures[index]
+		i.w.driver.Logf("%v loses its registration of %s", i, uri)
+		delete(i.registrations, uri)
+		i.after(retryAfter, func() { i.register(uri) })
+	}
+}
+
+// invoked works on a call, and answers with the instance and the term.
+func (i *instance) invoked(uri string, m *wamp.Message) {
+	w := i.w
+	term, _ := m.Dict.Uint("_term")
+	args := arguments(m)
+	takes := time.Duration(number(args[0])) * time.Millisecond
+	nested := args[1].(string)
+	work := i.newWork(uri, term)
+	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
+	i.working[work] = true
+	if !w.scenario.pool() {
+		w.begin(work)
+		w.judgeSameInstance(uri, i)
+	}
+	request := m.Request
+	answer := func() {
+		work.Life.To = min(work.Life.To, w.driver.Now())
+		delete(i.working, work)
+		if i.open {
+			i.conn.Send(&wamp.Message{Type: wamp.Yield, Request: request, Payload: wamp.MustPayload(wamp.MessagePack, []any{i.name, term}, nil)})
+		}
+	}
+	i.after(takes, func() {
+		if nested == "" {
+			answer()
+			return
+		}
+		w.Stats.NestedCalls++
+		w.send(i.session, &call{uri: nested}, answer)
+	})
+}
+
+// stop ends the program as docs/clients.md says: it finishes its jobs, unregisters, and finishes its calls.
+func (i *instance) stop() {
+	if !i.open || i.stopping {
+		return
+	}
+	i.stopping = true
+	for _, j := range i.jobs {
+		j.finish()
+	}
+	i.continueStopping()
+}
+
+func (i *instance) continueStopping() {
+	switch {
+	case i.registering > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
+	case !i.unregistering:
+		i.unregistering = true
+		i.unregister()
+	case len(i.working) == 0:
+		i.after(inTransit, i.close) // its last answers arrive first
+		return
+	}
+	i.after(10*time.Millisecond, i.continueStopping)
+}
+
+func (i *instance) unregister() {
+	for _, uri := range procedures {
+		id, ok := i.registrations[uri]
+		if !ok {
+			continue
+		}
+		i.registering++
+		i.request(&wamp.Message{Type: wamp.Unregister, ID: id}, func(*wamp.Message) {
+			i.registering--
+			delete(i.registrations, uri)
+		})
+	}
+}
+
+// restart ends the calls of a session that has ended, and connects again. Its jobs run until their leases end.
+func (i *instance) restart() {
+	w := i.w
+	for work := range i.working {
+		work.Life.To = min(work.Life.To, w.driver.Now())
+	}
+	for _, j := range i.jobs {
+		if j.runs() {
+			j.lose("its session has ended")
+		}
+	}
+	w.driver.After(between(w.random, 0, 800*time.Millisecond), func() { w.startInstance(i.program) })
+}
+
+// has reports whether the instance has registered all of some procedures.
+func (i *instance) has(uris []string) bool {
+	return i.open && !slices.ContainsFunc(uris, func(uri string) bool { return i.registrations[uri] == 0 })
+}

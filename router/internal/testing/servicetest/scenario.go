@@ -1,0 +1,183 @@
+package servicetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// The periods of a scenario, one after the other.
+const (
+	// Warmup is the time in which the instances start.
+	Warmup = 3 * time.Second
+	// Busy is the time of the steps, the calls and the faults.
+	Busy = 9 * time.Second
+	// Quiet is the time from the end of the last fault to World.Probe. It is enough for the last edit to arrive, for
+	// routers to merge, and for a lease and a kept place to run out.
+	Quiet = 12 * time.Second
+)
+
+// finishWithin is far more than any call or job of a scenario needs.
+const finishWithin = 8 * time.Second
+
+// Kind says what happens in a scenario. Each kind includes what the previous ones have.
+type Kind int
+
+const (
+	// Edits has only edits of the declarations, and none of traffic or prefer.
+	Edits Kind = iota
+	// Planned adds drains, switchovers and orderly restarts of instances. The driver restarts routers in order.
+	Planned
+	// Crashes adds instances that are killed. The driver kills routers.
+	Crashes
+	// Splits has all faults of the driver, also those that keep living routers apart.
+	Splits
+)
+
+func (k Kind) String() string { return []string{"edits", "planned", "crashes", "splits"}[k] }
+
+// Scenario is an application and what is done to it.
+type Scenario struct {
+	Kind Kind
+	// Majority reports that the cluster has partitionPolicy: Majority.
+	Majority bool
+
+	seed   uint64
+	invoke string
+	// programs start in this order.
+	programs []program
+	// jobs are the procedures through which an instance takes a lease, each for a job of its own.
+	jobs  []string
+	first declaration
+	steps []step
+	// mayDelete reports that procedures can be undeclared.
+	mayDelete bool
+}
+
+// program is what each session of an instance registers.
+type program struct {
+	name string
+	uris []string
+}
+
+// step is something that a user does.
+type step struct {
+	at     time.Duration
+	action action
+	// target is the instance of stop and kill, and the procedure of switchOver.
+	target string
+	// edited is the declaration after an edit, and what names that edit. Each router gets it within lag.
+	edited declaration
+	what   string
+	lag    time.Duration
+}
+
+type action int
+
+const (
+	edit action = iota
+	switchOver
+	stop
+	kill
+)
+
+// Generate returns the scenario of a seed.
+func Generate(seed uint64) *Scenario {
+	random := rand.New(rand.NewPCG(seed, 1))
+	s := &Scenario{
+		Kind:     pick(random, []Kind{Edits, Planned, Planned, Crashes, Splits, Splits}),
+		Majority: random.IntN(3) > 0,
+		seed:     seed,
+		invoke:   pick(random, []string{"first", "first", "first", "last", "last", "single", "single", "roundrobin", "random"}),
+		jobs:     pick(random, [][]string{{"svc.a"}, {"svc.a"}, {"svc.a", "svc.c"}}),
+	}
+	// An undeclared procedure has no hold, so a planned restart would fail its calls.
+	s.mayDelete = s.Kind != Planned && random.IntN(2) == 0
+	s.generatePrograms(random)
+	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
+	s.generateSteps(random)
+	return s
+}
+
+func (s *Scenario) generatePrograms(random *rand.Rand) {
+	s.programs = []program{{"i0", procedures}, {"i1", procedures}}
+	// With single, a callee that takes a procedure during a restart keeps the complete instances from registering it.
+	if s.invoke != "single" || s.Kind != Planned {
+		lacking := random.IntN(len(procedures))
+		incomplete := program{"incomplete", slices.Delete(slices.Clone(procedures), lacking, lacking+1)}
+		stray := program{"stray", []string{pick(random, procedures)}}
+		s.programs = append(s.programs, pick(random, [][]program{nil, {incomplete}, {stray}, {incomplete, stray}})...)
+	}
+	if s.invoke == "last" {
+		slices.Reverse(s.programs) // so that i0 is also the callee of an undeclared procedure
+	}
+}
+
+func (s *Scenario) generateSteps(random *rand.Rand) {
+	if s.hasStandbys() && !s.mayDelete && random.IntN(2) == 0 {
+		// The active instance is then not the one that a new election would choose.
+		for _, uri := range slices.Compact([]string{procedures[0], s.first.proceduresOf(s.first.homes[2])[0]}) {
+			s.steps = append(s.steps, step{at: Warmup - 1500*time.Millisecond, action: switchOver, target: uri})
+		}
+	}
+	current := s.first
+	for at := Warmup + between(random, 0, time.Second); at < Warmup+Busy; {
+		next := s.someStep(random, current)
+		next.at = at
+		s.steps = append(s.steps, next)
+		if next.action == edit {
+			current = next.edited
+		}
+		// Half of the steps meet the previous one while it is carried out.
+		at += between(random, 0, pick(random, []time.Duration{400 * time.Millisecond, 2500 * time.Millisecond}))
+	}
+}
+
+func (s *Scenario) someStep(random *rand.Rand, d declaration) step {
+	instance := pick(random, s.programs).name
+	var what string
+	switch choice := random.IntN(12); {
+	case choice == 0:
+		d.leaseDuration = pick(random, []time.Duration{time.Second, 2 * time.Second, 3 * time.Second})
+		d.byPattern = random.IntN(2) == 0
+		what = "leaseDuration"
+	case choice <= 5 || s.Kind == Edits:
+		d, what = d.regrouped(random, s.mayDelete)
+	case choice <= 7 && s.hasStandbys():
+		return step{action: switchOver, target: pick(random, procedures)}
+	case choice <= 7 && s.pool():
+		d.canary = pick(random, []string{instance, ""})
+		what = "canary"
+	case choice == 8 && s.hasStandbys() && random.IntN(2) == 0:
+		d.preferred = pick(random, []string{instance, ""})
+		what = "prefer"
+	case choice <= 9 && s.invoke != "single":
+		d.drained = pick(random, []string{"i0", "i1", instance, ""})
+		what = "drain"
+	case s.Kind >= Crashes && random.IntN(2) == 0:
+		return step{action: kill, target: instance}
+	default:
+		return step{action: stop, target: instance}
+	}
+	lag := pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
+	return step{action: edit, edited: d, what: what, lag: lag}
+}
+
+// pool reports whether all instances serve calls.
+func (s *Scenario) pool() bool { return s.invoke == "roundrobin" || s.invoke == "random" }
+
+// hasStandbys reports whether instances that are not active are registered.
+func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke == "last" }
+
+// elects reports whether the procedures with a home have a lease and a term.
+func (s *Scenario) elects(home string) bool {
+	return home != undeclared && (home != wampProcedure || !s.pool())
+}
+
+// Documents returns what the routers serve at the start.
+func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
+
+func (s *Scenario) String() string {
+	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v", s.Kind, s.invoke, s.Majority, s.programs, s.jobs)
+}

@@ -1,0 +1,119 @@
+package servicetest
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// ProbeTime is the longest time from World.Probe until all calls have their answers. It is more than their hold.
+const ProbeTime = 12 * time.Second
+
+// judgeSameInstance checks that edits alone move no procedure to another instance.
+func (w *World) judgeSameInstance(uri string, i *instance) {
+	before := cmp.Or(w.servedBy[uri], i)
+	w.servedBy[uri] = i
+	if w.scenario.Kind == Edits && before != i {
+		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, before, i)
+	}
+}
+
+// Probe calls each procedure, when the world has been quiet.
+func (w *World) Probe() {
+	w.driver.Logf("PROBE")
+	for _, uri := range procedures {
+		w.probes[uri] = &call{uri: uri}
+		w.send(w.callers[0], w.probes[uri], func() {})
+	}
+}
+
+// Answered reports whether all calls have ended.
+func (w *World) Answered() bool { return len(w.open) == 0 }
+
+// Judge checks the state at rest. Call it after Probe, when all calls are answered or ProbeTime has passed.
+func (w *World) Judge() {
+	for _, c := range slices.SortedFunc(maps.Keys(w.open), func(a, b *call) int { return cmp.Compare(a.sent, b.sent) }) {
+		w.driver.Failf("P5: %v has no answer", c)
+	}
+	for _, name := range w.declared.services() {
+		w.judgeAtRest(w.declared.proceduresOf(name))
+	}
+	for i, uri := range procedures {
+		home := w.declared.homes[i]
+		switch {
+		case !w.scenario.elects(home):
+			w.judgeUnelected(uri)
+		case home == wampProcedure:
+			w.judgeAtRest([]string{uri})
+		}
+	}
+}
+
+// judgeUnelected checks that a procedure without an election is served, and that no job runs for it.
+func (w *World) judgeUnelected(uri string) {
+	probe := w.probes[uri]
+	if probe.failure != "" || len(w.jobsOf(uri)) > 0 {
+		w.driver.Failf("(at rest) %s has no election, %d jobs run for it, and its call ends in %q", uri, len(w.jobsOf(uri)), probe.failure)
+	}
+}
+
+// judgeAtRest checks the procedures of one election.
+func (w *World) judgeAtRest(uris []string) {
+	var fit []string
+	for _, p := range w.scenario.programs {
+		if p.name != w.declared.drained && w.instances[p.name].has(uris) {
+			fit = append(fit, p.name)
+		}
+	}
+	if fit == nil && w.scenario.invoke == "single" && len(w.scenario.programs) > 2 {
+		return // an incomplete instance may hold a procedure that the others cannot register then
+	}
+	first := w.probes[uris[0]]
+	for _, uri := range uris {
+		probe := w.probes[uri]
+		switch {
+		case probe.failure != "":
+			w.driver.Failf("(at rest) %v ends in %s; the instances %v can serve", probe, probe.failure, fit)
+		case w.scenario.pool() && probe.instance == w.declared.drained:
+			w.driver.Failf("(at rest) the drained instance %s serves %s", probe.instance, uri)
+		case w.scenario.pool():
+		case !slices.Contains(fit, probe.instance):
+			w.driver.Failf("(at rest) %s serves %s, and not one of %v", probe.instance, uri, fit)
+		case probe.instance != first.instance || probe.term != first.term:
+			w.driver.Failf("(at rest) %s serves %s in term %d, and %s serves %s in term %d",
+				probe.instance, uri, probe.term, first.instance, first.uri, first.term)
+		}
+		if slices.Contains(w.scenario.jobs, uri) {
+			w.judgeJobAtRest(probe, fit)
+		}
+	}
+}
+
+// judgeJobAtRest checks that one fit instance runs the job of a procedure. Unless all instances serve calls, it is
+// the one that has answered the probe, in the same term.
+func (w *World) judgeJobAtRest(probe *call, fit []string) {
+	jobs := w.jobsOf(probe.uri)
+	if len(jobs) != 1 {
+		w.driver.Failf("(at rest) %d instances run the job of %s", len(jobs), probe.uri)
+		return
+	}
+	j := jobs[0]
+	if !slices.Contains(fit, j.instance.name) {
+		w.driver.Failf("(at rest) %s runs the job of %s, and not one of %v", j.instance.name, probe.uri, fit)
+	}
+	if !w.scenario.pool() && (j.instance.name != probe.instance || j.work.Term != probe.term) {
+		w.driver.Failf("(at rest) %s serves %s in term %d, beside %v", probe.instance, probe.uri, probe.term, j.work)
+	}
+}
+
+// jobsOf returns the running jobs of a procedure.
+func (w *World) jobsOf(uri string) (running []*job) {
+	for _, p := range w.scenario.programs {
+		j := w.instances[p.name].jobOf(uri)
+		if j != nil && j.runs() {
+			running = append(running, j)
+		}
+	}
+	return running
+}

@@ -1,0 +1,241 @@
+package servicetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Driver is a cluster and its clock. It runs the functions that it is given, and the methods of the World, one at a
+// time.
+type Driver interface {
+	Now() time.Duration
+	After(d time.Duration, f func())
+	// Connect begins a session at a ready router, or reports false. The session of a caller, whose instance is
+	// empty, must be at a router that no orderly restart ends.
+	Connect(instance string, client Client) (Conn, bool)
+	// Declare gives documents to each router at a time of its own within lag, unless it has newer ones by then. It
+	// calls loaded when no router has older ones.
+	Declare(documents string, lag time.Duration, loaded func())
+	Logf(format string, args ...any)
+	Failf(format string, args ...any)
+}
+
+// Conn is the connection of a client. Messages are in MessagePack.
+type Conn interface {
+	Send(m *wamp.Message)
+	// Close drops the connection.
+	Close()
+}
+
+// Client receives what happens on a Conn, beginning with WELCOME.
+type Client interface {
+	Receive(m *wamp.Message)
+	// Ended reports that the session or its connection has ended.
+	Ended()
+}
+
+// World is a scenario that is being played.
+type World struct {
+	// Fence is the judge of P8. The driver may set the exceptions CutOff and Forgotten.
+	Fence judge.Fence
+	Stats Stats
+
+	scenario *Scenario
+	driver   Driver
+	replicas int
+	random   *rand.Rand
+
+	// lastCall is when the callers stop.
+	lastCall time.Duration
+	// declared is the latest declaration.
+	declared declaration
+	// withoutElection has, by procedure, the times at which some router may have had no election for it.
+	withoutElection map[string][]*judge.Span
+	// instances has the latest session of each instance, by name.
+	instances map[string]*instance
+	callers   []*session
+	sessions  int
+	// open has the calls without an answer.
+	open map[*call]bool
+	// servedBy has, by procedure, the session that got its last call.
+	servedBy map[string]*instance
+	// probes are the last calls, by procedure.
+	probes map[string]*call
+}
+
+// Stats counts what a world went through.
+type Stats struct {
+	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
+}
+
+// Add adds the counts of another world.
+func (s *Stats) Add(other Stats) {
+	s.Edits += other.Edits
+	s.Calls += other.Calls
+	s.NestedCalls += other.NestedCalls
+	s.Jobs += other.Jobs
+	s.FinishedJobs += other.FinishedJobs
+	s.Switchovers += other.Switchovers
+}
+
+// New returns a world whose routers serve s.Documents(replicas).
+func New(s *Scenario, driver Driver, replicas int) *World {
+	w := &World{
+		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
+		withoutElection: map[string][]*judge.Span{}, instances: map[string]*instance{}, open: map[*call]bool{},
+		servedBy: map[string]*instance{}, probes: map[string]*call{},
+	}
+	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
+	w.Fence.Undeclared = w.mayLackElection
+	return w
+}
+
+// Start schedules the instances, the callers and the steps.
+func (w *World) Start() {
+	w.driver.Logf("%v", w.scenario)
+	w.lastCall = w.driver.Now() + Warmup + Busy
+	for i, p := range w.scenario.programs {
+		w.driver.After(time.Duration(i)*200*time.Millisecond, func() { w.startInstance(p) })
+	}
+	w.callers = make([]*session, 2)
+	for i := range w.callers {
+		w.startCaller(i)
+		w.driver.After(Warmup, func() { w.keepCalling(i) })
+	}
+	for _, s := range w.scenario.steps {
+		w.driver.After(s.at, func() { w.take(s) })
+	}
+}
+
+func (w *World) take(s step) {
+	switch s.action {
+	case edit:
+		w.driver.Logf("EDIT %s within %v: %+v", s.what, s.lag, s.edited)
+		w.edit(s.edited, s.lag)
+	case switchOver:
+		w.driver.Logf("SWITCHOVER of %s", s.target)
+		w.callers[0].call("wamp.registration.switchover", []any{s.target}, nil, func(m *wamp.Message) {
+			w.driver.Logf("the switchover of %s ends: %s", s.target, outcome(m))
+			if m != nil && m.Type == wamp.Result {
+				w.Stats.Switchovers++
+			}
+		})
+	case stop:
+		w.driver.Logf("STOP %v", w.instances[s.target])
+		w.instances[s.target].stop()
+	case kill:
+		w.driver.Logf("KILL %v", w.instances[s.target])
+		w.instances[s.target].close()
+	}
+}
+
+// inTransit bounds the time from a router's decision to its arrival at a client, when nothing fails.
+const inTransit = 50 * time.Millisecond
+
+func (w *World) edit(next declaration, lag time.Duration) {
+	w.Stats.Edits++
+	var ending []*judge.Span
+	for i, uri := range procedures {
+		had := w.scenario.elects(w.declared.homes[i])
+		has := w.scenario.elects(next.homes[i])
+		spans := w.withoutElection[uri]
+		switch {
+		case had && !has:
+			w.withoutElection[uri] = append(spans, new(judge.Since(w.driver.Now())))
+		case has && !had:
+			ending = append(ending, spans[len(spans)-1])
+		}
+	}
+	w.declared = next
+	w.driver.Declare(w.scenario.documents(next, w.replicas), lag, func() {
+		for _, span := range ending {
+			span.To = w.driver.Now() + inTransit
+		}
+	})
+}
+
+// mayLackElection reports whether some router may have had no election for a procedure when work began.
+func (w *World) mayLackElection(work *judge.Work) bool {
+	for _, span := range w.withoutElection[work.Procedure] {
+		if span.From <= work.Life.From && work.Life.From <= span.To {
+			return true
+		}
+	}
+	return false
+}
+
+// begin reports work to the judge. Without a majority, P8 promises nothing for a split.
+func (w *World) begin(work *judge.Work) {
+	if w.scenario.Majority || w.scenario.Kind != Splits {
+		w.Fence.Begin(work)
+	}
+}
+
+// faultless reports whether nothing fails in the scenario.
+func (w *World) faultless() bool { return w.scenario.Kind < Crashes }
+
+func (w *World) startCaller(i int) {
+	s := w.newSession("caller")
+	s.ended = func() { w.driver.After(retryAfter, func() { w.startCaller(i) }) }
+	w.callers[i] = s
+	s.connect("")
+}
+
+func (w *World) keepCalling(caller int) {
+	if w.driver.Now() >= w.lastCall {
+		return
+	}
+	c := &call{uri: pick(w.random, procedures), takes: between(w.random, 0, 30*time.Millisecond)}
+	if w.random.IntN(4) == 0 {
+		c.takes = between(w.random, 100*time.Millisecond, 600*time.Millisecond)
+	}
+	if w.random.IntN(8) == 0 {
+		c.nested = pick(w.random, procedures)
+	}
+	w.send(w.callers[caller], c, func() {})
+	w.driver.After(between(w.random, 0, 200*time.Millisecond), func() { w.keepCalling(caller) })
+}
+
+// call is a call of the application.
+type call struct {
+	uri string
+	// takes is how long its callee works. The callee then calls nested, unless that is empty.
+	takes  time.Duration
+	nested string
+
+	by   *session
+	sent time.Duration
+	// instance and term are those of its answer. instance is empty after an error, which failure describes.
+	instance string
+	term     uint64
+	failure  string
+}
+
+func (c *call) String() string { return fmt.Sprintf("the call of %s by %v at %v", c.uri, c.by, c.sent) }
+
+// send sends a call, and calls ended after its answer or the end of the session.
+func (w *World) send(by *session, c *call, ended func()) {
+	w.Stats.Calls++
+	c.by = by
+	c.sent = w.driver.Now()
+	w.open[c] = true
+	by.call(c.uri, []any{c.takes.Milliseconds(), c.nested}, nil, func(m *wamp.Message) {
+		delete(w.open, c)
+		defer ended()
+		if m != nil && m.Type == wamp.Result {
+			args := arguments(m)
+			c.instance = args[0].(string)
+			c.term = number(args[1])
+			return
+		}
+		c.failure = outcome(m)
+		w.driver.Logf("%v ends: %s", c, c.failure)
+		if w.faultless() {
+			w.driver.Failf("(failed call) %v ends although nothing has failed: %s", c, c.failure)
+		}
+	})
+}

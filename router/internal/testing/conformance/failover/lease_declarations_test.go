@@ -10,14 +10,17 @@ import (
 )
 
 // serviceOf returns a WampService with the given entries of spec.procedures.
-func serviceOf(name, procedures string) string {
+func serviceOf(name, procedures string) string { return serviceWith(name, procedures, "") }
+
+// serviceWith is serviceOf with further fields of the spec.
+func serviceWith(name, procedures, fields string) string {
 	return fmt.Sprintf(`
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService
 metadata: {name: %s}
-spec: {clusterRef: {name: test}, realm: realm1, procedures: [%s]}
-`, name, procedures)
+spec: {clusterRef: {name: test}, realm: realm1, procedures: [%s], %s}
+`, name, procedures, fields)
 }
 
 const (

@@ -1,0 +1,353 @@
+package failover_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// fenced is an application whose calls and jobs write to a fenced database. A write that the database would refuse
+// fails the test, and so do two jobs for one procedure.
+type fenced struct {
+	*standbyService
+	// caller is a session at the last replica.
+	caller *wamptest.Client
+	began  time.Time
+	hosts  map[string]*memnet.Host // by instance
+
+	// The fields below are guarded by standbyService.mu, like the state of the jobs.
+	fence  judge.Fence
+	called map[string]bool // the instances that got calls
+}
+
+// withFenced runs a test on three replicas. Instances register with the policy invoke.
+func withFenced(t *testing.T, invoke, documents string, test func(*testing.T, *fenced)) {
+	t.Helper()
+	withStandbys(t, invoke, "", documents, func(t *testing.T, s *standbyService) {
+		f := &fenced{standbyService: s, caller: s.c.Join(2), began: time.Now(), hosts: map[string]*memnet.Host{}, called: map[string]bool{}}
+		reported := map[string]bool{}
+		f.fence.Report = func(v judge.Violation) {
+			if !reported[v.Rule] {
+				t.Errorf("after %v: %v", f.now(), v)
+			}
+			reported[v.Rule] = true
+		}
+		test(t, f)
+	})
+}
+
+// eachPartitionPolicy runs a test with the WampCluster of each partitionPolicy.
+func eachPartitionPolicy(t *testing.T, test func(t *testing.T, cluster string)) {
+	t.Run("Available", func(t *testing.T) { test(t, "") })
+	t.Run("Majority", func(t *testing.T) { test(t, majorityOfThree) })
+}
+
+func (f *fenced) now() time.Duration { return time.Since(f.began) }
+
+// declareInTurn gives documents to some replicas, with a pause after each.
+func (f *fenced) declareInTurn(documents string, replicas ...int) {
+	for _, replica := range replicas {
+		f.c.Declare(routertest.OpenRealm+documents, replica)
+		time.Sleep(150 * time.Millisecond)
+	}
+}
+
+func (f *fenced) switchOver(uri string) {
+	f.t.Helper()
+	_, err := f.caller.Call(switchoverURI, uri)
+	f.must(err)
+}
+
+// hostOf returns the machine of an instance.
+func (f *fenced) hostOf(name string) *memnet.Host {
+	if f.hosts[name] == nil {
+		f.hosts[name] = f.c.ClientHost(fmt.Sprint("10.0.3.", len(f.hosts)+1))
+	}
+	return f.hosts[name]
+}
+
+func (f *fenced) dial(replica int, name string) transport.Conn {
+	return f.c.DialFrom(f.hostOf(name), "ws://"+f.c.Address(replica)+"/ws?instance="+name, wamp.MessagePack)
+}
+
+// instance is one session of an instance.
+type instance struct {
+	*wamptest.Client
+	f    *fenced
+	name string
+}
+
+func (i *instance) String() string { return i.name }
+
+// start connects an instance and registers procedures, by default svc.a and svc.b.
+func (f *fenced) start(replica int, name string, uris ...string) *instance {
+	f.t.Helper()
+	session, err := wamptest.Enter(f.t, f.dial(replica, name), wamptest.Hello(routertest.Realm, wamp.MessagePack), nil)
+	f.must(err)
+	f.t.Cleanup(f.hostOf(name).Resume)
+	session.On(wamp.Unregistered, func(*wamptest.Message) {})
+	i := &instance{Client: session, f: f, name: name}
+	if len(uris) == 0 {
+		uris = f.uris
+	}
+	i.register(uris...)
+	return i
+}
+
+func (i *instance) register(uris ...string) {
+	i.f.t.Helper()
+	for _, uri := range uris {
+		i.f.must(i.tryRegister(uri))
+	}
+}
+
+// tryRegister registers a procedure that works for as many milliseconds as its argument has, and answers with the
+// instance and the term.
+func (i *instance) tryRegister(uri string) error {
+	f := i.f
+	_, err := i.Register(uri, map[string]any{"invoke": f.invoke}, func(m *wamptest.Message) {
+		takes := time.Duration(wholeNumber(m.Args[0])) * time.Millisecond
+		term := uint64(wholeNumber(wamptest.Details(m)["_term"]))
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.called[i.name] = true
+		if f.invoke != "roundrobin" && f.invoke != "random" {
+			f.fence.Begin(&judge.Work{Procedure: uri, Callee: i, Term: term, Life: judge.Span{From: f.now(), To: f.now() + takes}})
+		}
+		time.AfterFunc(takes, func() { i.Yield(m, i.name, term) })
+	})
+	return err
+}
+
+// calledOnly checks which instances have got calls so far.
+func (f *fenced) calledOnly(want ...string) {
+	f.t.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	got := slices.Sorted(maps.Keys(f.called))
+	if !slices.Equal(got, want) {
+		f.t.Errorf("calls went to %v, want %v", got, want)
+	}
+}
+
+// fencedCall is an open call of fenced.caller.
+type fencedCall struct {
+	f     *fenced
+	uri   string
+	reply <-chan *wamptest.Message
+}
+
+type fencedAnswer struct {
+	instance string
+	term     uint64
+	err      error
+}
+
+func (a fencedAnswer) String() string {
+	if a.err != nil {
+		return a.err.Error()
+	}
+	return fmt.Sprintf("an answer of %s in term %d", a.instance, a.term)
+}
+
+func (f *fenced) startCall(uri string, takes time.Duration) fencedCall {
+	return fencedCall{f, uri, f.caller.StartCall(uri, takes.Milliseconds())}
+}
+
+func (c fencedCall) await() fencedAnswer {
+	result, err := c.f.caller.Await(c.reply)
+	if err != nil {
+		return fencedAnswer{err: err}
+	}
+	return fencedAnswer{instance: result.Args[0].(string), term: uint64(wholeNumber(result.Args[1]))}
+}
+
+// answeredBy checks that an instance answers the call in a term, and returns the term.
+func (c fencedCall) answeredBy(want string) uint64 {
+	c.f.t.Helper()
+	answer := c.await()
+	if answer.instance != want || answer.term == 0 {
+		c.f.t.Fatalf("after %v, a call of %s got %+v, want an answer of %s in a term", c.f.now(), c.uri, answer, want)
+	}
+	return answer.term
+}
+
+// servedBy checks that an instance serves some procedures in one term, and returns the term.
+func (f *fenced) servedBy(want string, uris ...string) uint64 {
+	f.t.Helper()
+	var terms []uint64
+	for _, uri := range uris {
+		terms = append(terms, f.startCall(uri, 0).answeredBy(want))
+	}
+	if slices.Min(terms) != slices.Max(terms) {
+		f.t.Errorf("%v are served in the terms %v", uris, terms)
+	}
+	return terms[0]
+}
+
+// load calls svc.a and svc.b until stop is called, which returns the longest wait. No call may fail.
+func (f *fenced) load() (stop func() time.Duration) {
+	const takes = 30 * time.Millisecond
+	var stopped atomic.Bool
+	var running sync.WaitGroup
+	longest := make([]time.Duration, len(f.uris))
+	for i, uri := range f.uris {
+		running.Go(func() {
+			for !stopped.Load() {
+				began := time.Now()
+				answer := f.startCall(uri, takes).await()
+				if answer.err != nil {
+					f.t.Errorf("after %v, a call of %s failed: %v", f.now(), uri, answer.err)
+					return
+				}
+				longest[i] = max(longest[i], time.Since(began)-takes)
+				time.Sleep(takes)
+			}
+		})
+	}
+	stop = func() time.Duration {
+		stopped.Store(true)
+		running.Wait()
+		return slices.Max(longest)
+	}
+	f.t.Cleanup(func() { stop() })
+	return stop
+}
+
+// job is the background work of an instance. It follows the steps of docs/wamp.md.
+type job struct {
+	*instance
+	uri string
+	// finishing is how long the job needs when it is asked to finish.
+	finishing time.Duration
+
+	history jobState
+	// work is nil unless the job has begun and was not stopped. It outlasts a lost session, as the lease does.
+	work *judge.Work
+	// asked reports that the running job was asked to finish.
+	asked bool
+}
+
+type jobState struct {
+	// term is 0 unless the job runs.
+	term uint64
+	// starts counts its runs, finished those that ended in order, and cutOff those that lost the lease.
+	starts, finished, cutOff int
+	// renewed is when the last request was sent that got the lease.
+	renewed time.Time
+}
+
+// runJob runs the job while the instance has the lease of a procedure, until the session ends.
+func (i *instance) runJob(uri string, finishing time.Duration) *job {
+	j := &job{instance: i, uri: uri, finishing: finishing}
+	go func() {
+		for {
+			sent := time.Now()
+			reply := i.Start(&wamp.Message{
+				Type: wamp.Call, URI: "wamp.service.lease", Payload: wamp.MustPayload(wamp.MessagePack, []any{uri}, map[string]any{"wait": true}),
+			})
+			var m *wamptest.Message
+			select {
+			case m = <-reply:
+			case <-i.f.t.Context().Done():
+			}
+			switch {
+			case m == nil:
+				return
+			case m.Type == wamp.Error:
+				j.answered(sent, nil)
+				time.Sleep(100 * time.Millisecond)
+			default:
+				j.answered(sent, m.Args[0].(map[string]any))
+			}
+		}
+	}()
+	return j
+}
+
+// answered handles the answer to a request for the lease, which is nil after an error.
+func (j *job) answered(sent time.Time, lease map[string]any) {
+	f := j.f
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	term := uint64(wholeNumber(lease["term"]))
+	held := lease["held"] == true
+	if j.work != nil && (!held || term != j.work.Term || j.work.Life.To < f.now()) {
+		j.history.cutOff++
+		j.stop()
+		return
+	}
+	if !held {
+		return
+	}
+	j.history.renewed = sent
+	until := sent.Sub(f.began) + time.Duration(wholeNumber(lease["duration"]))*time.Millisecond
+	if j.work == nil && lease["release"] == true {
+		j.StartCall("wamp.service.release", j.uri)
+		return
+	}
+	if j.work == nil {
+		j.history.starts++
+		j.work = &judge.Work{Procedure: j.uri, Callee: j.instance, Term: term, Job: true, Life: judge.Span{From: f.now(), To: until}}
+		f.fence.Begin(j.work)
+	}
+	j.work.Life.To = until
+	if lease["release"] == true && !j.asked {
+		j.asked = true
+		work := j.work
+		time.AfterFunc(j.finishing, func() { j.finish(work) })
+	}
+}
+
+func (j *job) finish(work *judge.Work) {
+	j.f.mu.Lock()
+	defer j.f.mu.Unlock()
+	if j.work == work && work.Life.To >= j.f.now() {
+		j.history.finished++
+		j.stop()
+	}
+}
+
+// stop ends the job and releases the lease.
+func (j *job) stop() {
+	j.work.Life.To = min(j.work.Life.To, j.f.now())
+	j.work = nil
+	j.asked = false
+	j.StartCall("wamp.service.release", j.uri)
+}
+
+func (j *job) state() jobState {
+	j.f.mu.Lock()
+	defer j.f.mu.Unlock()
+	state := j.history
+	if j.work != nil && j.work.Life.To > j.f.now() {
+		state.term = j.work.Term
+	}
+	return state
+}
+
+// runsIn checks the term in which the job runs. It is 0 if the job must not run.
+func (j *job) runsIn(term uint64) {
+	j.f.t.Helper()
+	if state := j.state(); state.term != term {
+		j.f.t.Errorf("after %v, the job of %s is %+v, want term %d", j.f.now(), j.name, state, term)
+	}
+}
+
+func (j *job) wasNeverCutOff() {
+	j.f.t.Helper()
+	if state := j.state(); state.cutOff > 0 {
+		j.f.t.Errorf("the job of %s has lost its lease: %+v", j.name, state)
+	}
+}

@@ -1,0 +1,175 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// These tests ask how an active instance ends its calls and its job.
+
+func TestCallsHaveTheTermOfTheLease(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		for _, invoke := range []string{"single", "first", "last"} {
+			t.Run(invoke, func(t *testing.T) {
+				withFenced(t, invoke, cluster+routertest.Service("svc", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
+					job := f.start(0, "a").runJob("svc.a", 0)
+					time.Sleep(2 * time.Second)
+					job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+				})
+			})
+		}
+	})
+}
+
+// The fence reports a job that begins while the lease of another one lasts.
+func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*fenced, *instance){
+		"router stalls": func(f *fenced, _ *instance) {
+			f.c.Pause(0)
+			time.Sleep(1500 * time.Millisecond)
+			f.c.Resume(0)
+		},
+		"router killed":      func(f *fenced, _ *instance) { f.c.Kill(0) },
+		"router powered off": func(f *fenced, _ *instance) { f.c.PowerOff(0) },
+		"callee killed":      func(_ *fenced, active *instance) { active.Kill() },
+		"callee frozen":      func(f *fenced, active *instance) { f.hostOf(active.name).Pause() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
+				active := f.start(0, "a")
+				jobs := map[string]*job{"a": active.runJob("svc.a", 0), "b": f.start(1, "b").runJob("svc.a", 0)}
+				time.Sleep(3 * time.Second)
+				jobs["a"].runsIn(f.servedBy("a", "svc.a"))
+				fault(f, active)
+				time.Sleep(10 * time.Second)
+				answer := f.startCall("svc.a", 0).await()
+				if answer.err != nil {
+					t.Fatal(answer.err)
+				}
+				jobs[answer.instance].runsIn(answer.term)
+			})
+		})
+	}
+}
+
+// The active instance stops as docs/clients.md says: it ends its job, unregisters, and finishes its open calls.
+func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		withStandbys(t, "first", "", cluster+routertest.Service("svc", ""), func(t *testing.T, s *standbyService) {
+			active := s.join(0, "a")
+			price, err := active.Register("svc.b", nil, func(m *wamptest.Message) { active.Yield(m, "a") })
+			s.must(err)
+			order, err := active.Register("svc.a", nil, func(m *wamptest.Message) {
+				time.AfterFunc(1500*time.Millisecond, func() {
+					_, err := active.Call("svc.b", 0)
+					active.Yield(m, wamptest.URI(err))
+				})
+			})
+			s.must(err)
+			s.start(1, "b")
+			time.Sleep(2 * time.Second)
+
+			caller := s.c.Join(2)
+			open := caller.StartCall("svc.a")
+			time.Sleep(100 * time.Millisecond)
+			began := time.Now()
+			s.must(active.Unregister(order))
+			s.must(active.Unregister(price))
+			other := caller.StartCall("svc.b", 0)
+			result, err := caller.Await(open)
+			s.must(err)
+			if result.Args[0] != "" {
+				t.Errorf("the call of the handler failed: %v", result.Args[0])
+			}
+			_, err = caller.Await(other)
+			s.must(err)
+			if took := time.Since(began); took > 2*time.Second {
+				t.Errorf("callers waited %v for a call of 1.5 s", took)
+			}
+			s.answers(2, "b")
+		})
+	})
+}
+
+// The job needs more than half of the router's drainTimeout of 20 s.
+func TestJobFinishesWhenItsRouterStops(t *testing.T) {
+	documents := majorityOfThree + routertest.Service("svc", "failover: {finishWithin: 60s}")
+	withFenced(t, "first", documents, func(t *testing.T, f *fenced) {
+		old := f.start(0, "a").runJob("svc.a", 12*time.Second)
+		next := f.start(1, "b").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		<-f.c.Drain(0)
+		if state := old.state(); state.finished != 1 || state.cutOff > 0 {
+			t.Errorf("the job is %+v, want it finished", state)
+		}
+		time.Sleep(7 * time.Second)
+		next.runsIn(f.servedBy("b", "svc.a"))
+	})
+}
+
+func TestRevokedCalleeGetsNoRenewal(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		withFenced(t, "first", cluster, func(t *testing.T, f *fenced) {
+			service := cluster + routertest.Service("svc", "")
+			f.c.Declare(rolesRealm(mayRegisterAll) + service)
+			revoked := f.logIn(0, "owner", "revoked")
+			revoked.register("svc.a", "svc.b")
+			old := revoked.runJob("svc.a", time.Hour)
+			next := f.start(1, "b").runJob("svc.a", 0)
+			time.Sleep(3 * time.Second)
+			old.runsIn(f.servedBy("revoked", "svc.a"))
+
+			f.c.Declare(rolesRealm("") + service)
+			began := time.Now()
+			time.Sleep(100 * time.Millisecond)
+			term := f.servedBy("b", "svc.a")
+			if took := time.Since(began); took > 6*time.Second {
+				t.Errorf("the standby answered %v after the revocation, with a lease of 5 s", took)
+			}
+			if late := old.state().renewed.Sub(began); late > 0 {
+				t.Errorf("the lease was renewed %v after the revocation", late)
+			}
+			time.Sleep(100 * time.Millisecond)
+			next.runsIn(term)
+		})
+	})
+}
+
+// Two processes of a pod have one instance name. One of them answers no ping while its handler blocks.
+func TestBusySessionIsNotEndedForItsName(t *testing.T) {
+	t.Parallel()
+	for name, documents := range map[string]string{
+		"nothing declared": "",
+		"pool":             routertest.Service("svc", "invoke: roundrobin"),
+		"standbys":         routertest.Service("svc", "invoke: first"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStandbys(t, "roundrobin", "", documents, func(t *testing.T, s *standbyService) {
+				busy, host := s.startOn("10.0.2.1", 0, "pod")
+				time.Sleep(2 * time.Second)
+				caller := s.c.Join(2)
+				open := caller.StartCall("svc.a", 1000)
+				time.Sleep(500 * time.Millisecond)
+				host.Pause()
+				s.start(1, "pod")
+				time.Sleep(6 * time.Second)
+				host.Resume()
+				_, err := caller.Await(open)
+				if err != nil {
+					t.Errorf("the call of the busy worker: %v", err)
+				}
+				_, err = busy.Call("wamp.session.count")
+				if err != nil {
+					t.Errorf("the session of the busy worker: %v", err)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,155 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// Regrouping is an edit that gives procedures another election. It is a planned handover to the same instance.
+
+var separateServices = serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")
+
+// A standby waits for the lease of svc.a. That procedure moves to another service, and the standby takes over the rest.
+func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+		a := f.start(0, "a")
+		b := f.start(1, "b")
+		a.runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		standby := b.runJob("svc.a", 0)
+		time.Sleep(10 * time.Millisecond)
+
+		f.declareInTurn(majorityOfThree+declarationChanges["procedure moved"][0], 0, 1, 2)
+		f.switchOver("svc.b")
+		time.Sleep(3 * time.Second)
+		f.servedBy("a", "svc.a")
+		f.servedBy("b", "svc.b")
+		if standby.state().starts > 0 {
+			t.Error("the standby of svc.a got its lease")
+		}
+	})
+}
+
+// The service is divided while a request of the standby waits, and then the active instance is lost.
+func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
+	const long = "failover: {leaseDuration: 30s}"
+	withFenced(t, "first", majorityOfThree+routertest.Service("svc", long), func(_ *testing.T, f *fenced) {
+		a := f.start(0, "a")
+		standby := f.start(1, "b").runJob("svc.b", 0)
+		time.Sleep(2 * time.Second)
+		f.declareInTurn(majorityOfThree+serviceWith("svc", "{uri: svc.a}", long)+serviceWith("two", "{uri: svc.b}", long), 0, 1, 2)
+		a.Kill()
+		time.Sleep(15 * time.Second)
+		standby.runsIn(f.servedBy("b", "svc.b"))
+	})
+}
+
+func TestRegroupingWaitsForOpenCalls(t *testing.T) {
+	t.Parallel()
+	together := serviceOf("svc", belowSvc)
+	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")
+	edits := map[string][2]string{
+		"merge":               {separateServices, serviceOf("one", belowSvc)},
+		"merge into the next": {separateServices, serviceOf("two", belowSvc)},
+		"split":               {together, separateServices},
+		"rename":              {together, serviceOf("renamed", belowSvc)},
+		"move":                {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
+		"to WampProcedures":   {together, procedures},
+		"from WampProcedures": {procedures, together},
+	}
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		for name, edit := range edits {
+			t.Run(name, func(t *testing.T) {
+				withFenced(t, "first", cluster+edit[0], func(_ *testing.T, f *fenced) {
+					a := f.start(0, "a", "svc.a")
+					time.Sleep(time.Second) // svc.b gets the larger term
+					a.register("svc.b")
+					f.start(1, "b").runJob("svc.a", 0)
+					job := a.runJob("svc.a", time.Second)
+					time.Sleep(2 * time.Second)
+
+					slow := f.startCall("svc.a", 7*time.Second)
+					stop := f.load()
+					f.declareInTurn(cluster+edit[1], 1, 0, 2)
+					slow.answeredBy("a")
+					time.Sleep(3 * time.Second)
+					stop()
+					f.calledOnly("a")
+					job.runsIn(f.servedBy("a", "svc.a"))
+					job.wasNeverCutOff()
+				})
+			})
+		}
+	})
+}
+
+func TestOtherEditsDisturbNothing(t *testing.T) {
+	t.Parallel()
+	edits := []string{
+		"failover: {leaseDuration: 30s}", "failover: {leaseDuration: 1s}", "failover: {finishWithin: 1m, returnWithin: 1s}",
+		"timeout: 10s, hold: 2s, idempotent: true", "traffic: [{instances: b, percent: 0}]", "failover: {prefer: [a]}",
+	}
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		withFenced(t, "first", cluster+routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
+			job := f.start(0, "a").runJob("svc.a", 0)
+			f.start(1, "b").runJob("svc.a", 0)
+			time.Sleep(2 * time.Second)
+			term := f.servedBy("a", "svc.a", "svc.b")
+			for i, fields := range edits {
+				f.declareInTurn(cluster+routertest.Service("svc", fields), i, i+1, i+2)
+				time.Sleep(8 * time.Second)
+				state := job.state()
+				if state.starts != 1 || state.term != term {
+					t.Fatalf("after %q the job is %+v, want one start in term %d", fields, state, term)
+				}
+			}
+			job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+		})
+	})
+}
+
+// manyServices declares services of five procedures. Their names begin with a prefix, and their URIs do not depend on it.
+func manyServices(prefix string, count int) (documents string, uris []string) {
+	for i := range count {
+		documents += serviceOf(fmt.Sprint(prefix, i), fmt.Sprintf("{uri: many.s%d., match: prefix}", i))
+		for p := range 5 {
+			uris = append(uris, fmt.Sprintf("many.s%d.p%d", i, p))
+		}
+	}
+	return documents, uris
+}
+
+// Computing takes no virtual time, so this shows what the protocol does. Package growth bounds the work.
+func TestChangesOfManyServicesLeaveAnotherAlone(t *testing.T) {
+	untouched := majorityOfThree + routertest.Service("svc", "")
+	withFenced(t, "first", untouched, func(t *testing.T, f *fenced) {
+		created, uris := manyServices("old", 20)
+		renamed, _ := manyServices("new", 20)
+		job := f.start(0, "a", "svc.a", "svc.b").runJob("svc.a", 0)
+		f.start(0, "first", uris...)
+		second := f.start(1, "second", uris...)
+		time.Sleep(2 * time.Second)
+		stop := f.load()
+		for _, documents := range []string{created, renamed} {
+			f.declareInTurn(untouched+documents, 0, 1, 2)
+			time.Sleep(2 * time.Second)
+			f.servedBy("first", uris[len(uris)-5:]...)
+		}
+
+		exited := f.c.Drain(1)
+		second.End()
+		f.start(0, "second", uris...)
+		<-exited
+		f.c.Start(1)
+		f.c.Settle()
+
+		longest := stop()
+		state := job.state()
+		if state.starts != 1 || state.term == 0 || longest > 250*time.Millisecond {
+			t.Errorf("the untouched service has the job %+v, and a call waited %v", state, longest)
+		}
+	})
+}

@@ -1,0 +1,53 @@
+package failover_test
+
+import (
+	"bytes"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+)
+
+// blockingLog is a log that nobody reads: once it is armed, it blocks the writer of a certain line until it is released.
+type blockingLog struct {
+	line     []byte
+	armed    atomic.Bool
+	released chan struct{}
+}
+
+func (l *blockingLog) Write(p []byte) (int, error) {
+	if l.armed.Load() && bytes.Contains(p, l.line) {
+		<-l.released
+	}
+	return len(p), nil
+}
+
+// A router logs within a step that it has taken over the slots of a router that is gone. This test runs on the real
+// clock, because virtual time stands still while goroutines wait for the lock of that step.
+func TestRouterWhoseControlStepStallsIsNotReady(t *testing.T) {
+	t.Parallel()
+	log := &blockingLog{line: []byte("took ownership of slots"), released: make(chan struct{})}
+	release := sync.OnceFunc(func() { close(log.released) })
+	defer release()
+	dev := suite.Start(t, 2, func(c *router.DevConfig) { c.Logger = slog.New(slog.NewTextHandler(log, nil)) })
+	readiness := func(want int) func() bool {
+		return func() bool {
+			status, _ := suite.Get(t, dev.Routers[0], "/readyz")
+			return status == want
+		}
+	}
+	suite.Eventually(t, "the router ready", readiness(http.StatusOK))
+
+	log.armed.Store(true)
+	var closing sync.WaitGroup
+	closing.Go(dev.Routers[1].Close) // it shares the log, so it may block too
+	suite.Eventually(t, "the stalled router not ready", readiness(http.StatusServiceUnavailable))
+
+	release()
+	closing.Wait()
+	suite.Eventually(t, "the router ready again", readiness(http.StatusOK))
+}

@@ -1,0 +1,263 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests ask which instance becomes active.
+
+func drainOf(instances string) string {
+	return fmt.Sprintf("traffic: [{instances: %s, percent: 0}]", instances)
+}
+
+func TestIncompleteInstanceDoesNotKeepItsPlace(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		withFenced(t, "first", cluster+routertest.Service("svc", "hold: 2s"), func(_ *testing.T, f *fenced) {
+			var uris []string
+			for i := range 20 {
+				uris = append(uris, fmt.Sprint("svc.p", i))
+			}
+			a := f.start(0, "a", uris...)
+			standby := f.start(1, "b", uris...).runJob(uris[0], 0)
+			time.Sleep(2 * time.Second)
+			f.servedBy("a", uris[0])
+
+			f.c.Drain(0)
+			a.End()
+			f.start(2, "a", uris[:3]...).runJob(uris[0], 0)
+			time.Sleep(8 * time.Second) // returnWithin and a handover
+			standby.runsIn(f.servedBy("b", uris...))
+		})
+	})
+}
+
+func TestInstanceWithMoreProceduresTakesOver(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "first", "last"} {
+		t.Run(invoke, func(t *testing.T) {
+			withFenced(t, invoke, majorityOfThree+routertest.Service("svc", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
+				stray := f.start(0, "stray", "svc.hook").runJob("svc.hook", 0)
+				time.Sleep(2 * time.Second)
+				job := f.start(1, "complete").runJob("svc.a", 0)
+				time.Sleep(8 * time.Second)
+				job.runsIn(f.servedBy("complete", "svc.a", "svc.b"))
+				stray.runsIn(0)
+			})
+		})
+	}
+}
+
+func TestNewerStrayCalleeDoesNotTakeOver(t *testing.T) {
+	withFenced(t, "last", majorityOfThree+routertest.Service("svc", "invoke: last"), func(_ *testing.T, f *fenced) {
+		job := f.start(0, "complete").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		term := f.servedBy("complete", "svc.a", "svc.b")
+		f.start(1, "stray", "svc.a").runJob("svc.a", 0)
+		time.Sleep(8 * time.Second)
+		job.runsIn(term)
+		f.servedBy("complete", "svc.a", "svc.b")
+	})
+}
+
+// rolesRealm has the principal plugin, which may register only svc.hook, and the principal owner with the given
+// permissions. Anonymous clients may do everything.
+func rolesRealm(ownerPermissions string) string {
+	return routertest.OpenRealm + `    - {name: plugin, permissions: [{uri: svc.hook, match: exact, allow: [register]}]}
+    - {name: owner, permissions: [` + ownerPermissions + `]}
+  principals:
+    - {authid: plugin, role: plugin, ticket: {secretRef: {name: tickets, key: all}}}
+    - {authid: owner, role: owner, ticket: {secretRef: {name: tickets, key: all}}}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: tickets}, stringData: {all: ticket}}
+`
+}
+
+const mayRegisterAll = "{uri: svc., match: prefix, allow: [register]}"
+
+// logIn starts an instance of a principal of rolesRealm, without registrations.
+func (f *fenced) logIn(replica int, principal, name string) *instance {
+	f.t.Helper()
+	session, err := wamptest.LogIn(f.t, f.dial(replica, name), routertest.Realm, wamptest.WithTicket(principal, "ticket"))
+	f.must(err)
+	session.On(wamp.Unregistered, func(*wamptest.Message) {})
+	return &instance{Client: session, f: f, name: name}
+}
+
+func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "first"} {
+		t.Run(invoke, func(t *testing.T) {
+			withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
+				f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", "hold: 1s, invoke: "+invoke))
+				old := f.logIn(0, "owner", "owner-0")
+				old.register("svc.a")
+				time.Sleep(time.Second)
+				old.Kill()
+
+				plugin := f.logIn(1, "plugin", "plugin-0")
+				_ = plugin.tryRegister("svc.hook") // with single, a refusal is right too
+				intruder := plugin.runJob("svc.hook", 0)
+				time.Sleep(2 * time.Second)
+				hook := f.startCall("svc.hook", 0).await()
+				if hook.term != 0 {
+					t.Errorf("the plugin got a call in term %d", hook.term)
+				}
+
+				successor := f.logIn(2, "owner", "owner-1")
+				successor.register("svc.a")
+				job := successor.runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				job.runsIn(f.servedBy("owner-1", "svc.a"))
+				if intruder.state().starts > 0 {
+					t.Error("the plugin got the lease")
+				}
+			})
+		})
+	}
+}
+
+func TestReconnectingStandbyOfLastStaysAStandby(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		withFenced(t, "last", cluster+routertest.Service("svc", "invoke: last"), func(_ *testing.T, f *fenced) {
+			old := f.start(0, "v1")
+			job := f.start(1, "v2").runJob("svc.a", 0)
+			time.Sleep(2 * time.Second)
+			term := f.servedBy("v2", "svc.a", "svc.b")
+
+			exited := f.c.Drain(0)
+			old.End()
+			f.start(2, "v1")
+			<-exited
+			f.c.Start(0)
+			f.c.Settle()
+			time.Sleep(2 * time.Second)
+			job.runsIn(term)
+
+			f.c.Kill(2)
+			time.Sleep(1500 * time.Millisecond)
+			f.start(0, "v1")
+			f.caller = f.c.Join(1)
+			time.Sleep(8 * time.Second)
+			job.runsIn(term)
+			f.servedBy("v2", "svc.a", "svc.b")
+
+			f.start(0, "v3")
+			time.Sleep(2 * time.Second)
+			f.servedBy("v3", "svc.a", "svc.b")
+		})
+	})
+}
+
+func TestDrainIsCarriedOutWhenTheStandbyLacksAProcedure(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
+		old := f.start(0, "blue", "svc.a", "svc.b", "svc.obsolete", "svc.older").runJob("svc.a", time.Second)
+		next := f.start(1, "green", "svc.a", "svc.b", "svc.new").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		f.servedBy("blue", "svc.a", "svc.obsolete")
+
+		stop := f.load()
+		f.declareInTurn(majorityOfThree+routertest.Service("svc", drainOf("blue")), 0, 1, 2)
+		time.Sleep(3 * time.Second)
+		stop()
+		next.runsIn(f.servedBy("green", "svc.a", "svc.b", "svc.new"))
+		old.wasNeverCutOff()
+		for replica := range 3 {
+			missing := f.state(replica).Missing
+			if !slices.Equal(missing, []string{"svc.obsolete", "svc.older"}) {
+				t.Errorf("replica %d reports %v as missing", replica, missing)
+			}
+		}
+	})
+}
+
+func TestDrainWithoutASuccessorIsReported(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+routertest.Service("svc", "hold: 1s"), func(t *testing.T, f *fenced) {
+		job := f.start(0, "a").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		f.declareInTurn(majorityOfThree+routertest.Service("svc", "hold: 1s, "+drainOf("a")), 0, 1, 2)
+		time.Sleep(25 * time.Second)
+
+		// The instance may go on serving or not, but the state must agree with what callers see.
+		answer := f.startCall("svc.a", 0).await()
+		state := f.state(2)
+		serves := answer.err == nil
+		if serves != (state.Active != 0) || serves != (job.state().term != 0) || !state.Instances[0].Drained {
+			t.Errorf("a call got %+v, the job is %+v, and the state is %+v", answer, job.state(), state)
+		}
+		if !serves && !strings.Contains(answer.err.Error(), "drained") {
+			t.Errorf("the error does not name the drain: %v", answer.err)
+		}
+	})
+}
+
+// The switch from blue to green is one edit, which reaches the router of one of them much later.
+func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		for first, name := range []string{"blue first", "green first", "caller first"} {
+			t.Run(name, func(t *testing.T) {
+				withFenced(t, "first", cluster+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
+					f.start(0, "blue").runJob("svc.a", 0)
+					job := f.start(1, "green").runJob("svc.a", 0)
+					time.Sleep(2 * time.Second)
+					stop := f.load()
+					switched := cluster + routertest.Service("svc", drainOf("blue"))
+					f.declareInTurn(switched, first)
+					time.Sleep(14 * time.Second)
+					f.declareInTurn(switched, first+1, first+2)
+					time.Sleep(3 * time.Second)
+					longest := stop()
+					if longest > time.Second {
+						t.Errorf("a call waited %v", longest)
+					}
+					job.runsIn(f.servedBy("green", "svc.a", "svc.b"))
+				})
+			})
+		}
+	})
+}
+
+// A release removes svc.obsolete, so its instance has fewer procedures than the active one.
+func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
+	t.Parallel()
+	const (
+		required = belowSvc + ", {uri: svc.obsolete}"
+		optional = belowSvc + ", {uri: svc.obsolete, optional: true}"
+	)
+	for name, fields := range map[string]string{
+		"switchover": "invoke: first",
+		"failback":   "invoke: first, failover: {prefer: [new], failbackAfter: 1s}",
+		"last":       "invoke: last",
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", majorityOfThree+serviceWith("svc", required, fields), func(t *testing.T, f *fenced) {
+				f.start(0, "old", "svc.a", "svc.b", "svc.obsolete").runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				job := f.start(1, "new").runJob("svc.a", 0)
+				time.Sleep(5 * time.Second)
+				_, err := f.caller.Call(switchoverURI, "svc.a")
+				if wamptest.URI(err) != wamp.ErrNoAvailableCallee {
+					t.Errorf("a switchover to an instance that lacks a required procedure: %v", err)
+				}
+				f.servedBy("old", "svc.a", "svc.obsolete")
+
+				f.declareInTurn(majorityOfThree+serviceWith("svc", optional, fields), 0, 1, 2)
+				if name == "switchover" {
+					f.switchOver("svc.a")
+				}
+				time.Sleep(10 * time.Second) // the old instance has more procedures, and must not take over again
+				job.runsIn(f.servedBy("new", "svc.a", "svc.b"))
+			})
+		})
+	}
+}

@@ -127,7 +127,7 @@ GROWTH_ALSO ?=
 GROWTH_RUN ?= .
 
 .PHONY: test-growth
-test-growth: ## Test that the work of routers does not grow with callees, calls, procedures and subscribers (GROWTH_RUN=Growth/standbys)
+test-growth: ## Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (GROWTH_RUN=Growth/standbys)
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth

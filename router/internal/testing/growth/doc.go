@@ -1,7 +1,7 @@
 // Package growth tests how the work of a router grows with its load. Run it with make test-growth.
 //
-// A situation is whole routers with n of something: callees, open calls, waiting calls, procedures, patterns
-// or subscribers. Every operation runs in every situation, at n and at 10 n, on one router and across three.
+// A situation is whole routers with n of something: callees, open calls, waiting calls, procedures, patterns,
+// services or subscribers. Every operation runs in every situation, at n and at 10 n, on one router and across three.
 // The work for one event must not grow. The work for n events may grow as n log n. A situation lists the
 // events that cannot meet the first bound, with the reason and the packages that are concerned. These must meet
 // the second.

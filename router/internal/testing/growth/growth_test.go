@@ -151,7 +151,7 @@ func measure(t *testing.T, s situation, routers int) []*result {
 		}
 		for _, r := range results {
 			r.large = w.measure(r.operation)
-			for attempt := 1; attempt < most && !r.last && len(r.violations(w.t)) > 0; attempt++ {
+			for attempt := 1; attempt < most && !r.once && len(r.violations(w.t)) > 0; attempt++ {
 				if *near > 0 {
 					w.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(w.t, r.violations(w.t)[0]))
 				}

@@ -15,8 +15,8 @@ type operation struct {
 	needs func(*world) bool
 	// bulk reports that it concerns all n elements, so its work may grow as n log n.
 	bulk bool
-	// last reports that the world cannot be used afterwards.
-	last bool
+	// once reports that the operation cannot be repeated.
+	once bool
 	// prepare does what is not measured, and returns what is.
 	prepare func(*world) (event func())
 }
@@ -57,7 +57,11 @@ var operations = []operation{
 	{name: "all calls are canceled", needs: hasCalls, bulk: true, prepare: prepareCancelAll},
 	{name: "all calls time out", needs: hasCalls, bulk: true, prepare: prepareTimeoutOfAll},
 	{name: "caller of all calls leaves", needs: hasCalls, bulk: true, prepare: prepareCallerOfAllLeaves},
-	{name: "router of the callees is lost", needs: hasPeers, bulk: true, last: true, prepare: prepareRouterLost},
+	{name: "all services are renamed", needs: hasFleet, bulk: true, prepare: prepareRenameAll},
+	{name: "all services are created", needs: hasFleet, bulk: true, prepare: prepareCreateAll},
+	{name: "router of the active instances is replaced", needs: hasFleetAndPeers, bulk: true, once: true, prepare: prepareRouterReplaced},
+	// The world cannot be used after this one.
+	{name: "router of the callees is lost", needs: hasPeers, bulk: true, once: true, prepare: prepareRouterLost},
 }
 
 // prepareCall makes a call and answers the oldest one, so that the load stays the same.

@@ -140,6 +140,9 @@ var situations = []situation{
 	{"prefix registrations", entries, beside(registrations("many.p%d.", "prefix")), nil},
 	{"wildcard registrations", entries, beside(registrations("many..p%d", "wildcard")), nil},
 
+	{"services", sessions, services, nil},
+	{"services of two sessions", sessions, servicesOfTwoSessions, nil},
+
 	{"subscribers", sessions, subscribers, eventsToAll},
 	{"topics", entries, beside(subscriptions("many.t%d", "")), nil},
 	{"prefix subscriptions", entries, beside(subscriptions("many.t%d.", "prefix")), nil},

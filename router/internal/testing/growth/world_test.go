@@ -57,6 +57,10 @@ type world struct {
 	load
 	t       *testing.T
 	cluster *routertest.Cluster
+	// declared are the documents of the load.
+	declared string
+	// fleet is nil unless the situation has many services.
+	fleet *fleet
 
 	callerRouter, calleeRouter int
 	// caller makes the calls of the load. other is a session at the same router, and provider one at the
@@ -95,7 +99,7 @@ func runWorld(t *testing.T, routers int, l load, test func(*world)) {
 	documents := routertest.OpenRealm + declaration + l.documents
 	routertest.Run(t, routertest.Config{Replicas: routers, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(hop, 0)
-		w := &world{load: l, t: t, cluster: c, running: map[invocation]bool{}}
+		w := &world{load: l, t: t, cluster: c, declared: documents, running: map[invocation]bool{}}
 		owner := w.owner()
 		w.callerRouter = owner + 1
 		w.calleeRouter = owner + 2

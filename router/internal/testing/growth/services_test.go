@@ -1,0 +1,159 @@
+package growth
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// proceduresOfService is the number of procedures that each of many services has.
+const proceduresOfService = 2
+
+// fleet is many WampServices beside the load, each with an active instance that holds its lease, and a standby.
+type fleet struct {
+	w    *world
+	size int
+	// perSession is the number of services that one session serves.
+	perSession int
+	// generation is part of the names of the services.
+	generation int
+	// activeRouter has the active instances, and no session of the load.
+	activeRouter int
+	active       []*wamptest.Client
+	// leases counts the services whose job runs.
+	leases atomic.Int64
+}
+
+// services has many services, each with sessions of its own.
+func services(size int) load { return withFleet(size, 1) }
+
+// servicesOfTwoSessions has many services that two sessions serve. The standby is world.provider.
+func servicesOfTwoSessions(size int) load { return withFleet(size, size) }
+
+func withFleet(size, perSession int) load {
+	return load{fields: roundRobin, callees: fewCallees, background: func(w *world) {
+		f := &fleet{w: w, size: size, perSession: perSession, activeRouter: w.calleeRouter + 1}
+		w.fleet = f
+		f.declare(size)
+		f.active = f.start(f.activeRouter, "active")
+		f.awaitLeases(size)
+		standbys := f.start(w.calleeRouter, "standby")
+		w.provider = standbys[0]
+		time.Sleep(time.Second)
+	}}
+}
+
+// declare declares the first services under new names.
+func (f *fleet) declare(count int) {
+	f.generation++
+	var documents strings.Builder
+	documents.WriteString(f.w.declared)
+	const header = "\n---\napiVersion: wamp-operator.io/v1alpha1\n"
+	fmt.Fprintf(&documents, header+"kind: WampCluster\nmetadata: {name: test}\nspec: {replicas: %d, partitionPolicy: Majority}\n", f.w.cluster.Size())
+	for i := range count {
+		fmt.Fprintf(&documents, header+"kind: WampService\nmetadata: {name: g%d-s%d}\n", f.generation, i)
+		fmt.Fprintf(&documents, "spec: {clusterRef: {name: test}, realm: %s, procedures: [{uri: fleet.s%d., match: prefix}]}\n", routertest.Realm, i)
+	}
+	f.w.cluster.Declare(documents.String())
+}
+
+// start connects one instance of each service to a router.
+func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
+	uri := func(service, procedure int) string { return fmt.Sprintf("fleet.s%d.p%d", service, procedure) }
+	var answers []<-chan *wamptest.Message
+	for i := range f.size {
+		if i%f.perSession == 0 {
+			sessions = append(sessions, f.w.cluster.JoinWith(router, map[string]any{"instance": fmt.Sprint(name, i)}))
+		}
+		for p := range proceduresOfService {
+			answers = append(answers, sessions[i/f.perSession].StartRegister(uri(i, p), map[string]any{"invoke": "first"}, ignore))
+		}
+	}
+	for _, answer := range answers {
+		f.w.await(call{answer: answer}, "")
+	}
+	for i := range f.size {
+		go f.keepLease(sessions[i/f.perSession], uri(i, 0))
+	}
+	return sessions
+}
+
+// keepLease renews a lease until the session ends. Its job finishes at once.
+func (f *fleet) keepLease(session *wamptest.Client, uri string) {
+	running := false
+	for {
+		result, err := session.CallWith("wamp.service.lease", []any{uri}, map[string]any{"wait": true})
+		var lease map[string]any
+		if err == nil {
+			lease = result.Args[0].(map[string]any)
+		}
+		runs := lease["held"] == true && lease["release"] != true
+		switch {
+		case runs && !running:
+			f.leases.Add(1)
+		case running && !runs:
+			f.leases.Add(-1)
+		}
+		if !runs && (running || lease["held"] == true) {
+			session.StartCall("wamp.service.release", uri)
+		}
+		running = runs
+		switch {
+		case err == nil:
+		case wamptest.URI(err) == wamp.ErrInvalidArgument: // the service is not declared
+			time.Sleep(handoverTime / 2)
+		default:
+			return
+		}
+	}
+}
+
+// handoverTime is enough for all services to change their terms. It is the same at each size, so that periodic work
+// grows in line with the size.
+const handoverTime = 2 * time.Second
+
+func (f *fleet) awaitLeases(want int) {
+	f.w.t.Helper()
+	time.Sleep(handoverTime)
+	if got := f.leases.Load(); got != int64(want) {
+		f.w.t.Fatalf("%d jobs run after %v, want %d", got, handoverTime, want)
+	}
+}
+
+func hasFleet(w *world) bool { return w.fleet != nil }
+
+func hasFleetAndPeers(w *world) bool { return hasFleet(w) && hasPeers(w) }
+
+func prepareRenameAll(w *world) func() {
+	return func() {
+		w.fleet.declare(w.fleet.size)
+		w.fleet.awaitLeases(w.fleet.size)
+	}
+}
+
+// prepareCreateAll declares the services for instances that are registered already.
+func prepareCreateAll(w *world) func() {
+	w.fleet.declare(0)
+	w.fleet.awaitLeases(0)
+	return prepareRenameAll(w)
+}
+
+// prepareRouterReplaced replaces the router of the active instances, which return at the router of their standbys.
+func prepareRouterReplaced(w *world) func() {
+	f := w.fleet
+	return func() {
+		exited := w.cluster.Drain(f.activeRouter)
+		for _, session := range f.active {
+			session.End()
+		}
+		f.active = f.start(w.calleeRouter, "active")
+		<-exited
+		w.cluster.Start(f.activeRouter)
+		f.awaitLeases(f.size)
+	}
+}

@@ -112,6 +112,7 @@ func All() []Figure {
 		{"lease", 4 * time.Minute, leaseHolderCut},
 		{"minority", 4 * time.Minute, minorityInstances},
 		{"procedures", 12 * time.Minute, largeService},
+		{"services", 12 * time.Minute, manyServices},
 		{"overhead", 15 * time.Minute, overhead},
 	}
 }

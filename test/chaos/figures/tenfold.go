@@ -122,14 +122,21 @@ func (s *sized) await(c *cluster, p *client.Plain) error {
 // collected returns what the replica has cost until now, without garbage.
 func (c *cluster) collected() (cost, error) {
 	r := c.Replicas[0]
-	var clock unix.Timespec
-	// The clock of a process has its id in it: see clock_getcpuclockid(3).
-	if err := unix.ClockGettime(int32(^r.PID()<<3|2), &clock); err != nil {
+	busy, err := processorTime(r)
+	if err != nil {
 		return cost{}, err
 	}
 	if _, err := c.admin(c.ctx, r, "/debug/pprof/heap?gc=1"); err != nil {
 		return cost{}, err
 	}
 	m, err := c.memory(c.ctx, r)
-	return cost{time.Duration(clock.Nano()), m.objects}, err
+	return cost{busy, m.objects}, err
+}
+
+// processorTime returns how long the process of a replica has run on processors.
+func processorTime(r *lab.Replica) (time.Duration, error) {
+	var clock unix.Timespec
+	// The clock of a process has its id in it: see clock_getcpuclockid(3).
+	err := unix.ClockGettime(int32(^r.PID()<<3|2), &clock)
+	return time.Duration(clock.Nano()), err
 }

@@ -85,11 +85,15 @@ func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
 	}
 	w.trouble = w.troubleOf(w.scenario.Kind)
 	s.heeds = func(failure string) bool { return strings.Contains(failure, *simOnly) }
+	s.checksElection = true
 	s.sent = nil
 	s.arriving = nil
 	s.starting = func(n *simNode) {
 		w.place(n)
 		w.terms.watch(n)
+		if s.tracing {
+			traceLists(n)
+		}
 	}
 	w.equip = w.equipRouter
 	w.killed = w.endClients

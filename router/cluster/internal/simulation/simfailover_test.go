@@ -66,6 +66,7 @@ var simStandbys = []struct {
 func playFailover(seed uint64, options ...simOption) *simFailover {
 	w := &simFailover{simWorld: newSimWorld(seed), switchovers: map[*simNode]int{}, terms: newSimTerms()}
 	s := w.net
+	s.checksElection = true
 	w.size, s.quorum = min(w.size, 5), 0
 	if seed%4 != 0 {
 		s.quorum, w.trouble.join, w.trouble.storm = w.size, 0, 0

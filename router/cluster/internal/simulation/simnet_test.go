@@ -46,6 +46,8 @@ type simNet struct {
 	loses int
 	// maxQueued, if it is not 0, ends a run in which routers answer each message with several, before memory does.
 	maxQueued int
+	// checksElection checks the invariants of the election after each step.
+	checksElection bool
 	// heeds says which failures count; nil: all do.
 	heeds func(failure string) bool
 

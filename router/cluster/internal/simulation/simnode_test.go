@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -360,6 +361,12 @@ func (n *simNode) AfterStep(control.Output) {
 	n.callbacks = nil
 	n.revocations = nil
 	n.lastMessage = nil
+	if n.net.checksElection {
+		err := election.Of(n.m).Check()
+		if err != nil {
+			n.net.fail("the election at %s: %v", n.id, err)
+		}
+	}
 	for _, f := range callbacks {
 		f()
 	}

@@ -20,6 +20,8 @@ type seat struct {
 	wakesAt time.Time
 	// settings are the last failover that was declared. A holder needs them to finish after the declaration is gone.
 	settings *registry.Failover
+	// pool reports that these were the settings of a pool.
+	pool bool
 
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
 	// derivation uses it up.
@@ -86,6 +88,7 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 	}
 	if c.declared != nil {
 		s.settings = c.declared
+		s.pool = m.isPool(p.Key)
 	}
 	return c
 }
@@ -96,7 +99,7 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 	if s == nil {
 		return
 	}
-	m.refuseRequests(s)
+	m.refuseRequests(s, func(Key) bool { return true })
 	delete(el.seats, id)
 	delete(el.tenured, id)
 	owner := m.sessions[id]

@@ -264,32 +264,45 @@ func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	return latest
 }
 
-// awaitsOwnTenure reports whether a procedure of a regrouping goes to a service in which its session has yet to stop the job
-// of an outdated tenure. The procedure would have no tenure meanwhile, and a standby could take it.
-func (m *Machine) awaitsOwnTenure(c *candidate) bool {
+// partners returns the other tenures of a session that still get calls, and that have to end before the procedures of a
+// regrouping can have their next term. They all stop their jobs before any of them pauses, and finish their calls together.
+// Otherwise a call of one could wait for a procedure of another, and a standby could take a procedure that has no tenure.
+func (m *Machine) partners(c *candidate) (found []*candidate) {
+	targets := map[Key]struct{}{}
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		target, s := m.declaredIn(key)
-		if s == nil || target == c.key {
-			continue
-		}
-		other := m.find(target, c.entry.Session)
-		if other != nil && (other.phase == Active || other.phase == Stopping) && m.isOutdated(other) {
-			return true
+		if s != nil {
+			targets[target] = struct{}{}
 		}
 	}
-	return false
+	for _, target := range sortedKeys(targets) {
+		for _, t := range m.overlapping(target, m.declaredScope(target)) {
+			if t.election == c.key || m.territories.tenures[tenureKey{seatKey{t.election, c.entry.Session}, m.self.ID}] == nil {
+				continue
+			}
+			other := m.find(t.election, c.entry.Session)
+			if (other.phase == Active || other.phase == Stopping) && m.isOutdated(other) {
+				found = append(found, other)
+			}
+		}
+	}
+	return found
 }
 
 // ElectionOf returns the election that decides for the registration of a session of this router.
 func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 	e := m.list(procedure).FindSession(m.self, session)
-	if e != nil {
-		return cmp.Or(m.serviceOfRecord(procedure, e), procedure)
+	if e != nil && e.Standing().Service != "" {
+		return m.serviceOfRecord(procedure, e)
 	}
-	for _, t := range m.overlapping(procedure, "") { // a holder keeps its tenure after it has unregistered
-		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session }) {
+	// A holder keeps its tenure after it has unregistered, and that of a pool also after a change of the declarations.
+	for _, t := range m.overlapping(procedure, "") {
+		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session && own.Phase.Holds() }) {
 			return t.election
 		}
+	}
+	if e != nil {
+		return cmp.Or(m.serviceOfRecord(procedure, e), procedure)
 	}
 	key, _ := m.declaredIn(procedure)
 	return key

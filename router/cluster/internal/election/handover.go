@@ -271,6 +271,9 @@ func (m *Machine) mayPause(c *candidate, next change) bool {
 	case m.awaitsJob(c):
 		waitFor(m.ownLease(c).territory, c)
 		return false
+	case next.regroups:
+		m.poll(c)
+		return !slices.ContainsFunc(m.partners(c), m.awaitsJob)
 	case next.planned && next.cause == standing.Switchover:
 		return c.switchover.pauses
 	case next.planned && next.cause == standing.Failback:
@@ -292,7 +295,7 @@ func (m *Machine) mayComplete(c *candidate, next change) bool {
 	case next.planned && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
-	return m.hasFinished(c, next) && (!next.regroups || !m.awaitsOwnTenure(c))
+	return m.hasFinished(c, next) && (!next.regroups || len(m.partners(c)) == 0)
 }
 
 // hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.
@@ -334,7 +337,7 @@ func (s *seat) finishWithin() time.Duration {
 // workOf returns what a candidate has to finish. A call that has ended for its caller may still run, so it counts for
 // another finishWithin. The calls of a pool do not depend on its election.
 func (m *Machine) workOf(c *candidate) handover.Work {
-	if m.isPool(c.key) {
+	if c.pool {
 		return handover.Work{}
 	}
 	ended := m.now.Add(-c.finishWithin())

@@ -3,6 +3,7 @@ package election
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -48,12 +49,15 @@ type Answer struct {
 // leaseSeat is the part of a seat that concerns the lease.
 type leaseSeat struct {
 	requests []*leaseRequest
-	// told is the last answer to the callee.
-	told Grant
+	// told has the last answer to each job that runs. A job is known by the procedure that its requests name. A callee has
+	// several in one election when its services were merged, and they share the lease.
+	told map[Key]Grant
 	// acks has the last serial that each router has acknowledged, by its stable name: two runs of it count once.
 	acks map[string]uint64
 	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
 	endsAt time.Time
+	// duration is that of the last renewal.
+	duration time.Duration
 }
 
 // leaseRequest is a LeaseRequest without an answer.
@@ -87,12 +91,12 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	if r.Procedure.IsService() {
 		return nil
 	}
-	key := m.ElectionOf(r.Procedure, r.Session)
+	key, s := m.declaredIn(r.Procedure)
 	e := m.list(r.Procedure).FindSession(m.self, r.Session)
-	if m.isPool(key) && e != nil && !e.Left() {
-		return m.stand(key, e, 0)
+	if s != nil && s.pool && e != nil && !e.Left() {
+		m.stand(key, e, 0)
 	}
-	return m.find(key, r.Session)
+	return m.find(m.ElectionOf(r.Procedure, r.Session), r.Session)
 }
 
 // Lease takes or renews the lease if the session is the holder. The request is answered once, in Out. Two answers in a row
@@ -113,6 +117,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 			request.answerBy = m.now.Add(request.duration / 5)
 		}
 		c.requests = append(c.requests, request)
+		add(&m.session(r.Session).jobs, r.Procedure)
 		m.serveNow(c)
 	}
 }
@@ -127,26 +132,42 @@ func (m *Machine) serveNow(c *candidate) {
 	}
 }
 
-// Release ends the lease that a session has for a procedure or its service, if it has one. Requests for that lease that
-// are still open are answered, so that none of them takes it again.
+// Release ends the job of a procedure, and with the last job the lease that a session has for the procedure or its service.
+// A procedure that no request has named stands for all jobs. Open requests of these jobs are answered, so that none of them
+// takes the lease again.
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
-	c := m.find(elections[0], session)
-	if c != nil {
-		m.refuseRequests(c.seat)
-		c.told = Grant{}
-	}
 	if !m.leases.byElection[elections[0]].isHeldBy(session) {
 		for _, t := range m.overlapping(procedure, "") {
 			elections = append(elections, t.election)
 		}
 	}
+	named := m.sessions[session].hasNamed(procedure)
+	ends := func(job Key) bool { return !named || job == procedure }
+	c := m.find(elections[0], session)
+	if c != nil {
+		m.refuseRequests(c.seat, ends)
+		maps.DeleteFunc(c.told, func(job Key, _ Grant) bool { return ends(job) })
+	}
 	for _, key := range elections {
 		l := m.leases.byElection[key]
-		if l.isHeldBy(session) {
+		if !l.isHeldBy(session) {
+			continue
+		}
+		maps.DeleteFunc(l.jobs, func(job Key, until time.Time) bool { return ends(job) || !m.now.Before(until) })
+		if len(l.jobs) == 0 {
 			m.publishLease(key, &lease{session: session, term: l.term, until: l.until}, false)
 		}
 	}
+}
+
+// hasNamed reports whether a lease request of the session, which may be nil, has named a procedure.
+func (s *session) hasNamed(procedure Key) bool {
+	if s == nil {
+		return false
+	}
+	_, named := s.jobs[procedure]
+	return named
 }
 
 // Retire asks the jobs of a session to stop, because the router is about to send the session away. It reports whether the
@@ -181,12 +202,13 @@ func (m *Machine) mustStop(c *candidate) bool {
 	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].retiring
 }
 
-// mayLease reports whether a candidate may take or renew the lease now.
+// mayLease reports whether a job of a candidate may take or renew the lease now.
 func (m *Machine) mayLease(c *candidate, procedure Key) bool {
+	told := c.told[procedure]
 	switch {
 	case !c.phase.holds() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
-	case c.told.Held && c.told.Term != c.next.Term: // the job of the former term has to stop first
+	case told.Held && told.Term != c.next.Term: // the job of the former term has to stop first
 		return false
 	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRegister(c.entry.Session, procedure), c.next.Barred:
 		return false
@@ -195,7 +217,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	case !m.mustStop(c):
 		return true
 	}
-	return m.ownLease(c) != nil && c.told.Held && !m.isOverdue(c)
+	return m.ownLease(c) != nil && told.Held && !m.isOverdue(c)
 }
 
 // overlapsOtherLease reports whether a lease of another session overlaps the tenure of a holder, as after a split.
@@ -231,31 +253,46 @@ func (m *Machine) serveLease(c *candidate) {
 			return true
 		}
 		grant, final := m.grant(c, r)
+		told := c.told[r.Procedure]
 		switch {
 		case !final:
 			m.wakeAt(c, m.now.Add(recheck))
 			return false
-		case m.now.Before(r.answerBy) && (grant == c.told || !grant.Held && !c.told.Held):
+		case m.now.Before(r.answerBy) && (grant == told || !grant.Held && !told.Held):
 			m.wakeAt(c, r.answerBy)
 			return false
 		}
-		c.told = grant
+		c.tell(r.Procedure, grant)
 		m.answer(r, grant)
 		return true
 	})
 	m.watchLapse(c)
 }
 
+// tell notes the answer to a job.
+func (s *leaseSeat) tell(job Key, grant Grant) {
+	if !grant.Held {
+		delete(s.told, job)
+		return
+	}
+	if s.told == nil {
+		s.told = map[Key]Grant{}
+	}
+	s.told[job] = grant
+}
+
 func (m *Machine) answer(r *leaseRequest, grant Grant) {
 	m.Out.Grants = append(m.Out.Grants, Answer{Request: r.LeaseRequest, Grant: grant, Done: r.done})
 }
 
-// refuseRequests answers the open requests of a seat without the lease.
-func (m *Machine) refuseRequests(s *seat) {
-	for _, r := range s.requests {
-		m.answer(r, Grant{Duration: r.duration})
-	}
-	s.requests = nil
+// refuseRequests answers the open requests of some jobs without the lease.
+func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
+	s.requests = slices.DeleteFunc(s.requests, func(r *leaseRequest) bool {
+		if of(r.Procedure) {
+			m.answer(r, Grant{Duration: r.duration})
+		}
+		return of(r.Procedure)
+	})
 }
 
 // grant renews the lease for a request if it may, and returns the answer that the request would get now. final is false
@@ -267,7 +304,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 		if !m.mayLease(c, r.Procedure) {
 			return grant, true
 		}
-		r.serial = m.renewLease(c, r.duration)
+		r.serial = m.renewLease(c, r.Procedure, r.duration)
 		r.term = c.next.Term
 		r.renewedAt = m.now
 	}
@@ -288,13 +325,19 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 }
 
 // renewLease makes the lease of a holder last for a duration from now, and returns the serial of that change.
-func (m *Machine) renewLease(c *candidate, duration time.Duration) uint64 {
+func (m *Machine) renewLease(c *candidate, job Key, duration time.Duration) uint64 {
 	c.endsAt = m.now.Add(duration)
+	c.duration = duration
 	l := &lease{session: c.entry.Session, term: c.next.Term, until: c.endsAt.Add(leaseMargin(duration))}
 	old := m.ownLease(c)
 	if old != nil && old.until.After(l.until) { // the duration was longer then
 		l.until = old.until
 	}
+	l.jobs = map[Key]time.Time{}
+	if old != nil {
+		maps.Copy(l.jobs, old.jobs)
+	}
+	l.jobs[job] = l.until
 	l.territory = m.tenureOf(c.key, c.entry).territory
 	m.publishLease(c.key, l, m.needsMajority(c.list))
 	return l.serial
@@ -339,7 +382,7 @@ func (m *Machine) watchLapse(c *candidate) {
 	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == Released {
 		return
 	}
-	pingAt := c.endsAt.Add(-c.told.Duration / 4)
+	pingAt := c.endsAt.Add(-c.duration / 4)
 	if m.now.Before(pingAt) {
 		m.wakeAt(c, pingAt)
 		return

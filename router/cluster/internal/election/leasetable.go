@@ -28,6 +28,8 @@ type lease struct {
 	// term and serial order the changes of a lease. Only the router of the term's holder makes them.
 	term, serial uint64
 	until        time.Time
+	// jobs has, at the router of the holder, when the lease runs out for each job that has not released it.
+	jobs map[Key]time.Time
 	// sentTo has the links on which this router has sent the lease as it is now.
 	sentTo []registry.Vote
 }

@@ -144,6 +144,8 @@ type election struct {
 type session struct {
 	// seats has the elections in which it has a seat, and finishing those in which it is in phase Finishing.
 	seats, finishing map[Key]struct{}
+	// jobs has the procedures that its lease requests have named.
+	jobs map[Key]struct{}
 	// retiring reports that the router is about to send it away, so it gets no new lease. closed reports that its
 	// connection has ended while its records are still listed.
 	retiring, closed bool

@@ -26,6 +26,7 @@ type simClient struct {
 	instance string
 	client   servicetest.Client
 	conn     *simConn
+	inbox    interface{ Waiting() int }
 	dealer   *dealer.Client
 	// closed reports that the end of the connection is on its way to the router.
 	closed bool
@@ -71,8 +72,17 @@ func (c *simClient) Send(m *wamp.Message) {
 func (c *simClient) Close() {
 	if !c.closed {
 		c.closed = true
-		c.conn.write(simMessage{needsStep: true})
+		c.endConnection()
 	}
+}
+
+// endConnection ends the connection when no request waits in the session, whose end would block the simulation.
+func (c *simClient) endConnection() {
+	if len(c.conn.unread) > 0 || c.inbox.Waiting() > 0 {
+		c.node.later(time.Millisecond, c.endConnection)
+		return
+	}
+	c.conn.write(simMessage{needsStep: true})
 }
 
 // drop ends the connection from the side of the router.
@@ -96,6 +106,7 @@ func (c *simClient) revoke(k registry.RecordKey) {
 
 // Join implements session.Router.
 func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
+	c.inbox = joined
 	joined.ID = c.id
 	joined.Realm = "realm1"
 	joined.Access = simAccess
@@ -202,3 +213,6 @@ func (r *simClientRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
 
 // Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
 func (*simClientRealm) Refresh(context.Context) {}
+
+// AwaitCalls would sleep in the goroutine of the simulation. It keeps the order of calls, which is not judged here.
+func (*simClientRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}

@@ -107,6 +107,7 @@ func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
+		time.Sleep(time.Until(s.now)) // the election compares times of the dealer with its own
 		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
 		w.playScenario()
 	})
@@ -166,12 +167,27 @@ func (w *simEdits) compile(documents string) map[registry.ProcedureKey]registry.
 func (w *simEdits) equipRouter(n *simNode) {
 	realm := &simClientRealm{Realm: n.realm, w: w, node: n}
 	r := &simEditedRouter{dealer: dealer.New("realm1", realm, meta.New(meta.Config{Realm: realm}), dealer.Limits{}), edit: w.edits}
+	r.declare(w.net.declare)
 	w.routers[n] = r
 	n.dealerPending = r.pending
 	n.revoked = func(k registry.RecordKey) {
 		if c := r.client(k.Session); c != nil {
 			c.revoke(k)
 		}
+	}
+}
+
+// declare passes the declared procedures to the dealer.
+func (r *simEditedRouter) declare(declared map[registry.ProcedureKey]registry.Declaration) {
+	var procedures []dealer.Declared
+	for key, d := range declared {
+		if !key.IsService() {
+			procedures = append(procedures, dealer.Declared{Match: key.Match, URI: key.URI, Covers: d.Covers != nil})
+		}
+	}
+	r.dealer.SetDeclared(procedures)
+	for _, c := range r.clients {
+		c.dealer.ApplyDeclared()
 	}
 }
 
@@ -238,6 +254,7 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 				s.note("%s loads edit %d", n.id, edit)
 				w.routers[n].edit = edit
 				n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+				w.routers[n].declare(declared)
 			}
 		})
 	}

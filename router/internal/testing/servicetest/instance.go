@@ -18,6 +18,8 @@ type instance struct {
 	registering int
 	// working has the calls that it has not answered.
 	working map[*judge.Work]bool
+	// calling is the number of its own calls without an answer.
+	calling int
 	jobs    []*job
 	// stopping reports that the program has got SIGTERM, and unregistering that its jobs have ended since.
 	stopping, unregistering bool
@@ -115,16 +117,21 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 		}
 	}
 	i.after(takes, func() {
-		if nested == "" {
+		if nested == "" || i.unregistering && !w.scenario.pool() {
 			answer()
 			return
 		}
 		w.Stats.NestedCalls++
-		w.send(i.session, &call{uri: nested}, answer)
+		i.calling++
+		w.send(i.session, &call{uri: nested}, func() {
+			i.calling--
+			answer()
+		})
 	})
 }
 
 // stop ends the program as docs/clients.md says: it finishes its jobs, unregisters, and finishes its calls.
+// It does not call its own service once it unregisters: only its successor could answer, in a term that ends its own.
 func (i *instance) stop() {
 	if !i.open || i.stopping {
 		return
@@ -138,7 +145,7 @@ func (i *instance) stop() {
 
 func (i *instance) continueStopping() {
 	switch {
-	case i.registering > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
+	case i.registering > 0 || i.calling > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
 	case !i.unregistering:
 		i.unregistering = true
 		i.unregister()

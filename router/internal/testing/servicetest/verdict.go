@@ -10,12 +10,14 @@ import (
 // ProbeTime is the longest time from World.Probe until all calls have their answers. It is more than their hold.
 const ProbeTime = 12 * time.Second
 
-// judgeSameInstance checks that edits alone move no procedure to another instance.
+// judgeSameInstance checks that edits alone move no procedure to another instance. It may go to the instance of another
+// procedure, whose service it joins.
 func (w *World) judgeSameInstance(uri string, i *instance) {
-	before := cmp.Or(w.servedBy[uri], i)
-	w.servedBy[uri] = i
-	if w.scenario.Kind == Edits && before != i {
-		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, before, i)
+	first := cmp.Or(w.servedBy[uri], i)
+	w.servedBy[uri] = first
+	mayServe := func(other string) bool { return w.servedBy[other] == nil || w.servedBy[other] == i }
+	if w.scenario.Kind == Edits && !slices.ContainsFunc(procedures, mayServe) {
+		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, first, i)
 	}
 }
 
@@ -80,7 +82,7 @@ func (w *World) judgeAtRest(uris []string) {
 		case w.scenario.pool():
 		case !slices.Contains(fit, probe.instance):
 			w.driver.Failf("(at rest) %s serves %s, and not one of %v", probe.instance, uri, fit)
-		case probe.instance != first.instance || probe.term != first.term:
+		case probe.term == 0 || probe.instance != first.instance || probe.term != first.term:
 			w.driver.Failf("(at rest) %s serves %s in term %d, and %s serves %s in term %d",
 				probe.instance, uri, probe.term, first.instance, first.uri, first.term)
 		}

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/judge"
@@ -53,15 +54,15 @@ type World struct {
 	lastCall time.Duration
 	// declared is the latest declaration.
 	declared declaration
-	// withoutElection has, by procedure, the times at which some router may have had no election for it.
-	withoutElection map[string][]*judge.Span
+	// gaps are by procedure.
+	gaps map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
 	callers   []*session
 	sessions  int
 	// open has the calls without an answer.
 	open map[*call]bool
-	// servedBy has, by procedure, the session that got its last call.
+	// servedBy has, by procedure, the session that got its first call.
 	servedBy map[string]*instance
 	// probes are the last calls, by procedure.
 	probes map[string]*call
@@ -86,7 +87,7 @@ func (s *Stats) Add(other Stats) {
 func New(s *Scenario, driver Driver, replicas int) *World {
 	w := &World{
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
-		withoutElection: map[string][]*judge.Span{}, instances: map[string]*instance{}, open: map[*call]bool{},
+		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{},
 	}
 	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
@@ -136,40 +137,48 @@ func (w *World) take(s step) {
 // inTransit bounds the time from a router's decision to its arrival at a client, when nothing fails.
 const inTransit = 50 * time.Millisecond
 
+// gap is a time in which a procedure may have no election. It begins with the edit that removes the election. It ends
+// with the first term after all routers have one again, since the calls from before are finished first.
+type gap struct {
+	judge.Span
+	// redeclared is when the last router got the new election, or judge.Forever.
+	redeclared time.Duration
+}
+
 func (w *World) edit(next declaration, lag time.Duration) {
 	w.Stats.Edits++
-	var ending []*judge.Span
+	var ending []*gap
 	for i, uri := range procedures {
 		had := w.scenario.elects(w.declared.homes[i])
 		has := w.scenario.elects(next.homes[i])
-		spans := w.withoutElection[uri]
+		gaps := w.gaps[uri]
 		switch {
 		case had && !has:
-			w.withoutElection[uri] = append(spans, new(judge.Since(w.driver.Now())))
+			w.gaps[uri] = append(gaps, &gap{Span: judge.Since(w.driver.Now()), redeclared: judge.Forever})
 		case has && !had:
-			ending = append(ending, spans[len(spans)-1])
+			ending = append(ending, gaps[len(gaps)-1])
 		}
 	}
 	w.declared = next
 	w.driver.Declare(w.scenario.documents(next, w.replicas), lag, func() {
-		for _, span := range ending {
-			span.To = w.driver.Now() + inTransit
+		for _, g := range ending {
+			g.redeclared = w.driver.Now()
 		}
 	})
 }
 
-// mayLackElection reports whether some router may have had no election for a procedure when work began.
+// mayLackElection reports whether work began in a gap.
 func (w *World) mayLackElection(work *judge.Work) bool {
-	for _, span := range w.withoutElection[work.Procedure] {
-		if span.From <= work.Life.From && work.Life.From <= span.To {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.gaps[work.Procedure], func(g *gap) bool { return g.From <= work.Life.From && work.Life.From < g.To })
 }
 
 // begin reports work to the judge. Without a majority, P8 promises nothing for a split.
 func (w *World) begin(work *judge.Work) {
+	for _, g := range w.gaps[work.Procedure] {
+		if work.Term != 0 && work.Life.From-inTransit > g.redeclared {
+			g.To = min(g.To, work.Life.From)
+		}
+	}
 	if w.scenario.Majority || w.scenario.Kind != Splits {
 		w.Fence.Begin(work)
 	}

@@ -114,7 +114,10 @@ func (m *Machine) newsOf(election Key, l *lease, withScope bool) *News {
 // forwardLease sends the lease of a territory to a router that asks for a vote. Each renewal is forwarded once.
 func (m *Machine) forwardLease(to *registry.Member, t *territory) {
 	l := t.lease
-	if l == nil || to.Protocol.Load() < ProtocolServices || slices.Contains(l.sentTo, linkTo(to)) || m.table.Flaw.Is(flaw.NoLeaseForwarding) {
+	if l == nil || !m.now.Before(l.until) { // two routers would keep it alive for each other, from tick to tick
+		return
+	}
+	if to.Protocol.Load() < ProtocolServices || slices.Contains(l.sentTo, linkTo(to)) || m.table.Flaw.Is(flaw.NoLeaseForwarding) {
 		return
 	}
 	l.sentTo = append(l.sentTo, linkTo(to))

@@ -308,6 +308,12 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		m.declineGrant(from, a.key)
 		return
 	}
+	_, listed := m.OwnRecord(a.key)
+	if listed && a.key.Procedure().IsService() { // a regrouping has made the session a candidate meanwhile
+		m.declineGrant(from, a.key)
+		m.startFollowers(a)
+		return
+	}
 	m.InsertOwn(registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()}, a.callee)
 	if from == m.Self {
 		m.settleGrant(m.Self.ID, a.key)

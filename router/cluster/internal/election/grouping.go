@@ -264,10 +264,13 @@ func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	return latest
 }
 
-// partners returns the other tenures of a session that still get calls, and that have to end before the procedures of a
-// regrouping can have their next term. They all stop their jobs before any of them pauses, and finish their calls together.
-// Otherwise a call of one could wait for a procedure of another, and a standby could take a procedure that has no tenure.
-func (m *Machine) partners(c *candidate) (found []*candidate) {
+// partners returns the territories that are merged with the procedures of an outdated tenure, so that both have to end
+// before the next term. Their jobs stop before any of them pauses, and they finish their calls together. Otherwise a call
+// of one could wait for a procedure of another, which waits for that call.
+func (m *Machine) partners(c *candidate) (found []*territory) {
+	if !m.isOutdated(c) {
+		return nil
+	}
 	targets := map[Key]struct{}{}
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		target, s := m.declaredIn(key)
@@ -275,18 +278,33 @@ func (m *Machine) partners(c *candidate) (found []*candidate) {
 			targets[target] = struct{}{}
 		}
 	}
+	own := m.tenureOf(c.key, c.entry).territory
 	for _, target := range sortedKeys(targets) {
 		for _, t := range m.overlapping(target, m.declaredScope(target)) {
-			if t.election == c.key || m.territories.tenures[tenureKey{seatKey{t.election, c.entry.Session}, m.self.ID}] == nil {
-				continue
-			}
-			other := m.find(t.election, c.entry.Session)
-			if (other.phase == Active || other.phase == Stopping) && m.isOutdated(other) {
-				found = append(found, other)
+			if !slices.Contains(own.overlaps, t) {
+				found = append(found, t)
 			}
 		}
 	}
 	return found
+}
+
+// awaitsPartnerJob reports whether a regrouping serves on, because the job of a partner has not stopped.
+func (m *Machine) awaitsPartnerJob(c *candidate) bool {
+	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *territory) bool { return t.lease != nil })
+}
+
+// awaitsPartnerCalls reports whether a regrouping keeps its tenure, because a partner may still have to call it. As for other
+// callbacks, that ends after half of finishWithin.
+func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
+	works := func(t *tenure) bool {
+		publishesIdle := t.member == m.self || t.member.Protocol.Load() >= ProtocolScopes
+		return t.Phase.Holds() && !t.Idle && publishesIdle && t.member.Up.Load()
+	}
+	if c.pool || m.now.Sub(c.phaseSince) >= c.finishWithin()/2 {
+		return false
+	}
+	return slices.ContainsFunc(m.partners(c), func(t *territory) bool { return slices.ContainsFunc(t.tenures, works) })
 }
 
 // ElectionOf returns the election that decides for the registration of a session of this router.

@@ -66,7 +66,8 @@ func (m *Machine) hold(c *candidate) {
 			m.enter(c, Finishing) // calls are counted only after no more can be delivered
 		}
 	case !m.mayComplete(c, next):
-		c.next.Callbacks = m.needsCallbacks(c)
+		c.next.Callbacks = m.needsCallbacks(c) || next.regroups && m.awaitsPartnerCalls(c)
+		c.next.Idle = next.regroups && m.workOf(c).Done()
 		m.poll(c)
 	case next.regroups:
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
@@ -273,7 +274,7 @@ func (m *Machine) mayPause(c *candidate, next change) bool {
 		return false
 	case next.regroups:
 		m.poll(c)
-		return !slices.ContainsFunc(m.partners(c), m.awaitsJob)
+		return !m.awaitsPartnerJob(c)
 	case next.planned && next.cause == standing.Switchover:
 		return c.switchover.pauses
 	case next.planned && next.cause == standing.Failback:
@@ -295,7 +296,7 @@ func (m *Machine) mayComplete(c *candidate, next change) bool {
 	case next.planned && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
-	return m.hasFinished(c, next) && (!next.regroups || len(m.partners(c)) == 0)
+	return m.hasFinished(c, next) && (!next.regroups || !m.awaitsPartnerCalls(c))
 }
 
 // hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.

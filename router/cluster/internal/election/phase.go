@@ -65,6 +65,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	c.phaseSince = m.now
 	c.next.Phase = phases[to].published
 	c.next.Callbacks = false
+	c.next.Idle = false
 	c.stepsBack = c.stepsBack && to.holds()
 
 	session := c.entry.Session

@@ -112,6 +112,9 @@ type Tenure struct {
 	CutOff bool `cbor:"21,keyasint,omitempty"`
 	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
+	// Idle reports, in phase Finishing, that a regrouping has no open calls and waits for other tenures. Replicas of link
+	// protocol 6 do not set it.
+	Idle bool `cbor:"28,keyasint,omitempty"`
 }
 
 // Succession returns the callee with this standing as package succession sees it.

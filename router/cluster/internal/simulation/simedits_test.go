@@ -208,7 +208,8 @@ func (w *simEdits) sendClientsAway(n *simNode) {
 // cutOff reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
 // before the next term began: unlike a real callee, it reads a call at the moment of the delivery.
 func (w *simEdits) cutOff(call *judge.Work) bool {
-	return w.scenario.Kind == servicetest.Splits && call.Life.From < w.Now() && !w.calmSince(simEpoch.Add(call.Life.From))
+	mayBeCutOff := w.scenario.Kind == servicetest.Splits || w.scenario.Majority // crashes can cost a router its majority
+	return mayBeCutOff && call.Life.From < w.Now() && !w.calmSince(simEpoch.Add(call.Life.From))
 }
 
 // forgotten is the exception of simTerms.

@@ -16,8 +16,8 @@ type instance struct {
 	registrations map[string]wamp.ID
 	// registering is the number of REGISTER and UNREGISTER without an answer.
 	registering int
-	// working has the calls that it has not answered.
-	working map[*judge.Work]bool
+	// working has the calls that it has not answered, by request.
+	working map[wamp.ID]*judge.Work
 	// calling is the number of its own calls without an answer.
 	calling int
 	jobs    []*job
@@ -26,7 +26,7 @@ type instance struct {
 }
 
 func (w *World) startInstance(p program) {
-	i := &instance{session: w.newSession(p.name), program: p, registrations: map[string]wamp.ID{}, working: map[*judge.Work]bool{}}
+	i := &instance{session: w.newSession(p.name), program: p, registrations: map[string]wamp.ID{}, working: map[wamp.ID]*judge.Work{}}
 	i.joined = i.start
 	i.unrequested = i.receive
 	i.ended = i.restart
@@ -75,6 +75,10 @@ func (i *instance) register(uri string) {
 }
 
 func (i *instance) receive(m *wamp.Message) {
+	if m.Type == wamp.Interrupt {
+		i.endCall(m.Request)
+		return
+	}
 	id := m.ID
 	if m.Type == wamp.Unregistered {
 		revoked, _ := m.Dict.Uint("registration")
@@ -103,21 +107,19 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	nested := args[1].(string)
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
-	i.working[work] = true
+	i.working[m.Request] = work
 	if !w.scenario.pool() {
 		w.begin(work)
 		w.judgeSameInstance(uri, i)
 	}
 	request := m.Request
 	answer := func() {
-		work.Life.To = min(work.Life.To, w.driver.Now())
-		delete(i.working, work)
-		if i.open {
+		if i.endCall(request) && i.open {
 			i.conn.Send(&wamp.Message{Type: wamp.Yield, Request: request, Payload: wamp.MustPayload(wamp.MessagePack, []any{i.name, term}, nil)})
 		}
 	}
 	i.after(takes, func() {
-		if nested == "" || i.unregistering && !w.scenario.pool() {
+		if !i.has([]string{nested}) || i.unregistering && !w.scenario.pool() {
 			answer()
 			return
 		}
@@ -128,6 +130,17 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 			answer()
 		})
 	})
+}
+
+// endCall stops the work on a call, and reports whether it was still open.
+func (i *instance) endCall(request wamp.ID) bool {
+	work := i.working[request]
+	if work == nil {
+		return false
+	}
+	work.Life.To = i.w.driver.Now()
+	delete(i.working, request)
+	return true
 }
 
 // stop ends the program as docs/clients.md says: it finishes its jobs, unregisters, and finishes its calls.
@@ -173,8 +186,8 @@ func (i *instance) unregister() {
 // restart ends the calls of a session that has ended, and connects again. Its jobs run until their leases end.
 func (i *instance) restart() {
 	w := i.w
-	for work := range i.working {
-		work.Life.To = min(work.Life.To, w.driver.Now())
+	for request := range i.working {
+		i.endCall(request)
 	}
 	for _, j := range i.jobs {
 		if j.runs() {

@@ -24,7 +24,7 @@ type session struct {
 
 	lastRequest wamp.ID
 	replies     map[wamp.ID]func(*wamp.Message)
-	// joined, unrequested and ended may be nil. unrequested gets invocations and revocations.
+	// joined, unrequested and ended may be nil. unrequested gets invocations, interruptions and revocations.
 	joined      func()
 	unrequested func(*wamp.Message)
 	ended       func()
@@ -50,7 +50,7 @@ func (s *session) connect(instance string) {
 // Receive implements Client.
 func (s *session) Receive(m *wamp.Message) {
 	switch {
-	case s.conn == nil, m.Type == wamp.Interrupt:
+	case s.conn == nil:
 	case m.Type == wamp.Welcome:
 		s.open = true
 		if s.joined != nil {
@@ -59,7 +59,7 @@ func (s *session) Receive(m *wamp.Message) {
 	case m.Type == wamp.Goodbye, m.Type == wamp.Abort:
 		s.w.driver.Logf("%v gets %v %s", s, m.Type, m.URI)
 		s.close()
-	case m.Type == wamp.Invocation, m.Type == wamp.Unregistered && m.Request == 0:
+	case m.Type == wamp.Invocation, m.Type == wamp.Interrupt, m.Type == wamp.Unregistered && m.Request == 0:
 		s.unrequested(m)
 	case s.replies[m.Request] == nil:
 		s.w.driver.Failf("%v got %v for the request %d, which is not open", s, m.Type, m.Request)

@@ -10,13 +10,14 @@ import (
 // ProbeTime is the longest time from World.Probe until all calls have their answers. It is more than their hold.
 const ProbeTime = 12 * time.Second
 
-// judgeSameInstance checks that edits alone move no procedure to another instance. It may go to the instance of another
-// procedure, whose service it joins.
+// judgeSameInstance checks that edits alone move no procedure to another instance.
 func (w *World) judgeSameInstance(uri string, i *instance) {
 	first := cmp.Or(w.servedBy[uri], i)
 	w.servedBy[uri] = first
-	mayServe := func(other string) bool { return w.servedBy[other] == nil || w.servedBy[other] == i }
-	if w.scenario.Kind == Edits && !slices.ContainsFunc(procedures, mayServe) {
+	for _, other := range w.servedBy {
+		w.severalActive = w.severalActive || other != first
+	}
+	if w.scenario.Kind == Edits && first != i && !w.severalActive && len(w.servedBy) == len(procedures) {
 		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, first, i)
 	}
 }

@@ -64,6 +64,8 @@ type World struct {
 	open map[*call]bool
 	// servedBy has, by procedure, the session that got its first call.
 	servedBy map[string]*instance
+	// severalActive reports that these differ, so that a merge has to move a procedure.
+	severalActive bool
 	// probes are the last calls, by procedure.
 	probes map[string]*call
 }
@@ -212,7 +214,7 @@ func (w *World) keepCalling(caller int) {
 // call is a call of the application.
 type call struct {
 	uri string
-	// takes is how long its callee works. The callee then calls nested, unless that is empty.
+	// takes is how long its callee works. The callee then calls nested, if it has that procedure itself.
 	takes  time.Duration
 	nested string
 

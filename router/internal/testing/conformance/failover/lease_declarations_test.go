@@ -51,16 +51,6 @@ func (s *standbyService) declareInTurn(declarations []string, order ...int) {
 	}
 }
 
-// losesNothing checks that the lease is held, and has never ended without a release.
-func (h *leaseHolder) losesNothing(t *testing.T) {
-	t.Helper()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.losses > 0 || h.term == 0 {
-		t.Errorf("the lease was lost %d times, and has term %d", h.losses, h.term)
-	}
-}
-
 // hasNever checks that a callee has never had the lease.
 func (h *leaseHolder) hasNever(t *testing.T) {
 	t.Helper()
@@ -71,16 +61,15 @@ func (h *leaseHolder) hasNever(t *testing.T) {
 	}
 }
 
-func TestDeclarationDoesNotEndALease(t *testing.T) {
+// The job may be asked to finish, and starts again in a new term unless its procedure has no election any more.
+func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 	t.Parallel()
 	for name, declarations := range declarationChanges {
 		for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {
 			t.Run(fmt.Sprint(name, order), func(t *testing.T) {
 				withService(t, "first", "", func(t *testing.T, s *standbyService) {
 					holder := keepLease(s.start(0, "a"), 0)
-					second := s.start(1, "b")
-					s.must(s.register(second, "b", "svc.extra"))
-					standby := keepLease(second, 0)
+					standby := keepLease(s.start(1, "b"), 0)
 					time.Sleep(2 * time.Second)
 					stop := s.load(0, 2)
 					s.declareInTurn(declarations, order...)
@@ -89,11 +78,13 @@ func TestDeclarationDoesNotEndALease(t *testing.T) {
 					time.Sleep(6 * time.Second)
 					s.answers(2, "a")
 					s.worked("a")
-					holder.losesNothing(t)
 					standby.hasNever(t)
 					newcomer.hasNever(t)
-					if terms := slices.DeleteFunc(s.terms, func(term int64) bool { return term == 0 }); len(slices.Compact(terms)) != 1 {
-						t.Errorf("the calls had the terms %v", terms)
+					holder.mu.Lock()
+					defer holder.mu.Unlock()
+					last := s.terms[len(s.terms)-1]
+					if holder.losses > 0 || holder.term != last || (last == 0) != (name == "deleted") {
+						t.Errorf("the lease was lost %d times and has term %d, and the calls had the terms %v", holder.losses, holder.term, s.terms)
 					}
 				})
 			})

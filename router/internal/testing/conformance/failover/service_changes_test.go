@@ -113,7 +113,7 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 
 func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
-		s.must(s.register(s.join(0, "a"), "a", "svc.b"))
+		s.must(s.register(s.join(0, "a"), "a", "svc.b", "svc.d"))
 		s.start(1, "b")
 		fails := func(uri, want string) {
 			t.Helper()

@@ -91,14 +91,15 @@ func TestServiceHasOneActiveInstance(t *testing.T) {
 func TestStandbyOfAServiceServesNothing(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
 		active := s.join(0, "a")
-		s.must(s.register(active, "a", "svc.b"))
-		s.start(1, "b")
+		s.must(s.register(active, "a", "svc.b", "svc.c"))
+		standby := s.start(1, "b")
 		s.answers(2, wamp.ErrNoSuchProcedure)
 		s.answers(1, wamp.ErrNoSuchProcedure)
 		if state := s.state(2); !slices.Equal(state.Missing, []string{"svc.a"}) {
 			t.Errorf("state: %+v", state)
 		}
-		s.meta(active, switchoverURI, nil)
+		s.must(s.register(standby, "b", "svc.c")) // it now has more than the active instance
+		time.Sleep(time.Second)
 		s.answers(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 			t.Errorf("a switchover to an instance that lacks a procedure: %v", err)
@@ -247,11 +248,12 @@ func TestFailingPreferredInstanceWaitsLonger(t *testing.T) {
 	})
 }
 
+// The former session of an instance is ended for its silence, and not for its name.
 func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
-			withStandbys(t, invoke, "", "", func(t *testing.T, s *standbyService) {
+			withService(t, invoke, "failover: {unresponsiveAfter: 4s}", func(t *testing.T, s *standbyService) {
 				_, ghost := s.startOn("10.0.2.1", 0, "a")
 				if err := s.register(s.join(1, "a"), "twin", "svc.b"); (err != nil) != (invoke == "single") {
 					t.Errorf("beside a session that answers: %v", err)
@@ -259,8 +261,9 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				s.answers(2, "a")
 				ghost.Pause()
-				s.must(s.register(s.join(1, "a"), "returned", "svc.a"))
-				time.Sleep(4 * time.Second)
+				returned := s.join(1, "a")
+				s.c.Eventually("the instance has registered again", func() bool { return s.register(returned, "returned") == nil })
+				time.Sleep(7 * time.Second)
 				s.answers(2, "returned")
 				s.answers(2, "returned")
 			})

@@ -92,19 +92,26 @@ func (f *fenced) logIn(replica int, principal, name string) *instance {
 	return &instance{Client: session, f: f, name: name}
 }
 
+// Routers know the other procedures of a service from its manifest, or from an instance that has registered them.
 func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	t.Parallel()
-	for _, invoke := range []string{"single", "first"} {
-		t.Run(invoke, func(t *testing.T) {
-			withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
-				f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", "hold: 1s, invoke: "+invoke))
-				old := f.logIn(0, "owner", "owner-0")
-				old.register("svc.a")
-				time.Sleep(time.Second)
-				old.Kill()
-
+	const listed = belowSvc + ", {uri: svc.a}"
+	for name, c := range map[string]struct{ invoke, procedures string }{
+		"first": {"first", belowSvc}, "first, listed": {"first", listed}, "single, listed": {"single", listed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, c.invoke, "", func(t *testing.T, f *fenced) {
+				f.c.Declare(rolesRealm(mayRegisterAll) + serviceWith("svc", c.procedures, "hold: 1s, invoke: "+c.invoke))
 				plugin := f.logIn(1, "plugin", "plugin-0")
-				_ = plugin.tryRegister("svc.hook") // with single, a refusal is right too
+				if c.procedures == listed {
+					plugin.register("svc.hook")
+				} else {
+					old := f.logIn(0, "owner", "owner-0")
+					old.register("svc.a")
+					plugin.register("svc.hook")
+					time.Sleep(time.Second)
+					old.Kill()
+				}
 				intruder := plugin.runJob("svc.hook", 0)
 				time.Sleep(2 * time.Second)
 				hook := f.startCall("svc.hook", 0).await()
@@ -120,6 +127,29 @@ func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 				if intruder.state().starts > 0 {
 					t.Error("the plugin got the lease")
 				}
+			})
+		})
+	}
+}
+
+// Nothing has shown the routers that the service has more procedures than the plugin's, until its owner registers one.
+func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "first"} {
+		t.Run(invoke, func(t *testing.T) {
+			withFenced(t, invoke, "", func(_ *testing.T, f *fenced) {
+				f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", "invoke: "+invoke))
+				plugin := f.logIn(1, "plugin", "plugin-0")
+				plugin.register("svc.hook")
+				intruder := plugin.runJob("svc.hook", time.Hour)
+				time.Sleep(2 * time.Second)
+
+				owner := f.logIn(2, "owner", "owner-0")
+				owner.register("svc.a")
+				job := owner.runJob("svc.a", 0)
+				time.Sleep(7 * time.Second) // the plugin gets no renewal, and no time to finish
+				job.runsIn(f.servedBy("owner-0", "svc.a"))
+				intruder.runsIn(0)
 			})
 		})
 	}

@@ -46,8 +46,10 @@ type Active struct {
 	Instance
 	// Left reports that its registration has ended, and Drained that spec.traffic gives it no calls.
 	Left, Drained bool
-	// Pinned reports that a switchover chose it. Then only a newcomer replaces it while it is healthy.
+	// Pinned reports that a switchover chose it. Then only a newcomer replaces it by preference.
 	Pinned bool
+	// Forced reports that it was incomplete at that switchover. Then only a newcomer replaces it for that reason.
+	Forced bool
 	// Horizon is the latest place that was known at its activation. An instance behind it is a newcomer.
 	Horizon uint64
 }
@@ -118,11 +120,11 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 		return Drained
 	case standby.Health < a.Health:
 		return Healthier
-	case standby.Health != Healthy, a.Pinned && standby.Place <= a.Horizon:
+	case standby.Health != Healthy, a.Forced && standby.Place <= a.Horizon:
 		return Stay
 	case a.Incomplete && !standby.Incomplete:
 		return MoreComplete
-	case standby.Incomplete && !a.Incomplete:
+	case standby.Incomplete && !a.Incomplete, a.Pinned && standby.Place <= a.Horizon:
 		return Stay
 	case standby.Rank > a.Rank && standby.Settled:
 		return Preferred

@@ -99,14 +99,17 @@ func (m *Machine) beginClaim(c *candidate) {
 	case c.former != nil:
 		t.Cause = standing.Recovered // it precedes other claims; see CalleeList.Next
 		t.Pinned = c.former.Pinned
+		t.Forced = c.former.Forced
 		t.Horizon = c.former.Horizon
 	case predecessor != nil && predecessor.Standing().Handover == standing.Returned:
 		t.Cause = standing.Returned
 		t.Pinned = predecessor.Standing().Pinned
+		t.Forced = predecessor.Standing().Forced
 		t.Horizon = predecessor.Standing().Horizon
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
+		t.Forced = t.Pinned && c.next.Incomplete
 	default:
 		t.Cause = m.host.Cause(c.key, c.list, c.entry)
 		if t.Cause == standing.Recovered {

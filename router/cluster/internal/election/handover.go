@@ -153,7 +153,8 @@ func (m *Machine) successor(c *candidate) change {
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
-		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: s.Drained, Pinned: s.Pinned, Horizon: s.Horizon,
+		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: s.Drained,
+		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
 	}
 	standbys := func(yield func(succession.Instance) bool) {
 		for i := range c.list.Entries {

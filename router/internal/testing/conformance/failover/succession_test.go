@@ -291,3 +291,22 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 		})
 	}
 }
+
+// A switchover overrides what the instances have at that time, and not what a later edit adds to the service.
+func TestSwitchoverDoesNotKeepAnInstanceThatBecomesIncomplete(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", "{uri: svc.a}"), func(_ *testing.T, f *fenced) {
+		f.start(0, "complete")
+		f.start(1, "partial", "svc.a")
+		time.Sleep(2 * time.Second)
+		f.switchOver("svc.a")
+		f.servedBy("partial", "svc.a")
+		f.declareInTurn(majorityOfThree+serviceOf("svc", belowSvc), 0, 1, 2)
+		time.Sleep(3 * time.Second)
+		f.servedBy("complete", "svc.a", "svc.b")
+
+		_, err := f.caller.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"force": true})
+		f.must(err)
+		time.Sleep(3 * time.Second)
+		f.servedBy("partial", "svc.a")
+	})
+}

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Work is what a callee does for a procedure in a term: a call that it has not answered, or its background job.
@@ -28,10 +29,12 @@ func (w *Work) String() string {
 // Fence checks P8 for each procedure, as a database sees it that refuses the writes of earlier terms. It knows
 // nothing of services, so no edit of a declaration hides a violation from it.
 //
-// Each function but Report stands for an exception in docs/guarantees.md, and never applies if it is nil.
+// Each field but Report stands for an exception in docs/guarantees.md, and never applies if it is zero.
 type Fence struct {
 	Report func(Violation)
 
+	// FinishWithin, unless it is 0, is how long a call must have been open before a later term may begin beside it.
+	FinishWithin time.Duration
 	// Undeclared: some router may have had no election for the procedure when the work began.
 	Undeclared func(w *Work) bool
 	// CutOff: the callee of a call may have been cut off or paused, so that it works on the call after its term.
@@ -90,6 +93,7 @@ func (f *Fence) checkOverlap(earlier, later *Work) {
 		f.report("two leases", "%v begins during %v", later, earlier)
 	case stale.Job:
 		f.report("lease", "%v begins during %v", later, earlier)
+	case f.FinishWithin > 0 && later.Life.From-stale.Life.From >= f.FinishWithin:
 	case !applies(f.CutOff, stale):
 		f.report("open call", "%v begins during %v", later, earlier)
 	}

@@ -28,6 +28,7 @@ func TestFence(t *testing.T) {
 		{name: "new term during a job", fence: Fence{CutOff: always}, work: []*Work{job("a", 1, 0, 5), call("a", 2, 4, 9)}, want: []string{"lease"}},
 		{name: "new term during a call", work: []*Work{call("a", 1, 0, 5), call("a", 2, 4, 9)}, want: []string{"open call"}},
 		{name: "call of a callee that is cut off", fence: Fence{CutOff: always}, work: []*Work{job("b", 2, 0, 5), call("a", 1, 4, 9)}},
+		{name: "call beyond finishWithin", fence: Fence{FinishWithin: 4}, work: []*Work{call("a", 1, 0, 5), call("b", 2, 4, 9)}},
 		{name: "smaller term", work: []*Work{call("b", 2, 0, 1), call("a", 1, 4, 9)}, want: []string{"term"}},
 		{
 			name: "forgotten term", fence: Fence{Forgotten: func(_, _ *Work) bool { return true }},

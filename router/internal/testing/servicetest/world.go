@@ -94,6 +94,11 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 	}
 	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
 	w.Fence.Undeclared = w.mayLackElection
+	if s.Kind != Edits {
+		// A handler may wait for another service, which is between two holders when both services are merged. It cannot
+		// finish then. The clocks of routers may be a little fast.
+		w.Fence.FinishWithin = finishWithin * 99 / 100
+	}
 	return w
 }
 

@@ -57,14 +57,14 @@ func (f *fleet) declare(count int) {
 	fmt.Fprintf(&documents, header+"kind: WampCluster\nmetadata: {name: test}\nspec: {replicas: %d, partitionPolicy: Majority}\n", f.w.cluster.Size())
 	for i := range count {
 		fmt.Fprintf(&documents, header+"kind: WampService\nmetadata: {name: g%d-s%d}\n", f.generation, i)
-		fmt.Fprintf(&documents, "spec: {clusterRef: {name: test}, realm: %s, procedures: [{uri: fleet.s%d., match: prefix}]}\n", routertest.Realm, i)
+		fmt.Fprintf(&documents, "spec: {clusterRef: {name: test}, realm: %s, procedures: [{uri: fleet.s%04d., match: prefix}]}\n", routertest.Realm, i)
 	}
 	f.w.cluster.Declare(documents.String())
 }
 
-// start connects one instance of each service to a router.
+// start connects one instance of each service to a router. URIs have the same length at each size.
 func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
-	uri := func(service, procedure int) string { return fmt.Sprintf("fleet.s%d.p%d", service, procedure) }
+	uri := func(service, procedure int) string { return fmt.Sprintf("fleet.s%04d.p%d", service, procedure) }
 	var answers []<-chan *wamptest.Message
 	for i := range f.size {
 		if i%f.perSession == 0 {

@@ -69,9 +69,9 @@ func (e exceptions) and(added exception, operations ...string) exceptions {
 var (
 	listIsCopied = exception{
 		reason:   "a change copies and reads the list of callees, which is immutable so that calls read it without a lock",
-		packages: []string{"registry", "control", "standing"},
+		packages: []string{"registry", "control", "election", "succession", "standing"},
 		butNot: []string{
-			"control.Machine.dueCallees", "control.Machine.reconcileDue", "control.watch.takePending",
+			"election.Machine.reconcile", "election.Machine.derive",
 			"registry.CalleeList.Holder", "registry.CalleeList.bySession",
 		},
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -293,6 +294,7 @@ func (cl *Client) Error(m *wamp.Message) {
 		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))
 		return
 	}
+	uri, payload := refusals.PassedOn(m.URI, m.Payload)
 	cl.mu.Lock()
 	inv, failed := cl.endInvocation(m.Request)
 	served := inv.answered(cl.session.Via(), true)
@@ -300,7 +302,7 @@ func (cl *Client) Error(m *wamp.Message) {
 		inv.span.End(strings.Clone(m.URI))
 	}
 	cl.recordAnswer(&inv, m.URI)
-	back := m.URI == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
+	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
 	if back {
 		cl.detach(&inv.copy.delivery)
 	}
@@ -312,7 +314,7 @@ func (cl *Client) Error(m *wamp.Message) {
 		cl.reroute(inv.copy)
 		return
 	default:
-		cl.answer = cluster.Answer{Via: cl.session.Via(), Error: m.URI, Details: m.Dict, Payload: m.Payload}
+		cl.answer = cluster.Answer{Via: cl.session.Via(), Error: uri, Details: m.Dict, Payload: payload}
 		if err := cl.session.CheckURI(m.URI, wamp.Exact); err != nil {
 			cl.answer = *failure(wamp.ErrInvalidURI, "the callee answered with an invalid error URI: "+err.Error())
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -70,8 +71,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.skipMemoryWait = false
 	} else if !cl.admitMemory() {
 		cl.dealer.counts.refusedMemory.Add(1)
-		cl.failures.Add(1)
-		cl.session.Refuse(wamp.Call, m.Request, wamp.ErrUnavailable, cl.memoryText()+": "+awaitAnswers)
+		cl.refuseCall(m.Request, wamp.ErrUnavailable, cl.memoryText()+": "+awaitAnswers)
 		return
 	}
 	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
@@ -108,6 +108,9 @@ func (cl *Client) Call(m *wamp.Message) {
 	cl.callsOpen.Add(1)
 	cl.calls.Put(c.request, c)
 	cl.mu.Unlock()
+	if c.dropAfterGoodbye() {
+		return
+	}
 	if c.extras != nil {
 		c.startTimer()
 		if cl.call.Timeout > 0 && s.Waited() > 0 {
@@ -148,7 +151,7 @@ func (cl *Client) wait(c *call, waiter cluster.Waiter, again func(*cluster.Call)
 				cl.dealer.counts.refusedMemory.Add(1)
 				text = fmt.Sprintf("%s, and none ended within %v", cl.noMemoryText(room), calleeWait)
 			}
-			c.Answer(failure(wamp.ErrUnavailable, text))
+			cl.failWaiting(c, text)
 			return
 		}
 		if cl.call.Timeout > 0 {
@@ -158,9 +161,39 @@ func (cl *Client) wait(c *call, waiter cluster.Waiter, again func(*cluster.Call)
 	}
 }
 
+// failWaiting ends a call whose current message has found no room.
+func (cl *Client) failWaiting(c *call, text string) {
+	if cl.session.Continues() { // a callee may have the earlier pieces
+		c.Answer(failure(wamp.ErrUnavailable, text))
+		return
+	}
+	c.Answer(notExecuted(wamp.ErrUnavailable, text))
+}
+
+// refuseCall answers a CALL that the router has not begun.
 func (cl *Client) refuseCall(request wamp.ID, uri, text string) {
 	cl.failures.Add(1)
+	if refusals.HasURI(uri) {
+		c := call{client: cl}
+		err := c.send(nil, wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: request, URI: uri}, refusals.Payload(uri, text))
+		if !errors.Is(err, transport.ErrTooLarge) {
+			return
+		}
+	}
 	cl.session.Refuse(wamp.Call, request, uri, text)
+}
+
+// dropAfterGoodbye ends a call without an answer, and reports true, if the router has sent GOODBYE meanwhile. The call
+// must be counted in callsOpen before: then either the sender of GOODBYE sees it, or it is never begun.
+func (c *call) dropAfterGoodbye() bool {
+	if c.client.session.Open() {
+		return false
+	}
+	if c.endSilently() {
+		c.measure(nil, Canceled, 0)
+		c.client.callEnded()
+	}
+	return true
 }
 
 // call is one CALL of a client. It receives the answers.

@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
@@ -211,4 +212,9 @@ func textPayload(text string) wamp.Payload {
 
 func failure(uri, text string) *cluster.Answer {
 	return &cluster.Answer{Error: uri, Payload: textPayload(text)}
+}
+
+// notExecuted returns the answer for a call of a session at this router that no callee has got.
+func notExecuted(uri, text string) *cluster.Answer {
+	return &cluster.Answer{Error: uri, Payload: refusals.Payload(uri, text)}
 }

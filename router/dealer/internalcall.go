@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -59,7 +60,9 @@ func (c *internalCall) Answer(a *cluster.Answer) {
 		if len(got.args) > 0 {
 			message = fmt.Sprint(got.args[0])
 		}
-		got = internalAnswer{err: &CallError{Err: cluster.Error{URI: strings.Clone(a.Error), Message: message}, Args: got.args, Kwargs: got.kwargs}}
+		// An authenticator that cannot reach a procedure of its own is unavailable, and has denied nothing.
+		uri := refusals.Cause(a.Error, got.kwargs)
+		got = internalAnswer{err: &CallError{Err: cluster.Error{URI: strings.Clone(uri), Message: message}, Args: got.args, Kwargs: got.kwargs}}
 	}
 	c.answer <- got
 }

@@ -188,7 +188,7 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 	}
 	s.lacked = backlog.Now()
 	cl.dealer.counts.refusedMemory.Add(1)
-	c.Answer(failure(wamp.ErrUnavailable, cl.noMemoryText(room)+": "+awaitAnswers))
+	cl.failWaiting(c, cl.noMemoryText(room)+": "+awaitAnswers)
 	return false
 }
 

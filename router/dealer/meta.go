@@ -45,6 +45,9 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		return
 	}
 	cl.callsOpen.Add(1)
+	if c.dropAfterGoodbye() {
+		return
+	}
 	slow, ok := cl.dealer.meta.(slowMetaProcedures)
 	if !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
 		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
@@ -69,6 +72,9 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 	}
 	c.extras = &callExtras{}
 	cl.callsOpen.Add(1)
+	if c.dropAfterGoodbye() {
+		return true
+	}
 	cancel, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerMeta)
 	if !started {
 		cl.callsOpen.Add(-1)

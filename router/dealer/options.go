@@ -2,6 +2,7 @@ package dealer
 
 import (
 	"errors"
+	"fmt"
 	"math"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -36,6 +37,9 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 			attribute = key
 		case "enc_algo":
 			transparent = !value.IsNull()
+		case transactionHash:
+			err = checkTransactionHash(value)
+			custom = true
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
 		case "runon", "runmode", "eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole":
@@ -77,6 +81,26 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 	}
 	cl.call.Timeout = uint32(min(timeout, math.MaxUint32))
 	return true
+}
+
+const (
+	// transactionHash is the option, and the detail, by which a callee recognizes a repeated call.
+	transactionHash = "transaction_hash"
+	// maxTransactionHash is its largest size in bytes.
+	maxTransactionHash = 256
+)
+
+// checkTransactionHash returns an error for a value that is not passed on; null counts as not given.
+// Autobahn|Python ends its session when it gets a value that is not a string.
+func checkTransactionHash(value wamp.Value) error {
+	hash, ok := value.Str()
+	if !ok && !value.IsNull() {
+		return errors.New("option " + transactionHash + " must be a string, not " + value.Kind())
+	}
+	if len(hash) > maxTransactionHash {
+		return fmt.Errorf("option %s has %d bytes; the limit is %d", transactionHash, len(hash), maxTransactionHash)
+	}
+	return nil
 }
 
 func (cl *Client) flag(key string, value wamp.Value, flag cluster.CallFlags) error {

@@ -22,7 +22,7 @@ func (cl *Client) TimeoutOf(m *wamp.Message) time.Duration {
 // RefuseCall answers a CALL with an error in place of Call, and counts it.
 func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 	c := call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
-	a := failure(uri, text)
+	a := notExecuted(uri, text)
 	switch uri {
 	case wamp.ErrCanceled:
 		c.killed.Store(true)

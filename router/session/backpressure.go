@@ -97,6 +97,7 @@ func (s *Session) finishWaiting() {
 		late = true
 		s.dropWaiting(func(r *request) bool { return r.Type != wamp.Publish })
 		if s.admitter != nil {
+			s.beforeEndOfCalls()
 			s.admitter.EndCalls()
 		}
 		return true

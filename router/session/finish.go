@@ -23,7 +23,7 @@ const (
 func (s *Session) Finishes() bool { return s.finishes && s.protocol.phase.Load() == leaving }
 
 // RepeatsCalls reports whether the client is known to repeat the calls that are open at GOODBYE.
-func (s *Session) RepeatsCalls() bool { return s.finishes }
+func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
 
 // OpenCalls is an optional interface of a Handler.
 type OpenCalls interface {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,7 +26,8 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	}
 	s.protocol.Features, s.attributes = hello.Features, hello.Attributes
 	s.welcomeMu.Lock()
-	s.stopsAtGoodbye = stopsAtGoodbye(s.conn.Info(), hello.Agent)
+	s.repeatsCalls, _ = hello.AuthExtra.Bool(repeatsCallsKey)
+	s.stopsAtGoodbye = !s.repeatsCalls && stopsAtGoodbye(s.conn.Info(), hello.Agent)
 	s.finishes = hello.Agent == GoClient
 	s.welcomeMu.Unlock()
 	if s.handler, refusal = s.join(router, hello); refusal != nil {
@@ -141,6 +143,11 @@ func (s *Session) welcome() wamp.Dict {
 		"authmethod": s.Identity.Method,
 		"roles":      routerFeatures,
 	}
+	abilities.Abilities{
+		Heartbeats:       s.conn.Info().Protocol != transport.LongPoll,
+		MarksRefusals:    true,
+		TimeoutInSeconds: s.Crossbar(),
+	}.Announce(details)
 	if s.Identity.Provider != "" {
 		details["authprovider"] = s.Identity.Provider
 	}

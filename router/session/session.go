@@ -145,7 +145,11 @@ type Session struct {
 	// stopsAtGoodbye: see GoAway. Guarded by welcomeMu.
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
-	finishes   bool
+	finishes bool
+	// repeatsCalls: see goodbyeReason. It does not change after the client has joined.
+	repeatsCalls bool
+	// callsEnded is set before open calls are ended without an answer. Guarded by welcomeMu.
+	callsEnded bool
 	format     wamp.Format
 	attributes []Attribute // does not change once the client has joined
 
@@ -281,6 +285,7 @@ func (s *Session) leave() {
 	if s.handler != nil && !s.left {
 		s.left = true
 		s.conn.Via().BeforeWait()
+		s.beforeEndOfCalls()
 		s.handler.Leave()
 	}
 }
@@ -370,7 +375,7 @@ func (s *Session) Kill(reason, message string) {
 		if reason != wamp.CloseSystemShutdown {
 			s.report(&Refusal{URI: reason, Message: message}, true)
 		}
-		farewell := goodbye(reason)
+		farewell := goodbye(s.goodbyeReason(reason))
 		if message != "" {
 			farewell.Dict = wamp.MustDict(s.format, map[string]any{"message": message})
 		}

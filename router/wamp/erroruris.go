@@ -40,4 +40,7 @@ const (
 	CloseSystemShutdown = "wamp.close.system_shutdown"
 	CloseGoodbyeAndOut  = "wamp.close.goodbye_and_out"
 	CloseKilled         = "wamp.close.killed"
+	// CloseDrained replaces CloseSystemShutdown for a client that sent authextra.repeats_calls, if each call that
+	// the router has begun is answered. It is an extension of this project.
+	CloseDrained = "wamp.close.drained"
 )

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -78,14 +79,14 @@ func (x *Router) failTimeout(r *routing) {
 		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
 }
 
-// fail answers a call that finds no callee. If a callee had it before, the error is
+// fail refuses a call of a caller at this router that finds no callee. If a callee had it before, the error is
 // wamp.error.canceled, since that callee may have executed it.
 func (r *routing) fail(uri, text string) {
 	if r.lost > 0 {
 		uri = wamp.ErrCanceled
 		text = "the call was lost with its callee, and could not be sent to another one: " + text
 	}
-	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: sentence(text)})
+	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: refusals.Payload(uri, text)})
 }
 
 func answerError(caller Caller, uri, text string) {

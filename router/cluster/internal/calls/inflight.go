@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -203,6 +204,9 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	a.Served = answer.Served
 	a.Details = answer.Details
 	a.Payload = answer.Payload
+	if a.Error != "" { // the callee's router may be of a release that leaves the mark in place
+		a.Error, a.Payload = refusals.PassedOn(a.Error, a.Payload)
+	}
 	c.caller.Answer(a)
 	*a = Answer{}
 	answers.Put(a)

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -213,5 +214,18 @@ func TestWaitOverheadCoversItsStructs(t *testing.T) {
 	size := unsafe.Sizeof(routing{}) + unsafe.Sizeof(waitState{})
 	if size > waitOverhead {
 		t.Errorf("a waiting call has %d bytes of structs, and counts %d", size, waitOverhead)
+	}
+}
+
+// A router of another release forwards a refusal that its callee has passed on with the mark in place.
+func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
+	t.Parallel()
+	r := newRefusing(0)
+	caller := &outcome{}
+	r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller}, at: r.member})
+	passedOn := refusals.Payload(wamp.ErrNoSuchProcedure, "text")
+	r.calls.onAnswer(nil, r.member, wire.Answer{Number: 1, Error: wamp.ErrNoSuchProcedure, Payload: passedOn})
+	if caller.uri != wamp.ErrRuntime || caller.text != "text" {
+		t.Errorf("the caller got %s: %s", caller.uri, caller.text)
 	}
 }

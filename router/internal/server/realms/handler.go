@@ -21,6 +21,7 @@ type handler struct {
 	broker   *broker.Client
 	expiry   *time.Timer   // of the client's token; nil without one
 	newCalls atomic.Uint32 // callsPass until the session retires
+	goClient bool          // see dropCall; it belongs to the goroutine that reads the connection
 }
 
 var _ interface {

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Join adds a session to a realm, with the given id if it is free.
-func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID) (session.Handler, *session.Refusal) {
+// Join adds a session to a realm, with the given id if it is free. agent is that of the client's HELLO.
+func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, agent string) (session.Handler, *session.Refusal) {
 	counted := identity.Method != auth.Anonymous
 	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
 	if most > 0 && counted {
@@ -21,6 +21,7 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 	if refused != nil {
 		return nil, refused
 	}
+	h.goClient = agent == session.GoClient
 	h.list()
 	h.allowPings()
 	h.endAt(identity.Expires)

@@ -60,11 +60,10 @@ func (h *handler) withdraw() {
 	h.set.Node.SendAway(h.session.ID)
 }
 
-// dropCall ends a call that is not executed because its session is about to end. One that was held gets an
-// error, since libraries like Autobahn|JS never end a call without an answer. The others stay open, like
-// those that cross GOODBYE on the connection, and the Go client repeats them.
+// dropCall refuses a call that is not executed because its session is about to end. The calls of the Go client stay
+// open instead, like those that cross GOODBYE on the connection, and the client repeats them.
 func (h *handler) dropCall(m *wamp.Message) {
-	if s := h.session; s.Waited() > 0 && !s.Continues() && !s.RepeatsCalls() {
+	if !h.goClient && !h.session.Continues() && h.session.Open() {
 		h.dealer.RefuseCall(m, wamp.ErrUnavailable, "the call was not executed because the router ends this session: repeat it in the next one")
 	}
 }

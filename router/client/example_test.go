@@ -5,30 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"log/slog"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// exampleRouter starts a router in this process, with the realm realm1 that is open to all.
-func exampleRouter() (address string, stop func()) {
-	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		log.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	if err := dev.Ready(ctx); err != nil {
-		log.Fatal(err)
-	}
-	return "ws://" + dev.Routers[0].Address() + "/ws", dev.Close
-}
+const address = "ws://localhost:8080/ws"
 
 func Example() {
-	address, stop := exampleRouter()
-	defer stop()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 
@@ -58,12 +42,9 @@ func Example() {
 		log.Fatal(err)
 	}
 	fmt.Println(sum)
-	// Output: 5
 }
 
 func ExampleClient_Subscribe() {
-	address, stop := exampleRouter()
-	defer stop()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Config{Addresses: []string{address}, Realm: "realm1"})
@@ -88,12 +69,9 @@ func ExampleClient_Subscribe() {
 		log.Fatal(err)
 	}
 	<-taken
-	// Output: com.example.weather.oslo -3.5
 }
 
 func ExampleError() {
-	address, stop := exampleRouter()
-	defer stop()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Config{Addresses: []string{address}, Realm: "realm1"})
@@ -113,5 +91,4 @@ func ExampleError() {
 	if errors.As(err, &e) {
 		fmt.Println(e.URI, e.Args)
 	}
-	// Output: com.example.error.sold_out [none left]
 }

@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,15 +17,7 @@ func TestImports(t *testing.T) {
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",
 		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}
-	out, err := exec.Command("go", "list", "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := strings.Fields(string(out))
-	if len(found) < 10 {
-		t.Errorf("only %d packages were found", len(found))
-	}
-	for _, path := range found {
+	for _, path := range list(t, "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".") {
 		fits := false
 		for _, a := range allowed {
 			fits = fits || path == a || strings.HasPrefix(path, a+"/") && !strings.HasPrefix(a, own)
@@ -33,4 +26,36 @@ func TestImports(t *testing.T) {
 			t.Errorf("the client depends on %s", path)
 		}
 	}
+}
+
+// go mod tidy in a module that imports this package downloads the modules of the packages that it links, and those of
+// their tests.
+func TestTidyDownloadsLittle(t *testing.T) {
+	allowed := []string{
+		"github.com/wamp-operator/wamp-operator",
+		"github.com/gobwas/", "github.com/philhofer/fwd", "github.com/tinylib/msgp", "github.com/x448/float16", "golang.org/x/",
+		"github.com/fxamacker/cbor", "go.uber.org/goleak", "pgregory.net/rapid", // of tests
+	}
+	own := list(t, "-deps", "-f", "{{if .Module}}{{if .Module.Main}}{{.ImportPath}}{{end}}{{end}}", ".")
+	modules := list(t, append([]string{"-deps", "-test", "-f", "{{if .Module}}{{.Module.Path}}{{end}}"}, own...)...)
+	slices.Sort(modules)
+	for _, module := range slices.Compact(modules) {
+		if !slices.ContainsFunc(allowed, func(prefix string) bool { return strings.HasPrefix(module, prefix) }) {
+			t.Errorf("importing the client downloads %s; tests that need a router belong in conformance/goclient", module)
+		}
+	}
+}
+
+// list returns the words that go list prints.
+func list(t *testing.T, args ...string) []string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Fields(string(out))
+	if len(words) < 10 {
+		t.Fatalf("go list %v found only %v", args, words)
+	}
+	return words
 }

@@ -1,4 +1,6 @@
-package client_test
+// Package goclient_test tests router/client against routers. These tests are not beside the client, because go mod tidy
+// in a module that imports the client would download all that they import.
+package goclient_test
 
 import (
 	"context"

@@ -20,10 +20,14 @@ func newResult(m *wamp.Message) *Result {
 
 // Call calls a procedure and waits for its result. When the context ends before that, the call is canceled. An error of
 // the callee or the router is an [*Error]. Nothing is sent if the context has already ended.
+// With [CallOptions] among the arguments, the call can be repeated where that is safe.
 func (c *Client) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
-	what, err := sorted(args)
+	what, err := sortedForCall(args)
 	if err != nil {
 		return nil, err
+	}
+	if what.call != nil {
+		return c.callWithOptions(ctx, procedure, what)
 	}
 	w, err := c.ask(ctx, order{what: wamp.Call, uri: procedure}, &what, nil)
 	if err != nil {
@@ -36,17 +40,26 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (*Resu
 
 // Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
 // calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
-// connected, or the connection takes no more. Progressive results are for Call alone.
+// connected, or the connection takes no more. Progressive results are for Call alone. A call with [CallOptions] takes a
+// goroutine, and is not ordered with other calls.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
-	what, err := sorted(args)
+	what, err := sortedForCall(args)
 	if err != nil {
 		done(nil, err)
 		return
 	}
 	what.progress = nil
+	if what.call != nil {
+		go c.finishWithOptions(ctx, done, procedure, what)
+		return
+	}
 	a := asyncs.Get().(*async)
 	a.c, a.ctx, a.then, a.procedure, a.what = c, ctx, done, procedure, what
 	a.start()
+}
+
+func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, what content) {
+	done(c.callWithOptions(ctx, procedure, what))
 }
 
 // order is the head of a request.
@@ -96,7 +109,7 @@ func (w *waiter) answered(s *session, m *wamp.Message, err error) bool {
 	case err != nil:
 		w.err, w.done = err, true
 	case m.Type == wamp.Error:
-		w.err, w.done = newError(m), true
+		w.err, w.done = s.answerError(m), true
 	case progressing(m):
 		if w.progress != nil {
 			w.parts = append(w.parts, newResult(m))
@@ -223,7 +236,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 		return 0, err
 	}
 	if what.options != nil || what.progress != nil {
-		if b.m.Dict, err = what.dict(s.format); err != nil {
+		if b.m.Dict, err = what.dict(s); err != nil {
 			return 0, err
 		}
 	}
@@ -233,7 +246,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	return s.request(b, r)
 }
 
-func (c *content) dict(f wamp.Format) (wamp.Dict, error) {
+func (c *content) dict(s *session) (wamp.Dict, error) {
 	options := c.options
 	if c.progress != nil {
 		options = Options{"receive_progress": true}
@@ -243,9 +256,9 @@ func (c *content) dict(f wamp.Format) (wamp.Dict, error) {
 	}
 	if d, ok := options["timeout"].(time.Duration); ok {
 		options = maps.Clone(options)
-		options["timeout"] = (d + time.Millisecond - 1).Milliseconds() // rounded up: 0 is no timeout
+		options["timeout"] = s.abilities.Timeout(d)
 	}
-	return wamp.NewDict(f, options)
+	return wamp.NewDict(s.format, options)
 }
 
 // async is a call that nobody waits for.
@@ -328,7 +341,7 @@ func (a *async) answered(s *session, m *wamp.Message, err error) bool {
 	case err != nil:
 		a.err = err
 	case m.Type == wamp.Error:
-		a.err = newError(m)
+		a.err = s.answerError(m)
 	default:
 		a.result = newResult(m)
 	}

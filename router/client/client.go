@@ -1,12 +1,16 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
+	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,17 +29,19 @@ const (
 	dialTimeout = 10 * time.Second
 	// defaultMessageSize is the default of a router's limits.messageSize.
 	defaultMessageSize = 16 << 20
-	// restorers is how many registrations and subscriptions are restored at once.
-	restorers = 64
+	// parallelRequests is how many registrations and subscriptions are made or ended at once.
+	parallelRequests = 64
 )
 
 // Config says how a client connects. Addresses and Realm are needed.
 type Config struct {
-	// Addresses of routers, or of what stands before them, are tried in turn. The scheme is ws or wss for WebSocket
+	// Addresses of routers or load balancers are tried in order, each for up to 10 s. The scheme is ws or wss for WebSocket
 	// ("ws://localhost:8080/ws"), tcp or tcps for RawSocket ("tcp://localhost:8080"), and unix or ws+unix for either
 	// over a Unix socket ("unix:///run/wamp.sock").
 	Addresses []string
-	Realm     string
+	// Spread tries the addresses in a random order, so that clients with the same list use different routers.
+	Spread bool
+	Realm  string
 	// Login proves who the client is. Nil: anonymous.
 	Login *Login
 	// Instance names this process among the callees of a service, as authextra.instance. Routers use it
@@ -49,12 +55,13 @@ type Config struct {
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
-	// RedialAfter is how long an attempt to connect may hang before another one begins beside it, at the next
-	// address. The first that succeeds is used. Default 500 ms.
+	// RedialAfter is how long an attempt to connect may hang before another one begins beside it. The first that
+	// succeeds is used. Default 500 ms. The further attempt goes to the next address if Spread or RedialAfter is set, and
+	// otherwise to the same one, so that a slow address keeps its precedence.
 	RedialAfter time.Duration
 	// SilenceTimeout is how long a router may send nothing, despite a ping, while the client waits for an answer or
 	// has a registration. The client then connects again. The time that connecting took is added, for slow lines.
-	// The default is 2 s at routers of this project from 0.4.0 on, which send heartbeats while they are busy.
+	// The default is 2 s at routers that announce heartbeats in WELCOME, as those of this project do.
 	// At other routers, and with a negative value, only KeepAlive applies.
 	SilenceTimeout time.Duration
 	// KeepAlive is the time between pings on an idle connection. After three times that without any input,
@@ -83,12 +90,14 @@ type Session struct {
 
 // Client is connected to a router of a realm, or connects to the next.
 type Client struct {
-	cfg     Config
-	ctx     context.Context // ends with Close
-	stop    context.CancelFunc
-	running sync.WaitGroup
-	live    atomic.Pointer[session]
-	waiters sync.Pool
+	cfg Config
+	// overtakes reports whether a slow attempt to connect is overtaken at the next address.
+	overtakes bool
+	ctx       context.Context // ends with Close
+	stop      context.CancelFunc
+	running   sync.WaitGroup
+	live      atomic.Pointer[session]
+	waiters   sync.Pool
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when there is another session
@@ -97,10 +106,29 @@ type Client struct {
 	follows  bool // Follow was called
 }
 
+var errNoAddress = errors.New("no address to connect to")
+
 // Dial connects to the first of the addresses where the client is admitted. The context is for this alone.
 func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	if len(cfg.Addresses) == 0 {
-		return nil, errors.New("no address to connect to")
+		return nil, errNoAddress
+	}
+	c := newClient(cfg)
+	s, err := c.joinAny(ctx)
+	if err != nil {
+		c.stop()
+		return nil, err
+	}
+	c.running.Go(func() { c.run(s) })
+	return c, nil
+}
+
+// newClient returns a client that is not connected.
+func newClient(cfg Config) *Client {
+	overtakes := cfg.Spread || cfg.RedialAfter > 0
+	if cfg.Spread {
+		cfg.Addresses = slices.Clone(cfg.Addresses)
+		rand.Shuffle(len(cfg.Addresses), reflect.Swapper(cfg.Addresses))
 	}
 	if cfg.Serialization == 0 {
 		cfg.Serialization = wamp.MessagePack
@@ -118,23 +146,44 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 		cfg.KeepAlive = defaultKeepAlive
 	}
 	c := &Client{
-		cfg: cfg, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},
+		cfg: cfg, overtakes: overtakes, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
+	return c
+}
+
+// joinAny tries each address once.
+func (c *Client) joinAny(ctx context.Context) (*session, error) {
 	var failed []error
-	for i := range cfg.Addresses {
+	for i := range c.cfg.Addresses {
 		s, err := c.join(ctx, i)
 		if err == nil {
-			c.running.Go(func() { c.run(s) })
-			return c, nil
+			return s, nil
 		}
 		failed = append(failed, err)
 		if ctx.Err() != nil {
 			break
 		}
 	}
-	c.stop()
 	return nil, errors.Join(failed...)
+}
+
+// connectAndRun is run for a client that has no session yet. It waits for the routers.
+func (c *Client) connectAndRun() {
+	for backoff := leastBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
+		s, err := c.joinAny(c.ctx)
+		if err == nil {
+			c.run(s)
+			return
+		}
+		if c.ctx.Err() != nil {
+			return
+		}
+		c.report(fmt.Errorf("not connected: %w", err))
+		if !pause(c.ctx, backoff) {
+			return
+		}
+	}
 }
 
 // Session returns the current session, or the zero Session while the client is not connected.
@@ -200,7 +249,7 @@ func (c *Client) run(s *session) {
 				if c.ctx.Err() != nil {
 					return
 				}
-				c.report(err)
+				c.report(fmt.Errorf("not connected: %w", err))
 			}
 		}
 	}
@@ -227,8 +276,10 @@ func pause(ctx context.Context, d time.Duration) bool {
 // restore puts registrations and subscriptions in place, for as long as the session is there.
 func (c *Client) restore(s *session) {
 	backoff := leastBackoff
+	attempted := sync.OnceFunc(func() { close(s.restored) })
 	for {
 		err := c.restoreAll(s)
+		attempted()
 		if s.ctx.Err() != nil {
 			return
 		}
@@ -247,52 +298,55 @@ func (c *Client) restore(s *session) {
 }
 
 // restoreAll returns one of the errors.
-func (c *Client) restoreAll(s *session) (failed error) {
+func (c *Client) restoreAll(s *session) error {
+	all := c.bindings()
+	return inParallel(len(all), func(i int) error {
+		b := all[i]
+		if err := b.ensure(s.ctx, s); err != nil {
+			return fmt.Errorf("%s of %s is not restored yet: %w", b.what, b.uri, err)
+		}
+		return nil
+	})
+}
+
+// bindings returns the registrations and subscriptions.
+func (c *Client) bindings() []*binding {
 	c.mu.Lock()
-	todo := make(chan *binding, len(c.kept))
-	for b := range c.kept {
-		todo <- b
-	}
-	c.mu.Unlock()
-	close(todo)
-	var all sync.WaitGroup
-	var mu sync.Mutex
-	for range min(restorers, len(todo)) {
-		all.Go(func() {
-			for b := range todo {
-				if err := b.ensure(s.ctx, s); err != nil {
-					mu.Lock()
-					failed = fmt.Errorf("%s of %s is not restored yet: %w", b.what, b.uri, err)
-					mu.Unlock()
-				}
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Keys(c.kept))
+}
+
+// inParallel calls request for the numbers below n, at most parallelRequests at once. It returns one of the errors.
+func inParallel(n int, request func(i int) error) error {
+	failures := make([]error, n)
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(parallelRequests, n) {
+		workers.Go(func() {
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				failures[i] = request(i)
 			}
 		})
 	}
-	all.Wait()
-	return failed
+	workers.Wait()
+	return cmp.Or(failures...)
 }
 
 // Shutdown ends the registrations, waits until the calls that have come are answered, or the context ends, and closes the
 // client.
 func (c *Client) Shutdown(ctx context.Context) error {
-	c.mu.Lock()
-	var registered []*binding
-	for b := range c.kept {
-		if b.what == wamp.Register {
-			registered = append(registered, b)
-		}
-	}
-	c.mu.Unlock()
-	var err error
-	for _, b := range registered {
-		if err = b.release(ctx); err != nil {
-			break
-		}
-	}
+	err := c.stopServing(ctx)
+	c.Close()
+	return err
+}
+
+// stopServing ends the registrations, and waits until their calls are answered.
+func (c *Client) stopServing(ctx context.Context) error {
+	registered := slices.DeleteFunc(c.bindings(), func(b *binding) bool { return b.what != wamp.Register })
+	err := inParallel(len(registered), func(i int) error { return registered[i].release(ctx) })
 	if s := c.live.Load(); s != nil && err == nil {
 		err = s.quiet(ctx)
 	}
-	c.Close()
 	return err
 }
 

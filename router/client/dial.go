@@ -19,7 +19,7 @@ type dialed struct {
 }
 
 // dial connects to the address with the index first. While that attempt hangs it begins others, at the
-// following addresses or again at the only one, and returns the first that succeeds. Behind a Service or a load
+// following addresses or, unless the client overtakes, again at the same one, and returns the first that succeeds. Behind a Service or a load
 // balancer, another attempt can reach another router. No attempt is given up early, so a slow line connects too.
 func (c *Client) dial(ctx context.Context, first int) dialed {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -34,7 +34,9 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 	pending := 0
 	begin := func() {
 		at := next
-		next = (next + 1) % len(c.cfg.Addresses)
+		if c.overtakes {
+			next = (next + 1) % len(c.cfg.Addresses)
+		}
 		pending++
 		attempts.Go(func() {
 			result := c.dialAddress(ctx, at)

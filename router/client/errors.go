@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,6 +17,25 @@ var (
 	// ErrLost is the end of a request whose connection was lost before the answer came. Whether the request was
 	// carried out is not known.
 	ErrLost = errors.New("the connection was lost before the answer came")
+	// ErrNotExecuted matches, with errors.Is, the error of a call that is known not to have been executed, so that any
+	// procedure can be called again. It matches the router's own refusals, and never the same URI in the error of a callee.
+	// Routers of other products do not mark their refusals.
+	ErrNotExecuted = errors.New("the call was not executed")
+)
+
+// Each of these matches, with errors.Is, an [*Error] with its URI, whether that comes from the router or from a callee.
+var (
+	ErrNoSuchProcedure        error = &Error{URI: wamp.ErrNoSuchProcedure}
+	ErrNoAvailableCallee      error = &Error{URI: wamp.ErrNoAvailableCallee}
+	ErrUnavailable            error = &Error{URI: wamp.ErrUnavailable}
+	ErrCanceled               error = &Error{URI: wamp.ErrCanceled}
+	ErrTimeout                error = &Error{URI: wamp.ErrTimeout}
+	ErrInvalidArgument        error = &Error{URI: wamp.ErrInvalidArgument}
+	ErrRuntime                error = &Error{URI: wamp.ErrRuntime}
+	ErrNotAuthorized          error = &Error{URI: wamp.ErrNotAuthorized}
+	ErrAuthenticationDenied   error = &Error{URI: wamp.ErrAuthenticationDenied}
+	ErrNoSuchRealm            error = &Error{URI: wamp.ErrNoSuchRealm}
+	ErrProcedureAlreadyExists error = &Error{URI: wamp.ErrProcedureAlreadyExists}
 )
 
 // errGone is the end of a request that no router has begun: it can be made again.
@@ -26,12 +46,26 @@ const runtimeError = "wamp.error.runtime_error"
 
 // Error is an error with a URI, which a router or a callee answered. A [Handler] that returns one answers with it.
 //
-//	var e *client.Error
-//	if errors.As(err, &e) && e.URI == "com.example.error.sold_out" {
+//	var errSoldOut = &client.Error{URI: "com.example.error.sold_out"}
+//	if errors.Is(err, errSoldOut) {
 type Error struct {
 	URI    string
 	Args   []any
 	Kwargs map[string]any
+
+	notExecuted bool
+}
+
+// Is reports whether target is an [*Error] with the same URI, or is [ErrNotExecuted] and the call was not executed.
+func (e *Error) Is(target error) bool {
+	if e == nil {
+		return false
+	}
+	other, ok := target.(*Error)
+	if ok {
+		return other != nil && other.URI == e.URI
+	}
+	return e.notExecuted && target == ErrNotExecuted
 }
 
 // Error returns the URI with the first argument, where that is a text for people.
@@ -55,6 +89,16 @@ func newError(m *wamp.Message) error {
 		e.Args = []any{strings.Clone(text)}
 	}
 	return e
+}
+
+// answerError returns the error of an ERROR in this session.
+func (s *session) answerError(m *wamp.Message) error {
+	err := newError(m)
+	e, ok := errors.AsType[*Error](err)
+	if ok && m.Of == wamp.Call && s.abilities.MarksRefusals {
+		e.notExecuted = refusals.HasURI(e.URI) && e.Kwargs[refusals.Mark] == true
+	}
+	return err
 }
 
 // argumentError marks an error as the caller's fault.

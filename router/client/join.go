@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -48,11 +49,12 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, address, err)
 	}
 	s := &session{
-		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}),
+		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
 		procedures: map[wamp.ID]*Registration{}, topics: map[wamp.ID][]*Subscription{}, asked: map[string]int{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address}
 	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")
+	s.abilities = abilities.Read(welcome.Dict)
 	s.ctx, s.leave = context.WithCancel(c.ctx)
 	s.guard = newGuard(s.read, func() { s.conn.Flush(false) })
 	s.watchSilence(d)

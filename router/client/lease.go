@@ -41,7 +41,7 @@ func (i *Invocation) Term() uint64 {
 
 // WhileActive runs job each time that this instance is the active one and holds the lease of its service.
 // The registration is any procedure of a WampService, or a WampProcedure with failover. Call WhileActive
-// once for a service, after all its procedures are registered.
+// once for a service, after all its procedures are registered. [Service.Job] does that, and also runs several jobs.
 //
 // The job's context ends when the job has to return. For a planned change, and when ctx ends, the lease is
 // renewed until it has returned. When the lease is lost, [Lease.Context] ends too, and the job must return at once.
@@ -52,8 +52,16 @@ func (i *Invocation) Term() uint64 {
 // If the registration ends first, it returns the registration's Err. It reports other errors to
 // Config.OnError, or else with log/slog, and goes on trying.
 func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Context, lease *Lease)) error {
+	return r.whileActive(ctx, job, func() time.Duration { return 0 })
+}
+
+// whileActive is WhileActive for a job that needs no lease for the time that delay returns.
+func (r *Registration) whileActive(ctx context.Context, job func(context.Context, *Lease), delay func() time.Duration) error {
 	reported := ""
 	for ctx.Err() == nil {
+		if wait := delay(); wait > 0 && !pause(ctx, wait) {
+			return nil
+		}
 		select {
 		case <-r.Done():
 			return r.Err()
@@ -98,6 +106,13 @@ type grant struct {
 
 // leaseOnce asks for the lease, and if it is granted runs the job once and releases the lease.
 func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+	select {
+	case <-s.restored: // the job must not start before the service's other procedures are back
+	case <-s.ctx.Done():
+		return errGone
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	if err := r.ensure(s.ctx, s); err != nil { // not with ctx: a canceled REGISTER would be undone
 		return err
 	}

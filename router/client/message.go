@@ -19,7 +19,8 @@ type Kwargs map[string]any
 
 // Options are the options of a message, by their names in the WAMP text: {"timeout": 5000} of a call,
 // {"acknowledge": true} of an event. They stand among the arguments. A timeout may be a time.Duration,
-// which is sent in milliseconds.
+// which is sent in the unit that the router has announced. [CallOptions], [PublishOptions], [RegisterOptions] and
+// [SubscribeOptions] have the usual ones with types.
 type Options map[string]any
 
 // Progress takes the progressive results of a call, in their order. It stands among the arguments of a call, which asks
@@ -207,6 +208,17 @@ type content struct {
 	options  Options
 	progress Progress
 	passed   *Message
+	call     *CallOptions
+	publish  *PublishOptions
+}
+
+// sortedForCall is sorted for the arguments of a call.
+func sortedForCall(args []any) (content, error) {
+	c, err := sorted(args)
+	if c.publish != nil {
+		return c, errMisplacedOptions
+	}
+	return c, err
 }
 
 // sorted takes the arguments of a method apart, and makes values of types that WAMP does not have.
@@ -214,8 +226,10 @@ func sorted(args []any) (c content, err error) {
 	special, foreign := 0, 0
 	for _, a := range args {
 		switch a.(type) {
-		case Kwargs, Options, Progress, *Message, *Result, *Event, *Invocation:
+		case Kwargs, Options, CallOptions, PublishOptions, Progress, *Message, *Result, *Event, *Invocation:
 			special++
+		case *CallOptions, *PublishOptions, RegisterOptions, SubscribeOptions:
+			return c, errMisplacedOptions
 		default:
 			if !plain(a, 0) {
 				foreign++
@@ -235,6 +249,10 @@ func sorted(args []any) (c content, err error) {
 			c.kwargs = maps.Clone(a)
 		case Options:
 			c.options = a
+		case CallOptions:
+			c.call = &a
+		case PublishOptions:
+			c.publish = &a
 		case Progress:
 			c.progress = a
 		case *Message:

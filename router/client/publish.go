@@ -6,12 +6,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Publish publishes an event. With Options{"acknowledge": true} among the arguments it waits until the router has
+// Publish publishes an event. With [PublishOptions].Acknowledge among the arguments it waits until the router has
 // accepted the event; without, an event that the router refuses, or that is on its way when the connection ends, is lost.
 func (c *Client) Publish(ctx context.Context, topic string, args ...any) error {
 	what, err := sorted(args)
 	if err != nil {
 		return err
+	}
+	if what.call != nil {
+		return errMisplacedOptions
+	}
+	if what.publish != nil {
+		what.options = merged(what.publish.options(), what.options)
 	}
 	o := order{what: wamp.Publish, uri: topic}
 	if acknowledged, _ := what.options["acknowledge"].(bool); acknowledged {

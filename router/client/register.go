@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -45,6 +46,13 @@ func (i *Invocation) DecodeKwargs(into any) error {
 	return nil
 }
 
+// TransactionHash returns the caller's name for the call, or "" if it has set none. It is the same in each repeat of a call,
+// so a handler can store it with its work and answer a repeat without doing the work again.
+func (i *Invocation) TransactionHash() string {
+	hash, _ := i.details.Str("transaction_hash")
+	return strings.Clone(hash)
+}
+
 // Progress sends a part of the result to a caller that asks for progressive results, and does nothing for others. It
 // waits while the connection takes no more.
 func (i *Invocation) Progress(ctx context.Context, args ...any) error {
@@ -72,8 +80,8 @@ type Registration struct {
 	kind    kind
 }
 
-// Register registers a procedure, until Unregister or the end of the client. Options among the arguments are those of
-// REGISTER: {"invoke": "roundrobin"}, {"match": "prefix"}.
+// Register registers a procedure, until Unregister or the end of the client. The options are those of
+// REGISTER: {"invoke": "roundrobin"}, or the result of [RegisterOptions.Options].
 func (c *Client) Register(ctx context.Context, procedure string, handler Handler, options ...Options) (*Registration, error) {
 	r := &Registration{handler: handler}
 	r.init(c, wamp.Register, procedure, options)
@@ -215,7 +223,7 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 		return err
 	}
 	if what.options != nil {
-		if b.m.Dict, err = what.dict(s.format); err != nil {
+		if b.m.Dict, err = what.dict(s); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -29,14 +30,18 @@ type session struct {
 	at      int // index of Address in Config.Addresses
 	conn    transport.Conn
 	silence *silenceWatch // nil if Config.SilenceTimeout does not apply
-	format  wamp.Format
-	guard   *guard
-	answers kind // of functions that take answers
-	m       wamp.Message
+	// abilities are those that the router has announced.
+	abilities abilities.Abilities
+	format    wamp.Format
+	guard     *guard
+	answers   kind // of functions that take answers
+	m         wamp.Message
 
 	ctx   context.Context // ends when the router said GOODBYE, and with the session
 	leave context.CancelFunc
 	ended chan struct{} // closed when the connection is closed and all requests have ended
+	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
+	restored chan struct{}
 
 	mu      sync.Mutex
 	last    wamp.ID

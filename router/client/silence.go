@@ -2,8 +2,6 @@ package client
 
 import (
 	"fmt"
-	"regexp"
-	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
@@ -16,15 +14,6 @@ const (
 	// checksBeforePing is the number of checks without input after which the router is pinged.
 	checksBeforePing = 2
 )
-
-// releasesWithoutHeartbeats matches the agent of this project's routers that do not send heartbeats.
-var releasesWithoutHeartbeats = regexp.MustCompile(`^wamp-router/v?0\.[123]\.`)
-
-// sendsHeartbeats reports whether a router shows that it is alive while it cannot read a ping. With
-// any other router, a short silence does not tell a dead router from a busy one.
-func sendsHeartbeats(agent string) bool {
-	return strings.HasPrefix(agent, "wamp-router/") && !releasesWithoutHeartbeats.MatchString(agent)
-}
 
 // silenceWatch ends a connection whose router sends nothing while the session depends on it: while a request is
 // open or a procedure is registered. At other times it has no timer, and Config.KeepAlive applies.
@@ -46,7 +35,7 @@ type silenceWatch struct {
 // watchSilence sets up the watch of a new session, if Config.SilenceTimeout applies to its router.
 func (s *session) watchSilence(d dialed) {
 	timeout := s.c.cfg.SilenceTimeout
-	if timeout == 0 && sendsHeartbeats(s.agent) {
+	if timeout == 0 && s.abilities.Heartbeats { // without them, a short silence does not tell a dead router from a busy one
 		timeout = defaultSilenceTimeout
 	}
 	if timeout <= 0 {

@@ -29,6 +29,6 @@ GUARANTEES ?=
 .PHONY: guarantees
 guarantees: chaos-build ## Measure the figures of test/chaos/figures.md, as root, in about two hours (ONLY=visible,killed for some)
 	@command -v haproxy >/dev/null || hack/apt-install haproxy
-	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees
-	@go build -o $(CHAOS_BIN)/ ./examples/go/internal/ledger ./examples/go/caller
+	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees ./chaos/ledger
+	@go build -o $(CHAOS_BIN)/ ./examples/go/caller
 	@$(CHAOS_BIN)/guarantees -router $(CHAOS_BIN)/wamp-router -only '$(ONLY)' $(GUARANTEES)

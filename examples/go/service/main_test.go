@@ -1,14 +1,16 @@
 package main
 
 import (
+	"os"
+	"syscall"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// connect returns a client of a router that runs in the test.
-func connect(t *testing.T) *client.Client {
+// startRouters starts three routers that run in the test, and returns the address of one.
+func startRouters(t *testing.T) string {
 	dev, err := router.StartDev(router.DevConfig{
 		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{"../../wamp.yaml"},
 	})
@@ -19,27 +21,38 @@ func connect(t *testing.T) *client.Client {
 	if err := dev.Ready(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c, err := client.Dial(t.Context(), client.Config{
-		Addresses: []string{"ws://" + dev.Routers[0].Address()}, Realm: "realm1",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+	return "ws://" + dev.Routers[0].Address()
 }
 
 func TestGreet(t *testing.T) {
+	address := startRouters(t)
+	t.Setenv("WAMP_ADDRESS", address)
 	t.Setenv("INSTANCE", "test")
-	c := connect(t)
-	if _, err := c.Register(t.Context(), "com.example.greet", greeter(c), client.Options{"invoke": "first"}); err != nil {
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		main()
+	}()
+
+	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{address}, Realm: "realm1"})
+	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := c.Call(t.Context(), "com.example.greet", "Ann")
+	defer caller.Close()
+	result, err := caller.Call(t.Context(), "com.example.greet", "Ann", client.CallOptions{Retry: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := result.Args()[0]; got != "Hello Ann, from test" {
 		t.Errorf("got %q", got)
 	}
+
+	self, err := os.FindProcess(os.Getpid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := self.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	<-stopped
 }

@@ -2,17 +2,14 @@
 package main
 
 import (
-	"context"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/examples/go/internal/connection"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-func main() { connection.Run(run) }
-
-func run(ctx context.Context, c *client.Client) error {
-	subscription, err := c.Subscribe(ctx, "com.example.greeting", func(e *client.Event) {
+func main() {
+	service := client.NewService()
+	service.Subscribe("com.example.greeting", func(e *client.Event) {
 		var name, instance string
 		if err := e.Decode(&name, &instance); err != nil {
 			fmt.Println("invalid event:", err)
@@ -20,14 +17,9 @@ func run(ctx context.Context, c *client.Client) error {
 		}
 		fmt.Println(instance, "greets", name)
 	})
-	if err != nil {
-		return err
-	}
-	fmt.Println("subscribed")
-	select {
-	case <-subscription.Done():
-		return subscription.Err()
-	case <-ctx.Done():
-		return nil
-	}
+	go func() {
+		<-service.Ready()
+		fmt.Println("subscribed")
+	}()
+	service.Main()
 }

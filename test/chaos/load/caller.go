@@ -22,7 +22,7 @@ type caller struct {
 
 // connect connects to the first of some routers that admits the client.
 func (c *caller) connect(ctx context.Context, routers []Router) (err error) {
-	cfg := client.Config{Realm: Realm, NetDial: c.w.Dial, MaxBackoff: slowest}
+	cfg := client.Config{Realm: Realm, NetDial: c.w.Dial, MaxBackoff: slowest, RedialAfter: 500 * time.Millisecond}
 	for _, r := range routers {
 		cfg.Addresses = append(cfg.Addresses, "tcp://"+r.Address)
 	}

@@ -39,7 +39,7 @@ func exclusive(ctx context.Context, r *Run) error {
 		defer callee.Kill()
 		h.callees = append(h.callees, callee)
 		for uri := range exclusivePolicies {
-			caller, err := client.Dial(ctx, client.Config{Addresses: urls, Realm: load.Realm, NetDial: r.lab.Dial, MaxBackoff: time.Second})
+			caller, err := client.Dial(ctx, client.Config{Addresses: urls, Realm: load.Realm, NetDial: r.lab.Dial, MaxBackoff: time.Second, RedialAfter: 500 * time.Millisecond})
 			if err != nil {
 				return err
 			}

@@ -1,0 +1,181 @@
+package client
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxSeconds is the largest value of a variable with a duration.
+const maxSeconds = 24 * 60 * 60
+
+// ConfigFromEnv returns the configuration that these environment variables describe. An empty one counts as unset.
+//
+//	WAMP_ADDRESS          addresses, separated by commas or spaces; default ws://localhost:8080/ws
+//	WAMP_REALM            default realm1
+//	INSTANCE              the name of this process; default host name and process id
+//	WAMP_AUTHID           the principal to log in as
+//	WAMP_TICKET_FILE      a file with a ticket or token, which is read at each log-in
+//	WAMP_AUTHMETHOD       anonymous, ticket, wampcra, scram, cryptosign or tls; default ticket with WAMP_TICKET_FILE
+//	WAMP_SECRET_FILE      a file with the secret of that method; for cryptosign, 32 bytes in hex
+//	WAMP_CA_FILE          the certificate authorities to trust; default those of the system
+//	WAMP_CERT_FILE        the client certificate, which is read at each connection
+//	WAMP_KEY_FILE         its private key
+//	WAMP_SERVER_NAME      the name in the router's certificate; default the host of the address
+//	WAMP_SILENCE_TIMEOUT  Config.SilenceTimeout in seconds
+//	WAMP_REDIAL_AFTER     Config.RedialAfter in seconds
+//
+// Login and TLS are nil unless a variable asks for them. An error names its variable.
+func ConfigFromEnv() (Config, error) {
+	host, _ := os.Hostname()
+	cfg := Config{
+		Addresses: strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " ")),
+		Realm:     cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
+		Instance:  cmp.Or(os.Getenv("INSTANCE"), fmt.Sprintf("%s-%d", host, os.Getpid())),
+	}
+	if len(cfg.Addresses) == 0 {
+		cfg.Addresses = []string{"ws://localhost:8080/ws"}
+	}
+	var loginErr, tlsErr, silenceErr, redialErr error
+	cfg.Login, loginErr = loginFromEnv()
+	cfg.TLS, tlsErr = tlsFromEnv()
+	cfg.SilenceTimeout, silenceErr = secondsFromEnv("WAMP_SILENCE_TIMEOUT")
+	cfg.RedialAfter, redialErr = secondsFromEnv("WAMP_REDIAL_AFTER")
+	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr)
+}
+
+func loginFromEnv() (*Login, error) {
+	authID := os.Getenv("WAMP_AUTHID")
+	method := os.Getenv("WAMP_AUTHMETHOD")
+	if method == "" && os.Getenv("WAMP_TICKET_FILE") != "" {
+		method = "ticket"
+	}
+	switch method {
+	case "":
+		if os.Getenv("WAMP_SECRET_FILE") != "" {
+			return nil, errors.New("WAMP_SECRET_FILE needs WAMP_AUTHMETHOD")
+		}
+		return nil, nil
+	case "anonymous":
+		return nil, nil
+	case "tls":
+		if os.Getenv("WAMP_CERT_FILE") == "" {
+			return nil, errors.New("WAMP_AUTHMETHOD=tls needs WAMP_CERT_FILE and WAMP_KEY_FILE")
+		}
+		return Certificate(authID), nil
+	case "ticket":
+		return ticketFromEnv(authID)
+	case "wampcra":
+		secret, err := readSecret("WAMP_SECRET_FILE")
+		return CRA(authID, secret), err
+	case "scram", "wamp-scram":
+		secret, err := readSecret("WAMP_SECRET_FILE")
+		return SCRAM(authID, secret), err
+	case "cryptosign":
+		return cryptosignFromEnv(authID)
+	}
+	return nil, fmt.Errorf("WAMP_AUTHMETHOD is %q, and must be anonymous, ticket, wampcra, scram, cryptosign or tls", method)
+}
+
+func ticketFromEnv(authID string) (*Login, error) {
+	variable := "WAMP_TICKET_FILE"
+	if os.Getenv(variable) == "" && os.Getenv("WAMP_SECRET_FILE") != "" {
+		variable = "WAMP_SECRET_FILE"
+	}
+	if _, err := readSecret(variable); err != nil {
+		return nil, err
+	}
+	file := os.Getenv(variable)
+	return TicketFunc(authID, func() (string, error) {
+		ticket, err := os.ReadFile(file)
+		return strings.TrimSpace(string(ticket)), err
+	}), nil
+}
+
+func cryptosignFromEnv(authID string) (*Login, error) {
+	secret, err := readSecret("WAMP_SECRET_FILE")
+	if err != nil {
+		return nil, err
+	}
+	seed, err := hex.DecodeString(strings.TrimSpace(secret))
+	if err != nil || len(seed) != ed25519.SeedSize {
+		return nil, errors.New("WAMP_SECRET_FILE: the key for cryptosign must be 32 bytes in hex")
+	}
+	return Cryptosign(authID, ed25519.NewKeyFromSeed(seed)), nil
+}
+
+// readSecret returns the content of the file that a variable names, without its line break.
+func readSecret(variable string) (string, error) {
+	file := os.Getenv(variable)
+	if file == "" {
+		return "", fmt.Errorf("WAMP_AUTHMETHOD=%s needs %s", os.Getenv("WAMP_AUTHMETHOD"), variable)
+	}
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", variable, err)
+	}
+	secret := strings.TrimRight(string(content), "\r\n")
+	if secret == "" {
+		return "", fmt.Errorf("%s: %s is empty", variable, file)
+	}
+	return secret, nil
+}
+
+func tlsFromEnv() (*tls.Config, error) {
+	caFile := os.Getenv("WAMP_CA_FILE")
+	certFile := os.Getenv("WAMP_CERT_FILE")
+	keyFile := os.Getenv("WAMP_KEY_FILE")
+	cfg := &tls.Config{ServerName: os.Getenv("WAMP_SERVER_NAME")}
+	if caFile+certFile+keyFile+cfg.ServerName == "" {
+		return nil, nil
+	}
+	if caFile != "" {
+		authorities, err := os.ReadFile(caFile)
+		if err != nil {
+			return nil, fmt.Errorf("WAMP_CA_FILE: %w", err)
+		}
+		cfg.RootCAs = x509.NewCertPool()
+		if !cfg.RootCAs.AppendCertsFromPEM(authorities) {
+			return nil, fmt.Errorf("WAMP_CA_FILE: %s has no certificate in PEM", caFile)
+		}
+	}
+	if certFile+keyFile == "" {
+		return cfg, nil
+	}
+	if certFile == "" || keyFile == "" {
+		return nil, errors.New("WAMP_CERT_FILE and WAMP_KEY_FILE must be set together")
+	}
+	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+		if err != nil {
+			return nil, fmt.Errorf("WAMP_CERT_FILE and WAMP_KEY_FILE: %w", err)
+		}
+		return &pair, nil
+	}
+	if _, err := cfg.GetClientCertificate(nil); err != nil {
+		return nil, err
+	}
+	return cfg, nil
+}
+
+// secondsFromEnv returns 0 for a variable that is unset.
+func secondsFromEnv(variable string) (time.Duration, error) {
+	text := os.Getenv(variable)
+	if text == "" {
+		return 0, nil
+	}
+	seconds, err := strconv.ParseFloat(text, 64)
+	valid := err == nil && seconds > 0 && seconds <= maxSeconds
+	if !valid {
+		return 0, fmt.Errorf("%s is %q, and must be a number of seconds above 0 and up to %d", variable, text, maxSeconds)
+	}
+	return time.Duration(seconds * float64(time.Second)), nil
+}

@@ -1,0 +1,133 @@
+package client
+
+import (
+	"errors"
+	"maps"
+	"time"
+)
+
+// CallOptions are the options of a call. They stand among its arguments.
+type CallOptions struct {
+	// Timeout limits the whole call, with its repeats and the wait for a connection. Zero leaves that to the context.
+	Timeout time.Duration
+	// Retry repeats the call, with a back-off, while the router refuses it: see [ErrNotExecuted]. Repeats end at Timeout or
+	// at the context's deadline, and without either after 10 s.
+	Retry bool
+	// Idempotent states that the call may be executed twice. It implies Retry, and also repeats a call that was lost with
+	// its connection or callee, unless a progressive result has arrived.
+	Idempotent bool
+	// TransactionHash lets the callee recognize a repeat: see [Invocation.TransactionHash]. It has at most 256 bytes. With
+	// Retry, the default is a random one.
+	TransactionHash string
+	// RoutingKey chooses the callee of a procedure whose selection is by key (the option rkey).
+	RoutingKey string
+	// DiscloseMe reveals the caller's identity to the callee.
+	DiscloseMe bool
+}
+
+func (o CallOptions) options() Options {
+	options := Options{}
+	setOption(options, "transaction_hash", o.TransactionHash)
+	setOption(options, "rkey", o.RoutingKey)
+	setOption(options, "disclose_me", o.DiscloseMe)
+	return options
+}
+
+// PublishOptions are the options of a publication. They stand among its arguments.
+type PublishOptions struct {
+	// Acknowledge waits until the router has accepted the event.
+	Acknowledge bool
+	// IncludeMe sends the event to the publisher's own subscriptions too.
+	IncludeMe bool
+	// Retain keeps the event for subscribers with [SubscribeOptions].GetRetained.
+	Retain bool
+	// DiscloseMe reveals the publisher's identity to the subscribers.
+	DiscloseMe bool
+}
+
+func (o PublishOptions) options() Options {
+	options := Options{}
+	setOption(options, "acknowledge", o.Acknowledge)
+	setOption(options, "retain", o.Retain)
+	setOption(options, "disclose_me", o.DiscloseMe)
+	if o.IncludeMe {
+		options["exclude_me"] = false
+	}
+	return options
+}
+
+// Match is how the URI of a registration or subscription is matched. The default is MatchExact.
+type Match string
+
+// The values of [Match].
+const (
+	MatchExact    Match = "exact"
+	MatchPrefix   Match = "prefix"
+	MatchWildcard Match = "wildcard"
+)
+
+// Policy is how a callee is chosen among those of a procedure. The default is the declared one, or else InvokeSingle.
+type Policy string
+
+// The values of [Policy].
+const (
+	InvokeSingle     Policy = "single"
+	InvokeFirst      Policy = "first"
+	InvokeLast       Policy = "last"
+	InvokeRoundRobin Policy = "roundrobin"
+	InvokeRandom     Policy = "random"
+)
+
+// RegisterOptions are the options of a registration.
+type RegisterOptions struct {
+	Invoke Policy
+	Match  Match
+	// Concurrency is the most calls that this callee gets at once. Zero is no limit.
+	Concurrency int
+	// DiscloseCaller asks for the identity of each caller, in [Message.Details].
+	DiscloseCaller bool
+}
+
+// Options returns the options in the form that [Client.Register] takes.
+func (o RegisterOptions) Options() Options {
+	options := Options{}
+	setOption(options, "invoke", string(o.Invoke))
+	setOption(options, "match", string(o.Match))
+	setOption(options, "concurrency", o.Concurrency)
+	setOption(options, "disclose_caller", o.DiscloseCaller)
+	return options
+}
+
+// SubscribeOptions are the options of a subscription.
+type SubscribeOptions struct {
+	Match Match
+	// GetRetained asks for the event that the topic has retained.
+	GetRetained bool
+}
+
+// Options returns the options in the form that [Client.Subscribe] and [Client.Follow] take.
+func (o SubscribeOptions) Options() Options {
+	options := Options{}
+	setOption(options, "match", string(o.Match))
+	setOption(options, "get_retained", o.GetRetained)
+	return options
+}
+
+// setOption sets an option unless its value is zero.
+func setOption[T comparable](options Options, name string, value T) {
+	var zero T
+	if value != zero {
+		options[name] = value
+	}
+}
+
+// merged returns the options of both. Those of over take precedence.
+func merged(under, over Options) Options {
+	options := make(Options, len(under)+len(over))
+	maps.Copy(options, under)
+	maps.Copy(options, over)
+	return options
+}
+
+// errMisplacedOptions keeps options of the wrong type from being ignored, or sent as an argument.
+var errMisplacedOptions = errors.New("the options are not for this message: pass CallOptions to a call and PublishOptions to Publish, as values")

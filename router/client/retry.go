@@ -1,0 +1,159 @@
+package client
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// defaultRetryTime is how long a call without a deadline is repeated.
+	defaultRetryTime = 10 * time.Second
+	// firstRetryPause and maxRetryPause bound the back-off between two attempts of a call.
+	firstRetryPause = 20 * time.Millisecond
+	maxRetryPause   = 500 * time.Millisecond
+)
+
+// errCallTimeout is the cause of a context that has ended at CallOptions.Timeout.
+var errCallTimeout = errors.New("CallOptions.Timeout has passed")
+
+// attempts is a call with CallOptions, which may be sent several times.
+type attempts struct {
+	c         *Client
+	procedure string
+	what      content
+	options   CallOptions
+
+	// timeoutAt is the end of CallOptions.Timeout, or zero.
+	timeoutAt time.Time
+	// mayHaveRun is set once an attempt has ended in anything but a refusal.
+	mayHaveRun bool
+	// streamed is set once a progressive result was delivered. A repeat would deliver it again.
+	streamed bool
+}
+
+// callWithOptions is Call for arguments that include CallOptions.
+func (c *Client) callWithOptions(ctx context.Context, procedure string, what content) (*Result, error) {
+	a := &attempts{c: c, procedure: procedure, what: what, options: *what.call}
+	if a.options.Timeout < 0 {
+		return nil, fmt.Errorf("CallOptions.Timeout is negative: %v", a.options.Timeout)
+	}
+	a.options.Retry = a.options.Retry || a.options.Idempotent
+	if a.options.Retry && a.options.TransactionHash == "" {
+		a.options.TransactionHash = rand.Text()
+	}
+	a.what.call = nil
+	a.what.options = merged(a.options.options(), what.options)
+	if what.progress != nil {
+		a.what.progress = func(part *Result) {
+			a.streamed = true
+			what.progress(part)
+		}
+	}
+	if a.options.Timeout > 0 {
+		a.timeoutAt = time.Now().Add(a.options.Timeout)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadlineCause(ctx, a.timeoutAt, errCallTimeout)
+		defer cancel()
+	}
+	result, err := a.run(ctx)
+	if err != nil {
+		return nil, a.finalError(ctx, err)
+	}
+	return result, nil
+}
+
+// run sends the call until it is answered or must not be repeated.
+func (a *attempts) run(ctx context.Context) (*Result, error) {
+	connecting := ctx
+	lastRepeat, limited := ctx.Deadline()
+	if !limited && a.options.Retry {
+		lastRepeat = time.Now().Add(defaultRetryTime)
+		var cancel context.CancelFunc
+		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
+		defer cancel()
+	}
+	backoff := firstRetryPause
+	for {
+		s, err := a.c.joined(connecting)
+		if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
+			return nil, &Error{URI: wamp.ErrTimeout, Args: []any{"not connected to a router"}}
+		}
+		if err != nil {
+			return nil, err
+		}
+		result, err := a.send(ctx, s)
+		if errors.Is(err, errGone) {
+			continue
+		}
+		if err == nil || !a.mayRepeat(s, err) {
+			return result, err
+		}
+		// An attempt right before the deadline would end in a timeout, which leaves open whether it was executed.
+		wait := backoff/2 + mathrand.N(backoff/2)
+		if time.Until(lastRepeat) < wait+firstRetryPause {
+			return nil, err
+		}
+		if !pause(ctx, wait) {
+			return nil, ctx.Err()
+		}
+		backoff = min(2*backoff, maxRetryPause)
+	}
+}
+
+// send makes one attempt.
+func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if !a.timeoutAt.IsZero() {
+		a.what.options["timeout"] = max(time.Until(a.timeoutAt), time.Millisecond)
+	}
+	w, err := s.ask(ctx, order{what: wamp.Call, uri: a.procedure}, &a.what, nil)
+	if err != nil {
+		a.mayHaveRun = a.mayHaveRun || !errors.Is(err, errGone) && !errors.Is(err, ErrNotExecuted)
+		return nil, err
+	}
+	defer w.free()
+	return w.result, nil
+}
+
+// mayRepeat reports whether the call may be sent again after an attempt in a session has ended in err.
+func (a *attempts) mayRepeat(s *session, err error) bool {
+	if !a.options.Retry || a.streamed {
+		return false
+	}
+	if errors.Is(err, ErrNotExecuted) {
+		return true
+	}
+	if !a.options.Idempotent {
+		return false
+	}
+	answer, ok := errors.AsType[*Error](err)
+	if ok && !s.abilities.MarksRefusals && refusals.HasURI(answer.URI) {
+		return true
+	}
+	return errors.Is(err, ErrLost) || errors.Is(err, ErrCanceled)
+}
+
+// finalError returns the error for the caller. It matches ErrNotExecuted only if no attempt may have run.
+func (a *attempts) finalError(ctx context.Context, err error) error {
+	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(ctx), errCallTimeout) {
+		err = &Error{URI: wamp.ErrTimeout, Args: []any{fmt.Sprintf("no result within %v", a.options.Timeout)}}
+	}
+	answer, ok := errors.AsType[*Error](err)
+	if ok {
+		answer.notExecuted = !a.mayHaveRun
+		return err
+	}
+	if a.mayHaveRun {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrNotExecuted, err)
+}

@@ -1,0 +1,184 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"os"
+	"os/signal"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Service is a program's part in a WampService: its procedures, background jobs and subscriptions, and the calls that it
+// makes. A program that only calls or subscribes is a Service without procedures. For two WampServices, use two.
+//
+// Declare everything before [Service.Run]. A Service waits for the routers, spreads over them, reconnects, and stops
+// without failing a call. It logs with log/slog.
+type Service struct {
+	client *Client
+	// invalid is the error of the configuration, which Run returns.
+	invalid error
+	ready   chan struct{}
+
+	mu sync.Mutex
+	// started is set by Run. Declarations do not change from then on.
+	started       bool
+	procedures    []declaration
+	subscriptions []declaration
+	jobs          []*job
+	// closing is set when the handlers have finished. No call is added to calls from then on.
+	closing bool
+	calls   sync.WaitGroup
+}
+
+// NewService returns a service with the configuration of [ConfigFromEnv], Spread, and a MaxBackoff of 1 s. The functions
+// can change the configuration. It does not connect; an error in the configuration is returned by Run.
+func NewService(configure ...func(*Config)) *Service {
+	cfg, err := ConfigFromEnv()
+	cfg.Spread = true
+	cfg.MaxBackoff = time.Second
+	for _, change := range configure {
+		change(&cfg)
+	}
+	if cfg.OnError == nil {
+		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
+	}
+	return &Service{client: newClient(cfg), invalid: cmp.Or(err, checkAddresses(cfg.Addresses)), ready: make(chan struct{})}
+}
+
+// checkAddresses returns an error for addresses that no further attempt could connect to.
+func checkAddresses(addresses []string) error {
+	if len(addresses) == 0 {
+		return errNoAddress
+	}
+	schemes := []string{"ws", "wss", "tcp", "tcps", "rs", "rss", "unix", "ws+unix"}
+	for _, address := range addresses {
+		u, err := url.Parse(address)
+		if err != nil || !slices.Contains(schemes, u.Scheme) || u.Host+u.Path == "" {
+			return fmt.Errorf("the address %q (WAMP_ADDRESS) is not a URL with the scheme ws, wss, tcp, tcps, unix or ws+unix", address)
+		}
+	}
+	return nil
+}
+
+// Instance returns the name of this process among the instances of its WampService.
+func (s *Service) Instance() string { return s.client.cfg.Instance }
+
+// Client returns the client of the service. Its requests wait until Run has connected. Run closes it.
+func (s *Service) Client() *Client { return s.client }
+
+// Ready returns a channel that is closed when Run has registered and subscribed to everything for the first time.
+func (s *Service) Ready() <-chan struct{} { return s.ready }
+
+// Call is [Client.Call] with [CallOptions].Retry: it repeats a call that was not executed. A service that stops waits for it.
+func (s *Service) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
+	what, err := sortedForCall(args)
+	if err != nil {
+		return nil, err
+	}
+	if what.call == nil {
+		what.call = &CallOptions{}
+	}
+	what.call.Retry = true
+	if !s.beginCall() {
+		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
+	}
+	defer s.calls.Done()
+	return s.client.callWithOptions(ctx, procedure, what)
+}
+
+func (s *Service) beginCall() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closing {
+		return false
+	}
+	s.calls.Add(1)
+	return true
+}
+
+// Publish is [Client.Publish].
+func (s *Service) Publish(ctx context.Context, topic string, args ...any) error {
+	return s.client.Publish(ctx, topic, args...)
+}
+
+// Main runs the service until SIGTERM or Ctrl-C. A second signal ends the process at once. If Run fails, Main logs the error
+// and exits with the status 1.
+func (s *Service) Main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	err := s.Run(ctx)
+	stop()
+	if err != nil {
+		slog.Error("WAMP service failed", "error", err)
+		os.Exit(1)
+	}
+}
+
+// Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
+// jobs finish, releases the lease, unregisters, waits for running handlers and open calls, and returns nil.
+//
+// It returns an error for an invalid configuration, and, after stopping in the same way, when the router refuses a
+// registration or subscription for good or revokes one. A service runs only once.
+func (s *Service) Run(ctx context.Context) error {
+	s.mu.Lock()
+	again := s.started
+	s.started = true
+	s.mu.Unlock()
+	if again {
+		return errors.New("the service has been run before")
+	}
+	defer s.client.Close()
+	if s.invalid != nil {
+		return s.invalid
+	}
+	if len(s.jobs) > 0 && len(s.procedures) == 0 {
+		return errors.New("a job needs a procedure, which names the WampService whose lease it takes")
+	}
+	s.client.running.Go(s.client.connectAndRun)
+	err := s.serve(ctx)
+	s.finish(context.WithoutCancel(ctx))
+	return err
+}
+
+// serve returns when ctx has ended or the service has failed, and the lease is released.
+func (s *Service) serve(parent context.Context) error {
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	ctx, fail := context.WithCancelCause(parent)
+	defer fail(nil)
+
+	anchor := s.bindAll(ctx, fail, &watchers)
+	if ctx.Err() == nil {
+		close(s.ready)
+	}
+	if ctx.Err() == nil && len(s.jobs) > 0 {
+		_ = anchor.whileActive(ctx, s.runJobs, s.untilNextJob) // the watchers report the end of the registration
+	}
+	select {
+	case <-ctx.Done():
+	case <-s.client.ctx.Done():
+		fail(ErrClosed)
+	}
+	if parent.Err() != nil {
+		return nil
+	}
+	return context.Cause(ctx)
+}
+
+// finish unregisters, and waits for the handlers and then for the service's own calls.
+func (s *Service) finish(ctx context.Context) {
+	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
+		s.client.report(err)
+	}
+	s.mu.Lock()
+	s.closing = true
+	s.mu.Unlock()
+	s.calls.Wait()
+}

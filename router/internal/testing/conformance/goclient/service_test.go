@@ -1,0 +1,236 @@
+package goclient_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+var billing = routertest.Config{Replicas: 3, Documents: billingService + "  failover: {leaseDuration: 5m}\n"}
+
+func newService(c *routertest.Cluster, instance string, routers ...int) *client.Service {
+	return client.NewService(func(cfg *client.Config) {
+		cfg.Addresses = virtual(c, routers...).Addresses
+		cfg.Realm = routertest.Realm
+		cfg.NetDial = c.NetDial
+		cfg.Instance = instance
+		cfg.OnError = func(error) {}
+	})
+}
+
+// startService runs a service until it is ready. The function that it returns stops the service.
+func startService(t *testing.T, service *client.Service) func() {
+	t.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- service.Run(ctx) }()
+	stop := sync.OnceFunc(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	t.Cleanup(stop)
+	receive(t, service.Ready())
+	return stop
+}
+
+// reportingJob returns a job that takes a second to finish.
+func reportingJob(name string, events chan<- string) func(context.Context, *client.Lease) error {
+	return func(ctx context.Context, _ *client.Lease) error {
+		events <- name + " begins"
+		<-ctx.Done()
+		time.Sleep(time.Second)
+		events <- name + " ends"
+		return ctx.Err()
+	}
+}
+
+func expectEvents(t *testing.T, events <-chan string, want ...string) {
+	t.Helper()
+	for _, event := range want {
+		if got := receive(t, events); got != event {
+			t.Fatalf("got %q, want %q", got, event)
+		}
+	}
+}
+
+func TestServiceStopsAtOnce(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan string, 10)
+		var stops []func()
+		for i, name := range []string{"one", "two", "three"} {
+			service := newService(c, name, i)
+			service.Procedure("com.billing.charge", func(context.Context, *client.Invocation) (any, error) {
+				events <- name + " is called"
+				time.Sleep(3 * time.Second)
+				return name, nil
+			})
+			service.Job(reportingJob(name, events))
+			stops = append(stops, startService(t, service))
+		}
+		expectEvents(t, events, "one begins")
+		failed := make(chan error, 1)
+		dial(t, virtual(c, 1)).Go(t.Context(), func(_ *client.Result, err error) { failed <- err }, "com.billing.charge")
+		expectEvents(t, events, "one is called")
+
+		began := time.Now()
+		stops[2]()
+		stops[0]()
+		if err := receive(t, failed); err != nil {
+			t.Errorf("the open call: %v", err)
+		}
+		expectEvents(t, events, "one ends", "two begins")
+		if took := time.Since(began); took > 4*time.Second {
+			t.Errorf("the standby took over after %v", took)
+		}
+	})
+}
+
+// A job that ends does not take the lease from another one.
+func TestJobsShareTheLease(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan string, 10)
+		var failures, returns atomic.Int32
+		service := newService(c, "one", 0)
+		service.Procedure("com.billing.echo", echo)
+		service.Job(reportingJob("steady", events))
+		service.Job(func(context.Context, *client.Lease) error {
+			failures.Add(1)
+			return errors.New("database is down")
+		})
+		service.Job(func(context.Context, *client.Lease) error {
+			returns.Add(1)
+			return nil
+		})
+		startService(t, service)
+		expectEvents(t, events, "steady begins")
+		time.Sleep(10500 * time.Millisecond)
+		if failures.Load() != 5 || returns.Load() != 11 || len(events) > 0 {
+			t.Errorf("%d failures, %d returns, %d events of the steady job", failures.Load(), returns.Load(), len(events))
+		}
+	})
+}
+
+func TestFailedJobReleasesTheLease(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan string, 10)
+		failing := newService(c, "one", 0)
+		failing.Procedure("com.billing.echo", echo)
+		failing.Job(func(context.Context, *client.Lease) error { panic("database is down") })
+		go func() { _ = failing.Run(t.Context()) }()
+		receive(t, failing.Ready())
+		standby := newService(c, "two", 1)
+		standby.Procedure("com.billing.echo", echo)
+		standby.Job(reportingJob("two", events))
+		startService(t, standby)
+
+		time.Sleep(2 * time.Second)
+		if _, err := standby.Client().Call(t.Context(), "com.billing.echo"); err != nil {
+			t.Errorf("a call beside the failed job: %v", err)
+		}
+		failing.Client().Close()
+		expectEvents(t, events, "two begins") // long before the lease of 5 minutes could have expired
+	})
+}
+
+func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
+		const procedures = 300
+		observer := dial(t, virtual(c, 2))
+		registered := make(chan int, 10)
+		service := newService(c, "one", 0)
+		for i := range procedures {
+			service.Procedure(fmt.Sprint("com.billing.p", i), echo)
+		}
+		service.Job(func(ctx context.Context, _ *client.Lease) error {
+			var lists struct{ Exact []uint64 }
+			result, err := observer.Call(ctx, "wamp.registration.list")
+			if err != nil {
+				return err
+			}
+			err = result.Decode(&lists)
+			registered <- len(lists.Exact)
+			<-ctx.Done()
+			return err
+		})
+		startService(t, service)
+		for session := range 2 {
+			if n := receive(t, registered); n != procedures {
+				t.Errorf("session %d: the job began with %d procedures", session, n)
+			}
+			c.Restart(0)
+		}
+	})
+}
+
+func TestServiceFailsWithARefusedProcedure(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		service := newService(c, "one", 0)
+		service.Procedure("com.example.echo", echo)
+		service.Procedure("no spaces", echo)
+		if err := service.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "procedure no spaces: wamp.error.invalid_uri") {
+			t.Error(err)
+		}
+	})
+}
+
+func TestServiceFailsWithARevokedProcedure(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		service := newService(c, "one", 0)
+		service.Procedure("com.example.echo", echo)
+		ended := make(chan error)
+		go func() { ended <- service.Run(t.Context()) }()
+		receive(t, service.Ready())
+		register(t, dial(t, virtual(c, 0)), "com.example.echo", echo, client.Options{"force_reregister": true})
+		if err := receive(t, ended); err == nil || !strings.Contains(err.Error(), "procedure com.example.echo has ended") {
+			t.Error(err)
+		}
+	})
+}
+
+func TestNineRestartsFailNoCall(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
+		var executed sync.Map
+		for _, name := range []string{"one", "two"} {
+			service := newService(c, name, 0, 1, 2)
+			service.Procedure("com.billing.charge", client.Func(func(_ context.Context, _ *client.Invocation, id int64) (int64, error) {
+				if _, again := executed.LoadOrStore(id, true); again {
+					t.Errorf("call %d was executed twice", id)
+				}
+				time.Sleep(5 * time.Millisecond)
+				return id, nil
+			}))
+			startService(t, service)
+		}
+		caller := newService(c, "caller", 0, 1, 2)
+		startService(t, caller)
+		var ids atomic.Int64
+		var done atomic.Bool
+		var load sync.WaitGroup
+		for range 4 {
+			load.Go(func() {
+				for !done.Load() {
+					if _, err := caller.Call(t.Context(), "com.billing.charge", ids.Add(1)); err != nil {
+						t.Error(err)
+					}
+					time.Sleep(20 * time.Millisecond)
+				}
+			})
+		}
+		for i := range 9 {
+			c.Restart(i)
+			c.Settle()
+		}
+		done.Store(true)
+		load.Wait()
+	})
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// command is a line of standard input.
+type command struct {
+	Do         string
+	ID         any
+	URI        string
+	Args       []json.RawMessage
+	Kwargs     map[string]json.RawMessage
+	Idempotent bool
+	Timeout    float64 // seconds
+}
+
+func caller() *client.Service {
+	service := client.NewService()
+	if topic := os.Getenv("FOLLOW"); topic != "" {
+		received := func(e *client.Event) { emit("received", fields{"args": e.Args()}) }
+		service.Follow(topic, received, func() { emit("gap", fields{}) })
+	}
+	go readCommands(service)
+	return service
+}
+
+func readCommands(service *client.Service) {
+	input := json.NewDecoder(os.Stdin)
+	for {
+		var c command
+		err := input.Decode(&c)
+		if errors.Is(err, io.EOF) {
+			return
+		}
+		if err != nil {
+			log.Fatal(err)
+		}
+		go c.answer(service)
+	}
+}
+
+func (c *command) answer(service *client.Service) {
+	result, err := c.run(service)
+	if err == nil {
+		emit("answer", fields{"id": c.ID, "result": result})
+		return
+	}
+	text := err.Error()
+	if answer, ok := errors.AsType[*client.Error](err); ok {
+		text = answer.URI
+	}
+	emit("answer", fields{"id": c.ID, "error": text, "not_executed": errors.Is(err, client.ErrNotExecuted)})
+}
+
+func (c *command) run(service *client.Service) (any, error) {
+	var args []any
+	for _, value := range c.Args {
+		args = append(args, value)
+	}
+	if c.Do == "publish" {
+		return nil, service.Publish(context.Background(), c.URI, append(args, client.PublishOptions{Acknowledge: true})...)
+	}
+	kwargs := client.Kwargs{}
+	for name, value := range c.Kwargs {
+		kwargs[name] = value
+	}
+	args = append(args, kwargs, client.CallOptions{Idempotent: c.Idempotent, Timeout: time.Duration(c.Timeout * float64(time.Second))})
+	if c.Do == "stream" {
+		args = append(args, client.Progress(func(part *client.Result) { emit("progress", fields{"id": c.ID, "result": first(part)}) }))
+	}
+	result, err := service.Call(context.Background(), c.URI, args...)
+	if err != nil {
+		return nil, err
+	}
+	return first(result), nil
+}
+
+func first(result *client.Result) any {
+	if args := result.Args(); len(args) > 0 {
+		return args[0]
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+func billing() *client.Service {
+	service := client.NewService()
+	service.Procedure("com.billing.charge", timed(service, wait))
+	service.Procedure("com.billing.nested", client.Func(func(ctx context.Context, call *client.Invocation, id any) (*client.Result, error) {
+		executed(call, id)
+		return service.Call(ctx, "com.nobody.home", client.CallOptions{Timeout: 300 * time.Millisecond})
+	}))
+	service.Procedure("com.billing.fail", client.Func(fail))
+	service.Procedure("com.billing.block", timed(service, func(_ context.Context, d time.Duration) { time.Sleep(d) }))
+	service.Procedure("com.billing.count", client.Func(count))
+	service.Procedure("com.billing.echo", echo)
+	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
+		service.Job(job(name))
+	}
+	return service
+}
+
+func mail() *client.Service {
+	service := client.NewService()
+	service.Procedure("com.mail.send", timed(service, wait))
+	service.Job(job("mail"))
+	return service
+}
+
+func executed(call *client.Invocation, id any) {
+	emit("executed", fields{"id": id, "term": call.Term(), "hash": call.TransactionHash()})
+}
+
+func wait(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// timed returns a handler that works for the milliseconds in its second argument.
+func timed(service *client.Service, work func(context.Context, time.Duration)) client.Handler {
+	return func(ctx context.Context, call *client.Invocation) (any, error) {
+		var id any
+		var milliseconds int
+		if err := call.Decode(&id, &milliseconds); err != nil {
+			return nil, err
+		}
+		executed(call, id)
+		work(ctx, time.Duration(milliseconds)*time.Millisecond)
+		return map[string]any{"instance": service.Instance(), "term": call.Term()}, nil
+	}
+}
+
+func fail(_ context.Context, call *client.Invocation, kind string) (any, error) {
+	switch kind {
+	case "own":
+		return nil, &client.Error{URI: "com.billing.declined", Args: []any{"no funds"}}
+	case "unavailable":
+		executed(call, kind)
+		return nil, client.ErrNoSuchProcedure
+	case "crash":
+		panic("handler broke")
+	case "result":
+		return make(chan int), nil
+	}
+	return nil, fmt.Errorf("unknown kind of failure %q", kind)
+}
+
+func count(ctx context.Context, call *client.Invocation, n int) (any, error) {
+	for i := 1; i <= n; i++ {
+		if err := call.Progress(ctx, i); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+func echo(_ context.Context, call *client.Invocation) (any, error) {
+	kwargs := call.Kwargs()
+	if kwargs == nil {
+		kwargs = map[string]any{}
+	}
+	return map[string]any{"args": append([]any{}, call.Args()...), "kwargs": kwargs}, nil
+}
+
+func job(name string) func(context.Context, *client.Lease) error {
+	return func(ctx context.Context, lease *client.Lease) error {
+		emit("job_started", fields{"job": name, "term": lease.Term})
+		switch name {
+		case "failing":
+			return errors.New("database is down")
+		case "returning":
+		case "slow":
+			<-ctx.Done()
+			emit("job_finishing", fields{"job": name})
+			wait(lease.Context(), time.Second)
+		default:
+			<-ctx.Done()
+		}
+		emit("job_ended", fields{"job": name, "term": lease.Term, "lost": lease.Context().Err() != nil})
+		return nil
+	}
+}

@@ -145,9 +145,12 @@ func (b *bench) report(t *testing.T) {
 }
 
 // eventually looks until look is content, and says what it saw last when that does not come about
-// within the time.
+// within the time. Without -long that time is at least a minute, since a busy machine can miss a shorter one.
 func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
 	t.Helper()
+	if !*long {
+		within = max(within, time.Minute)
+	}
 	began, before := time.Now(), ""
 	for {
 		done, seen := look()

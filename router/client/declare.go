@@ -1,22 +1,29 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// revokedPause follows the revocation of a procedure or subscription of a Service.
+	revokedPause = time.Second
+	// maxBindBackoff is the longest pause before a refused one is requested again.
+	maxBindBackoff = 5 * time.Second
 )
 
 // declaration is a procedure or subscription of a Service.
 type declaration struct {
 	// name is for errors: "procedure com.example.add".
 	name string
-	// bind puts it in place. The registration is nil for a subscription.
-	bind func(ctx context.Context) (*binding, *Registration, error)
+	// bind registers or subscribes.
+	bind func(ctx context.Context) (*binding, error)
 }
 
 // declare calls add unless the service is running. That is a mistake in the program, like a late route of an HTTP server.
@@ -36,20 +43,30 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	for _, o := range options {
 		all = merged(all, o.Options())
 	}
-	bind := func(ctx context.Context) (*binding, *Registration, error) {
-		r, err := s.client.Register(ctx, uri, logErrors(handler), all)
-		if err != nil {
-			return nil, nil, err
+	handler = serviceHandler(handler)
+	s.declare(func() {
+		first := len(s.procedures) == 0
+		bind := func(ctx context.Context) (*binding, error) {
+			r, err := s.client.Register(ctx, uri, handler, all)
+			if err != nil {
+				return nil, err
+			}
+			if first {
+				s.anchor.Store(r)
+			}
+			return &r.binding, nil
 		}
-		return &r.binding, r, nil
-	}
-	s.declare(func() { s.procedures = append(s.procedures, declaration{"procedure " + uri, bind}) })
+		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})
+		if match := all["match"]; match == nil || match == string(MatchExact) {
+			s.handlers[uri] = handler
+		}
+	})
 }
 
-// logErrors returns a handler that logs the errors which are no answer that the handler has chosen.
-func logErrors(handler Handler) Handler {
+// serviceHandler adds the invocation to a handler's context, and logs the errors that the handler has not chosen as its answer.
+func serviceHandler(handler Handler) Handler {
 	return func(ctx context.Context, call *Invocation) (any, error) {
-		result, err := handler(ctx, call)
+		result, err := handler(context.WithValue(ctx, invocationKey{}, call), call)
 		if err == nil || ctx.Err() != nil {
 			return result, err
 		}
@@ -82,8 +99,19 @@ func (s *Service) Subscribe(topic string, handler func(*Event), options ...Subsc
 
 // Follow declares a subscription that resumes from the topic's history, as of [Client.Follow].
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
+	followed := false
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		return s.client.Follow(ctx, topic, handler, onGap, all)
+		sub, err := s.client.Follow(ctx, topic, handler, onGap, all)
+		if err != nil {
+			return nil, err
+		}
+		if followed { // the subscription was revoked, and its position is gone
+			sub.queue.Lock()
+			defer sub.queue.Unlock()
+			sub.queueGap()
+		}
+		followed = true
+		return sub, nil
 	})
 }
 
@@ -92,71 +120,69 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 	for _, o := range options {
 		all = merged(all, o.Options())
 	}
-	bind := func(ctx context.Context) (*binding, *Registration, error) {
+	bind := func(ctx context.Context) (*binding, error) {
 		sub, err := subscribe(ctx, all)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		return &sub.binding, nil, nil
+		return &sub.binding, nil
 	}
 	s.declare(func() { s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind}) })
 }
 
-// bindAll connects, puts all declarations in place and returns the first registration. It calls fail for a declaration that
-// is refused, and starts watchers that call it for one that is revoked. ctx has ended unless all are in place.
-func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, watchers *sync.WaitGroup) (first *Registration) {
-	if _, err := s.client.joined(ctx); err != nil {
-		fail(err)
-		return nil
-	}
+// bindAll puts all declarations in place, and starts watchers that keep them there. It calls fail for a declaration that is
+// invalid. ctx has ended unless all are in place.
+func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, watchers *sync.WaitGroup) {
 	for _, declarations := range [][]declaration{s.subscriptions, s.procedures} {
 		_ = inParallel(len(declarations), func(i int) error {
-			d := declarations[i]
-			b, r, err := s.bindWithRetries(ctx, d)
+			b, err := s.bindWithRetries(ctx, declarations[i])
 			if err != nil {
-				fail(fmt.Errorf("%s: %w", d.name, err))
+				fail(err)
 				return err
 			}
-			if i == 0 {
-				first = r
-			}
-			watchers.Go(func() {
-				select {
-				case <-b.Done():
-					fail(fmt.Errorf("%s has ended: %w", d.name, cmp.Or(b.Err(), ErrClosed)))
-				case <-ctx.Done():
-				}
-			})
+			watchers.Go(func() { fail(s.keepBound(ctx, declarations[i], b)) })
 			return nil
 		})
 	}
-	return first
 }
 
-func (s *Service) bindWithRetries(ctx context.Context, d declaration) (*binding, *Registration, error) {
-	backoff := leastBackoff
+// keepBound puts a declaration in place again each time that the router revokes it, until ctx ends or that fails.
+func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) error {
 	for {
-		b, r, err := d.bind(ctx)
-		if !isTemporary(err) {
-			return b, r, err
+		select {
+		case <-b.Done():
+		case <-ctx.Done():
+			return ctx.Err()
 		}
-		s.client.report(fmt.Errorf("%s is not in place yet: %w", d.name, err))
-		if !pause(ctx, backoff) {
-			return nil, nil, ctx.Err()
+		if b.Err() == nil || errors.Is(b.Err(), ErrClosed) {
+			return ErrClosed
 		}
-		backoff = min(2*backoff, s.client.cfg.MaxBackoff)
+		s.client.report(fmt.Errorf("%s was revoked: %w", d.name, b.Err()))
+		pause(ctx, revokedPause)
+		var err error
+		b, err = s.bindWithRetries(ctx, d)
+		if err != nil {
+			return err
+		}
 	}
 }
 
-// isTemporary reports whether the refusal of a registration or subscription can end without a change of configuration.
+func (s *Service) bindWithRetries(ctx context.Context, d declaration) (*binding, error) {
+	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
+		b, err := d.bind(ctx)
+		if err == nil {
+			return b, nil
+		}
+		if !isTemporary(err) {
+			return nil, fmt.Errorf("%s: %w", d.name, err)
+		}
+		s.client.report(fmt.Errorf("%s was refused: %w", d.name, err))
+		pause(ctx, backoff)
+	}
+}
+
+// isTemporary reports whether the refusal of a registration or subscription can end without a change of the program.
 func isTemporary(err error) bool {
 	refusal, ok := errors.AsType[*Error](err)
-	if !ok {
-		return false
-	}
-	switch refusal.URI {
-	case wamp.ErrUnavailable, wamp.ErrAuthorizationFailed, wamp.ErrTimeout, wamp.ErrProcedureAlreadyExists:
-		return true
-	}
-	return false
+	return ok && refusal.URI != wamp.ErrInvalidURI && refusal.URI != wamp.ErrInvalidArgument
 }

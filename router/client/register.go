@@ -237,8 +237,8 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 	return err
 }
 
-// fail answers an invocation with an error.
-func (s *session) fail(id wamp.ID, err, canceled error) {
+// toAnswer returns the ERROR for the error of a handler. canceled is the error of the handler's context.
+func toAnswer(err, canceled error) *Error {
 	var e *Error
 	switch {
 	case errors.As(err, &e):
@@ -251,6 +251,12 @@ func (s *session) fail(id wamp.ID, err, canceled error) {
 	default:
 		e = &Error{URI: runtimeError, Args: []any{err.Error()}}
 	}
+	return e
+}
+
+// fail answers an invocation with an error.
+func (s *session) fail(id wamp.ID, err, canceled error) {
+	e := toAnswer(err, canceled)
 	m := wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: id, URI: e.URI}
 	if err := s.sendError(&m, e); err != nil { // the caller still needs an answer
 		m.Payload = wamp.MustPayload(s.format, []any{err.Error()}, nil)

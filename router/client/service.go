@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -25,6 +26,10 @@ type Service struct {
 	// invalid is the error of the configuration, which Run returns.
 	invalid error
 	ready   chan struct{}
+	// anchor is the latest registration of the first procedure. Jobs take the lease of its WampService.
+	anchor atomic.Pointer[Registration]
+	// unregistered is set when the service begins to unregister.
+	unregistered atomic.Bool
 
 	mu sync.Mutex
 	// started is set by Run. Declarations do not change from then on.
@@ -32,6 +37,8 @@ type Service struct {
 	procedures    []declaration
 	subscriptions []declaration
 	jobs          []*job
+	// handlers are those of the procedures that are no pattern, by URI.
+	handlers map[string]Handler
 	// closing is set when the handlers have finished. No call is added to calls from then on.
 	closing bool
 	calls   sync.WaitGroup
@@ -49,7 +56,12 @@ func NewService(configure ...func(*Config)) *Service {
 	if cfg.OnError == nil {
 		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
 	}
-	return &Service{client: newClient(cfg), invalid: cmp.Or(err, checkAddresses(cfg.Addresses)), ready: make(chan struct{})}
+	return &Service{
+		client:   newClient(cfg),
+		invalid:  cmp.Or(err, checkAddresses(cfg.Addresses)),
+		ready:    make(chan struct{}),
+		handlers: map[string]Handler{},
+	}
 }
 
 // checkAddresses returns an error for addresses that no further attempt could connect to.
@@ -77,6 +89,7 @@ func (s *Service) Client() *Client { return s.client }
 func (s *Service) Ready() <-chan struct{} { return s.ready }
 
 // Call is [Client.Call] with [CallOptions].Retry: it repeats a call that was not executed. A service that stops waits for it.
+// In a handler, pass the handler's context: a call to the service's own procedure then stays in this instance while it stops.
 func (s *Service) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
 	what, err := sortedForCall(args)
 	if err != nil {
@@ -86,6 +99,10 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (*Res
 		what.call = &CallOptions{}
 	}
 	what.call.Retry = true
+	handler, outer := s.localHandler(ctx, procedure, &what)
+	if handler != nil {
+		return callLocally(ctx, handler, outer, procedure, &what)
+	}
 	if !s.beginCall() {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
@@ -124,8 +141,8 @@ func (s *Service) Main() {
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
 // jobs finish, releases the lease, unregisters, waits for running handlers and open calls, and returns nil.
 //
-// It returns an error for an invalid configuration, and, after stopping in the same way, when the router refuses a
-// registration or subscription for good or revokes one. A service runs only once.
+// A registration or subscription that the router refuses or revokes is logged and requested again. Run returns an error only
+// for an invalid configuration, URI or option, and if the client is closed. A service runs only once.
 func (s *Service) Run(ctx context.Context) error {
 	s.mu.Lock()
 	again := s.started
@@ -154,12 +171,16 @@ func (s *Service) serve(parent context.Context) error {
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
 
-	anchor := s.bindAll(ctx, fail, &watchers)
+	if _, err := s.client.joined(ctx); err != nil {
+		fail(err)
+	}
+	s.bindAll(ctx, fail, &watchers)
 	if ctx.Err() == nil {
 		close(s.ready)
 	}
-	if ctx.Err() == nil && len(s.jobs) > 0 {
-		_ = anchor.whileActive(ctx, s.runJobs, s.untilNextJob) // the watchers report the end of the registration
+	for ctx.Err() == nil && len(s.jobs) > 0 {
+		_ = s.anchor.Load().whileActive(ctx, s.runJobs, s.untilNextJob) // a watcher handles the end of the registration
+		pause(ctx, leaseRetry)
 	}
 	select {
 	case <-ctx.Done():
@@ -174,6 +195,7 @@ func (s *Service) serve(parent context.Context) error {
 
 // finish unregisters, and waits for the handlers and then for the service's own calls.
 func (s *Service) finish(ctx context.Context) {
+	s.unregistered.Store(true)
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
 		s.client.report(err)
 	}

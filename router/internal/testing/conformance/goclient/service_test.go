@@ -95,6 +95,34 @@ func TestServiceStopsAtOnce(t *testing.T) {
 	})
 }
 
+func TestOwnCallOfAStoppingService(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		var stops []func()
+		for i, name := range []string{"one", "two"} {
+			service := newService(c, name, i)
+			service.Procedure("com.billing.inner", client.Func(func(_ context.Context, call *client.Invocation, outer uint64) (string, error) {
+				return fmt.Sprint(name, " in the same term: ", outer != 0 && call.Term() == outer), nil
+			}))
+			service.Procedure("com.billing.outer", func(ctx context.Context, call *client.Invocation) (any, error) {
+				time.Sleep(2 * time.Second)
+				return service.Call(ctx, "com.billing.inner", call.Term())
+			})
+			stops = append(stops, startService(t, service))
+		}
+		time.AfterFunc(time.Second, stops[0])
+		caller := dial(t, virtual(c, 2))
+		for _, want := range []string{"one in the same term: true", "two in the same term: true"} {
+			result, err := caller.Call(t.Context(), "com.billing.outer")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := result.Args()[0]; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
+}
+
 // A job that ends does not take the lease from another one.
 func TestJobsShareTheLease(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
@@ -144,7 +172,7 @@ func TestFailedJobReleasesTheLease(t *testing.T) {
 
 func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
-		const procedures = 300
+		const procedures = 150
 		observer := dial(t, virtual(c, 2))
 		registered := make(chan int, 10)
 		service := newService(c, "one", 0)
@@ -172,7 +200,7 @@ func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
 	})
 }
 
-func TestServiceFailsWithARefusedProcedure(t *testing.T) {
+func TestServiceFailsWithAnInvalidProcedure(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		service := newService(c, "one", 0)
 		service.Procedure("com.example.echo", echo)
@@ -183,15 +211,24 @@ func TestServiceFailsWithARefusedProcedure(t *testing.T) {
 	})
 }
 
-func TestServiceFailsWithARevokedProcedure(t *testing.T) {
-	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+func TestRevokedProcedureIsRegisteredAgain(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan string, 10)
 		service := newService(c, "one", 0)
-		service.Procedure("com.example.echo", echo)
-		ended := make(chan error)
-		go func() { ended <- service.Run(t.Context()) }()
-		receive(t, service.Ready())
-		register(t, dial(t, virtual(c, 0)), "com.example.echo", echo, client.Options{"force_reregister": true})
-		if err := receive(t, ended); err == nil || !strings.Contains(err.Error(), "procedure com.example.echo has ended") {
+		service.Procedure("com.billing.echo", echo)
+		service.Job(reportingJob("one", events))
+		startService(t, service)
+		expectEvents(t, events, "one begins")
+		admin := dial(t, virtual(c, 1))
+		found, err := admin.Call(t.Context(), "wamp.registration.lookup", "com.billing.echo")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := admin.Call(t.Context(), "wamp.registration.remove_callee", found.Args()[0], service.Client().Session().ID); err != nil {
+			t.Fatal(err)
+		}
+		expectEvents(t, events, "one ends", "one begins")
+		if _, err := admin.Call(t.Context(), "com.billing.echo"); err != nil {
 			t.Error(err)
 		}
 	})

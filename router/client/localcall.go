@@ -1,0 +1,74 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A service that stops has unregistered while its last handlers run, and the routers keep its standby waiting until they
+// have answered. If such a handler called a procedure of its own service, the routers would have to activate the standby
+// beside it. So that call runs in this process instead, in the term of the handler.
+
+// invocationKey is the key of the *Invocation in the context of a Service's handler.
+type invocationKey struct{}
+
+// localHandler returns the handler that takes a call in place of the routers, and the invocation that has made the call.
+// The handler is nil for all other calls.
+func (s *Service) localHandler(ctx context.Context, procedure string, what *content) (Handler, *Invocation) {
+	if !s.unregistered.Load() || what.progress != nil {
+		return nil, nil
+	}
+	outer, _ := ctx.Value(invocationKey{}).(*Invocation)
+	if outer == nil || outer.s.c != s.client {
+		return nil, nil
+	}
+	return s.handlers[procedure], outer
+}
+
+// callLocally runs a handler. Arguments, result and error are converted as if they had passed a router.
+func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, what *content) (*Result, error) {
+	format := outer.s.format
+	payload, _, err := what.payload(format, nil)
+	if err != nil {
+		return nil, err
+	}
+	if what.call.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, what.call.Timeout)
+		defer cancel()
+	}
+	details := Options{}
+	setOption(details, "_term", outer.Term())
+	setOption(details, "transaction_hash", what.call.TransactionHash)
+	call := &Invocation{Procedure: procedure, s: outer.s}
+	call.fill(&wamp.Message{Dict: wamp.MustDict(format, details), Payload: payload})
+
+	value, err := handler(ctx, call)
+	if err != nil {
+		return nil, localError(ctx, err)
+	}
+	answer, err := results(value)
+	if err != nil {
+		return nil, localError(ctx, err)
+	}
+	payload, _, err = answer.payload(format, nil)
+	if err != nil {
+		return nil, localError(ctx, err)
+	}
+	return newResult(&wamp.Message{Payload: payload}), nil
+}
+
+// localError returns what a caller gets for the error of a handler, which has run.
+func localError(ctx context.Context, err error) error {
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {
+		return &Error{URI: wamp.ErrTimeout}
+	}
+	e := toAnswer(err, ctx.Err())
+	if refusals.HasURI(e.URI) && e.Kwargs[refusals.Mark] != nil {
+		return &Error{URI: wamp.ErrRuntime, Args: e.Args}
+	}
+	return &Error{URI: e.URI, Args: e.Args, Kwargs: e.Kwargs}
+}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -268,6 +269,7 @@ func (d *door) config() (wamp.Config, error) {
 		return cfg, err
 	}
 	cfg.NetDial = d.dial
+	cfg.RedialAfter = 500 * time.Millisecond // any router will do, so a slow one is overtaken
 	if cfg.TLS == nil {
 		cfg.TLS = &tls.Config{}
 	}

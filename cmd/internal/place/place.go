@@ -38,6 +38,8 @@ type Place struct {
 	CertFile      string   `yaml:"certFile,omitempty" json:"certFile,omitempty"`
 	KeyFile       string   `yaml:"keyFile,omitempty" json:"keyFile,omitempty"`
 	Serialization string   `yaml:"serialization,omitempty" json:"serialization,omitempty"`
+	// Spread tries the addresses in a random order.
+	Spread bool `yaml:"spread,omitempty" json:"spread,omitempty"`
 	// Admin are the administration addresses of the routers, and AdminTokenFile has their token.
 	Admin          []string `yaml:"admin,omitempty" json:"admin,omitempty"`
 	AdminTokenFile string   `yaml:"adminTokenFile,omitempty" json:"adminTokenFile,omitempty"`
@@ -54,6 +56,7 @@ func (p *Place) Flags(cmd *cobra.Command) {
 	f.StringVar(&p.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
 	f.StringVar(&p.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
 	f.StringVar(&p.Serialization, "serialization", "", "json, msgpack or cbor (default msgpack)")
+	f.BoolVar(&p.Spread, "spread", false, "try the addresses in a random order, and do not wait for a slow one")
 	verbs.CompleteFlag(cmd, "serialization", "json", "msgpack", "cbor")
 	p.LoginFlags(cmd)
 }
@@ -74,6 +77,7 @@ func (p Place) Over(below Place) Place {
 	if len(p.Addresses) == 0 {
 		p.Addresses = below.Addresses
 	}
+	p.Spread = p.Spread || below.Spread
 	if len(p.Admin) == 0 {
 		p.Admin = below.Admin
 	}
@@ -100,6 +104,7 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 			return cfg, err
 		}
 	}
+	cfg.Spread = p.Spread
 	if cfg.TLS, err = p.tls(); err != nil {
 		return cfg, err
 	}

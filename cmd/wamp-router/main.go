@@ -7,12 +7,12 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 )
 
@@ -68,15 +68,7 @@ func versionCommand() *cobra.Command {
 }
 
 // versionText returns the version that the build set, or that of the module.
-func versionText() string {
-	if version != "" {
-		return version
-	}
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-	return "development"
-}
+func versionText() string { return build.Version(version) }
 
 // logFlags choose what is logged and how.
 type logFlags struct{ level, format string }

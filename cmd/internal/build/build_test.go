@@ -1,0 +1,34 @@
+package build
+
+import (
+	"os"
+	"regexp"
+	"testing"
+)
+
+func TestModuleVersion(t *testing.T) {
+	for module, want := range map[string]string{
+		"":                                     "dev",
+		"(devel)":                              "dev",
+		"v1.2.3":                               "v1.2.3",
+		"v1.2.3-rc.1":                          "v1.2.3-rc.1",
+		"v0.0.0-20260102030405-0123456789ab":   source + "-dev-0123456789ab",
+		"v0.4.1-0.20260102030405-0123456789ab": source + "-dev-0123456789ab",
+		"v0.0.0-20260102030405-0123456789ab+dirty": source + "-dev-0123456789ab+dirty",
+	} {
+		if got := moduleVersion(module); got != want {
+			t.Errorf("module version %q: got %q, want %q", module, got, want)
+		}
+	}
+}
+
+func TestSourceHasTheVersionOfTheChart(t *testing.T) {
+	chart, err := os.ReadFile("../../../charts/wamp-operator/Chart.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := regexp.MustCompile(`(?m)^appVersion: "?([^"\n]+)`).FindSubmatch(chart)
+	if found == nil || "v"+string(found[1]) != source {
+		t.Errorf("source is %s, but Chart.yaml has %q", source, found)
+	}
+}

@@ -4,7 +4,7 @@
 //	release -version v1.2.3 -out dist -helm HELM -kubectl KUBECTL
 //	release -push -out dist
 //
-// The folder gets an OCI archive of each image for all architectures, kubectl-wamp and wamp for the machines that
+// The folder gets an OCI archive of each image for all architectures, kubectl-wamp, wamp and wamp-router for the machines that
 // people have, a manifest for krew, the packaged chart, crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
 // the images' digests, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
 package main
@@ -28,12 +28,12 @@ import (
 // repository is where the images of releases are.
 const repository = "ghcr.io/wamp-operator"
 
-// tools are the programs for people's own machines; the others are in images.
-var tools = []string{"kubectl-wamp", "wamp"}
+// tools are the programs that a release has as archives, for people's own machines.
+var tools = []string{"kubectl-wamp", "wamp", "wamp-router"}
 
 var (
 	imaged        = []string{"wamp-operator", "wamp-router"}
-	programs      = append(slices.Clone(imaged), tools...)
+	programs      = append([]string{"wamp-operator"}, tools...)
 	architectures = []string{"amd64", "arm64"}
 	// toolSystems are those that tools are built for.
 	toolSystems = []string{"linux", "darwin", "windows"}
@@ -41,10 +41,14 @@ var (
 
 // systems are those that a program is built for.
 func systems(program string) []string {
+	var list []string
 	if slices.Contains(tools, program) {
-		return toolSystems
+		list = slices.Clone(toolSystems)
 	}
-	return []string{"linux"}
+	if slices.Contains(imaged, program) && !slices.Contains(list, "linux") {
+		list = append(list, "linux")
+	}
+	return list
 }
 
 // release is what is made, and where.
@@ -64,7 +68,7 @@ func main() {
 	flag.StringVar(&r.out, "out", "dist", "folder for the release; what is in it is removed")
 	flag.StringVar(&r.helm, "helm", "helm", "the helm program")
 	flag.StringVar(&r.kubectl, "kubectl", "kubectl", "the kubectl program")
-	systems := flag.String("systems", strings.Join(toolSystems, ","), "systems that kubectl-wamp and wamp are built for")
+	systems := flag.String("systems", strings.Join(toolSystems, ","), "systems that kubectl-wamp, wamp and wamp-router are built for")
 	pushImages := flag.Bool("push", false, "upload the images of the release in the folder, and print their digests")
 	flag.Parse()
 	toolSystems = strings.Split(*systems, ",")

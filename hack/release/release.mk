@@ -9,7 +9,7 @@ DIST ?= dist
 release release-check: export PROGRAMS_FROM := modules
 
 .PHONY: release
-release: kube-tool ## Make images, kubectl-wamp, wamp, chart, manifests, SBOMs and checksums of a commit in dist/ (VERSION=v1.2.3)
+release: kube-tool ## Make images, programs, chart, manifests, SBOMs and checksums of a commit in dist/ (VERSION=v1.2.3)
 	@bin="$$($(KUBE) binaries helm kubectl)" && \
 	go run ./$(RELEASE_SRC) -version '$(VERSION)' -out $(DIST) -helm "$$bin/helm" -kubectl "$$bin/kubectl"
 
@@ -32,6 +32,8 @@ release-check: kube-tool ## Make a release of the newest commit twice, in differ
 	"$$at/kubectl-wamp" version --client | grep -q '$(REHEARSAL)'; \
 	tar -xzOf wamp_linux_$$(go env GOARCH).tar.gz wamp > "$$at/wamp"; chmod +x "$$at/wamp"; \
 	"$$at/wamp" version | grep -q '$(REHEARSAL)'; \
+	tar -xzOf wamp-router_linux_$$(go env GOARCH).tar.gz wamp-router > "$$at/wamp-router"; chmod +x "$$at/wamp-router"; \
+	"$$at/wamp-router" version | grep -q '$(REHEARSAL)'; \
 	"$$bin/helm" template wamp-operator wamp-operator-*.tgz | grep -q 'wamp-operator:$(REHEARSAL:v%=%)'; \
 	if grep -nE 'wamp-(operator|router):[^"]*' install.yaml | grep -v '$(REHEARSAL:v%=%)' | grep image; then echo "install.yaml has images of another version"; exit 1; fi; \
 	echo "two releases of one commit are the same"

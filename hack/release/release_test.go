@@ -150,3 +150,14 @@ func TestLicenseName(t *testing.T) {
 		}
 	}
 }
+
+// wamp-router is in an image and in archives, and each program is built once for a system.
+func TestSystems(t *testing.T) {
+	for program, want := range map[string]string{
+		"wamp-operator": "linux", "wamp-router": "linux darwin windows", "wamp": "linux darwin windows",
+	} {
+		if got := strings.Join(systems(program), " "); got != want {
+			t.Errorf("%s is built for %s, want %s", program, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ OPERATOR_MK_DIR := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 
 include $(OPERATOR_MK_DIR)/apidocs/apidocs.mk
 include $(OPERATOR_MK_DIR)/release/release.mk
+include $(OPERATOR_MK_DIR)/site/site.mk
 
 CRD_DIR := config/crd
 CHART_DIR := charts/wamp-operator

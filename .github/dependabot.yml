@@ -1,0 +1,31 @@
+# Some versions are old on purpose, and are not listed here: test/oldest, test/interop and hack/kube/build.
+version: 2
+updates:
+- package-ecosystem: gomod
+  directories: [/, /test] # the module in test requires the main one, so they change together
+  schedule: {interval: weekly}
+  groups:
+    kubernetes:
+      patterns: [k8s.io/*, sigs.k8s.io/*]
+    others:
+      patterns: ["*"]
+      exclude-patterns: [k8s.io/*, sigs.k8s.io/*]
+- package-ecosystem: gomod
+  directory: /hack/tools
+  schedule: {interval: monthly}
+  groups:
+    tools:
+      patterns: ["*"]
+- package-ecosystem: npm
+  directory: /clients/javascript
+  schedule: {interval: monthly}
+  versioning-strategy: increase-if-necessary # keeps the oldest supported Autobahn
+- package-ecosystem: docker
+  directory: /
+  schedule: {interval: monthly}
+- package-ecosystem: github-actions
+  directory: /
+  schedule: {interval: monthly}
+  groups:
+    actions:
+      patterns: ["*"]

@@ -140,7 +140,7 @@ func aboutNewField(rule string, released, now map[string]any) bool {
 // compareValues returns the values of the chart that are gone or have another default.
 func compareValues(released, now any) []string { return compareValue("", released, now) }
 
-// changedDefaults are the defaults of the chart that were changed on purpose, as docs/upgrade.md says, with their
+// changedDefaults are the defaults of the chart that were changed on purpose, as CHANGELOG.md says, with their
 // present values.
 var changedDefaults = map[string]string{".replicas": "2"}
 

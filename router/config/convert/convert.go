@@ -274,6 +274,9 @@ func (o *output) yaml(router string) ([]byte, error) {
 #   wamp-router check -f %[2]s    # what is missing, with lines
 #   wamp-router dev -f %[2]s      # try it on this machine
 #   kubectl apply -f %[2]s        # the operator starts the routers
+#
+# Calls fail while their service reconnects, as it does in each rolling update. To have them
+# wait instead, declare their procedures with a hold. See docs/procedures.md.
 `, router, file)
 	documents := []*document{o.top}
 	for _, r := range o.realms {

@@ -20,4 +20,7 @@ until grep -q 'ready after' "$log" && [ "$(grep -c 'ws://' "$log")" -ge 3 ]; do
 	fi
 	sleep 0.1
 done
-WAMP_ADDRESS=$(grep -o 'ws://[^ ]*/ws' "$log" | sort -u | paste -sd, -) "$@"
+WAMP_ADDRESS=$(grep -o 'ws://[^ ]*/ws' "$log" | sort -u | paste -sd, -)
+WAMP_ADMIN=$(sed -n 's|.* tcp://.* http://||p' "$log" | paste -sd, -)
+export WAMP_ADDRESS WAMP_ADMIN
+"$@"

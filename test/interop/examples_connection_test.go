@@ -128,7 +128,7 @@ func TestExamplesLogInOverTLS(t *testing.T) {
 func TestScriptForCI(t *testing.T) {
 	t.Parallel()
 	script := exec.CommandContext(t.Context(), "../../examples/ci.sh", "../../examples/wamp.yaml",
-		"sh", "-c", `echo "$WAMP_ADDRESS"; "$0" call wamp.session.count && exit 7`, buildCommand(t))
+		"sh", "-c", `echo "$WAMP_ADDRESS"; "$0" call wamp.session.count && "$0" status --admin "$WAMP_ADMIN" && exit 7`, buildCommand(t))
 	script.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "WAMP_CONFIG="+filepath.Join(t.TempDir(), "none"))
 	out, _ := script.CombinedOutput()
 	if script.ProcessState.ExitCode() != 7 || strings.Count(string(out), "/ws,ws://") != 2 {

@@ -36,5 +36,5 @@ spec:
   procedures:
   - {uri: com.example.greet, idempotent: true} # a call that is lost with its instance goes to the standby
   failover:
-    unresponsiveAfter: 5s # a frozen instance is replaced; longer than any handler blocks
-    leaseDuration: 2s     # after a crash, the standby waits until the lease has expired
+    unresponsiveAfter: 5s # a frozen instance is replaced
+    leaseDuration: 2s     # after a crash, the standby waits this long; block the event loop for less than half of it

@@ -112,7 +112,7 @@ func exampleCommands(t *testing.T, language string) map[string][]string {
 	return commands
 }
 
-// The examples do what examples/README.md says, with the routers of wamp.yaml.
+// The examples fail over, with the routers of wamp.yaml.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for _, language := range []string{"python", "javascript", "go"} {

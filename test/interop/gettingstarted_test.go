@@ -1,6 +1,12 @@
 package interop
 
-import "testing"
+import (
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
 
 // The example of the README works as printed. The caller's loop ends at the first call that fails.
 func TestExampleOfTheREADME(t *testing.T) {
@@ -19,4 +25,86 @@ func TestExampleOfTheREADME(t *testing.T) {
 	w.run("curl -X POST")
 	caller.prints("Hello world, from two")
 	w.awaitCallee("one", "standby")
+}
+
+// Getting started works as printed, up to the move to Kubernetes.
+func TestGettingStarted(t *testing.T) {
+	t.Parallel()
+	w := newWalkthrough(t)
+	w.open("docs/getting-started.md")
+	w.save("greet.yaml")
+	w.save("greet.py")
+	w.startRouters()
+	w.export()
+	one := w.terminal(w.line("INSTANCE=one"))
+	one.prints("working in term")
+	two := w.terminal(w.line("INSTANCE=two"))
+	w.awaitCallee("two", "standby")
+	caller := w.terminal(w.line("while wamp call"))
+	caller.prints("from one")
+
+	w.shell(w.find("`(wamp switchover .*?)`"))
+	two.prints("working in term")
+	caller.prints("from two")
+
+	if err := two.cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	caller.prints("from one")
+	if err := two.cmd.Wait(); err != nil {
+		t.Errorf("the instance after Ctrl-C: %v", err)
+	}
+	two = w.terminal(w.line("INSTANCE=two"))
+	w.awaitCallee("two", "standby")
+
+	if err := one.cmd.Process.Signal(syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	two.prints("working in term")
+	caller.prints("from two")
+
+	w.edit("greet.yaml", "  invoke: first\n", w.find("(?s)`invoke: first`:\n\n```yaml\n(.*?)```"))
+	w.terminal(w.line("INSTANCE=canary"))
+	caller.prints("from canary")
+	caller.prints("from two")
+}
+
+// docs/standalone.md works as printed: three routers with TLS and log-in serve the service of Getting started.
+func TestRoutersWithoutKubernetes(t *testing.T) {
+	t.Parallel()
+	w := newWalkthrough(t)
+	w.open("docs/getting-started.md")
+	w.save("greet.py")
+	w.open("examples/production.yaml")
+	w.write("production.yaml", w.page)
+	w.open("docs/standalone.md")
+	w.shell(w.find("(?s)```sh\n(umask .*?)```"))
+	w.shell(w.find("(?s)```sh\n(for i in .*?)```"))
+
+	for i := range 3 {
+		for j := range 4 {
+			port, err := freePort()
+			if err != nil {
+				t.Fatal(err)
+			}
+			w.ports = append(w.ports, ":"+strconv.Itoa(8080+100*i+j), ":"+strconv.Itoa(port))
+		}
+	}
+	var routers []*exampleProcess
+	for _, file := range []string{"router-0.yaml", "router-1.yaml", "router-2.yaml"} {
+		w.edit(file, w.ports...)
+		w.shell(strings.Replace(w.line("wamp-router check"), "router-0.yaml", file, 1) + " --strict")
+		routers = append(routers, w.terminal(strings.Replace(w.line("wamp-router serve"), "router-0.yaml", file, 1)))
+	}
+	for _, router := range routers {
+		router.prints("ready=true")
+	}
+	w.export()
+	w.terminal("WAMP_AUTHID=greeter WAMP_TICKET_FILE=greeter INSTANCE=one .venv/bin/python greet.py").prints("working in term")
+	if out := w.run("wamp call"); !strings.Contains(out, "Hello world, from one") {
+		t.Errorf("the call printed %q", out)
+	}
+	if out := w.run("wamp status"); !strings.Contains(out, "router-2") {
+		t.Errorf("the status lacks router-2:\n%s", out)
+	}
 }

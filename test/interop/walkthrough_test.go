@@ -88,6 +88,23 @@ func (w *walkthrough) find(pattern string) string {
 	return found[1]
 }
 
+// edit replaces pairs of texts in a file.
+func (w *walkthrough) edit(name string, pairs ...string) {
+	w.t.Helper()
+	content, err := os.ReadFile(filepath.Join(w.dir, name))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.write(name, strings.NewReplacer(pairs...).Replace(string(content)))
+}
+
+// export sets the variables of the page's export command for all later commands.
+func (w *walkthrough) export() {
+	w.t.Helper()
+	line := strings.ReplaceAll(w.line("export "), "$PWD", w.dir)
+	w.env = append(w.env, strings.Fields(line)[1:]...)
+}
+
 // save writes the block of code that follows "`name`:".
 func (w *walkthrough) save(name string) {
 	w.t.Helper()
@@ -111,7 +128,7 @@ func (w *walkthrough) terminal(line string) *exampleProcess {
 }
 
 func (w *walkthrough) output(line string) (string, error) {
-	command := exec.CommandContext(w.t.Context(), "sh", "-c", line)
+	command := exec.CommandContext(w.t.Context(), "sh", "-ec", line)
 	command.Dir = w.dir
 	command.Env = append(os.Environ(), w.env...)
 	out, err := command.CombinedOutput()
@@ -121,10 +138,15 @@ func (w *walkthrough) output(line string) (string, error) {
 // run runs the page's command that begins with prefix, and returns its output.
 func (w *walkthrough) run(prefix string) string {
 	w.t.Helper()
-	line := w.line(prefix)
-	out, err := w.output(line)
+	return w.shell(w.line(prefix))
+}
+
+// shell runs a script that has to succeed, and returns its output.
+func (w *walkthrough) shell(script string) string {
+	w.t.Helper()
+	out, err := w.output(script)
 	if err != nil {
-		w.t.Fatalf("%s: %v\n%s", line, err, out)
+		w.t.Fatalf("%s: %v\n%s", script, err, out)
 	}
 	return out
 }

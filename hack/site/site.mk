@@ -16,6 +16,8 @@ $(MKDOCS_ENV)/installed:
 	fi
 	@touch $@
 
+##@ Build and check
+
 .PHONY: docs
 docs: $(MKDOCS_ENV)/installed ## Build the documentation into a site in bin/docs/site; fails on a broken link
 	@go run ./hack/site -out bin/docs

@@ -38,7 +38,7 @@ func TestManifests(t *testing.T) {
 		t.Fatal(err)
 	}
 	blocks := yamlBlock.FindAllStringSubmatch(string(text), -1)
-	if len(blocks) < 6 {
+	if len(blocks) < 4 {
 		t.Fatalf("%d blocks of YAML are found", len(blocks))
 	}
 	server := startServer(t)

@@ -1,7 +1,6 @@
 package interop
 
 import (
-	"os"
 	"strconv"
 	"strings"
 	"syscall"
@@ -47,13 +46,8 @@ func TestGettingStarted(t *testing.T) {
 	two.prints("working in term")
 	caller.prints("from two")
 
-	if err := two.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
+	two.stop() // the package handles SIGTERM as it does Ctrl-C
 	caller.prints("from one")
-	if err := two.cmd.Wait(); err != nil {
-		t.Errorf("the instance after Ctrl-C: %v", err)
-	}
 	two = w.terminal(w.line("INSTANCE=two"))
 	w.awaitCallee("two", "standby")
 

@@ -235,7 +235,7 @@ func TestRevokedProcedureIsRegisteredAgain(t *testing.T) {
 }
 
 func TestNineRestartsFailNoCall(t *testing.T) {
-	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		var executed sync.Map
 		for _, name := range []string{"one", "two"} {
 			service := newService(c, name, 0, 1, 2)
@@ -246,6 +246,13 @@ func TestNineRestartsFailNoCall(t *testing.T) {
 				time.Sleep(5 * time.Millisecond)
 				return id, nil
 			}))
+			service.Job(func(ctx context.Context, lease *client.Lease) error {
+				<-ctx.Done()
+				if lease.Context().Err() != nil {
+					t.Errorf("the job of %s has lost its lease instead of finishing", name)
+				}
+				return nil
+			})
 			startService(t, service)
 		}
 		caller := newService(c, "caller", 0, 1, 2)

@@ -3,6 +3,7 @@ package services
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -27,7 +28,7 @@ type Claims struct {
 	Policy v1alpha1.PartitionPolicy
 
 	realms     map[string]*entries
-	procedures map[string][]*v1alpha1.WampProcedure // by realm
+	procedures map[string]*names[*v1alpha1.WampProcedure] // by realm
 }
 
 // AddService admits a service, or returns its conflict.
@@ -42,12 +43,7 @@ func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 				taken.URI, taken.Match, wanted.URI, wanted.Match)}
 		}
 	}
-	var own entries
-	own.add(service)
-	for _, procedure := range c.procedures[realm] {
-		if len(own.selecting(procedure.Spec.Match, procedure.Spec.URI)) == 0 {
-			continue
-		}
+	for procedure := range c.proceduresIn(service) {
 		err := checkRefinement(service, procedure, c.Policy)
 		if err != nil {
 			return &Conflict{Kind: v1alpha1.KindWampProcedure, With: procedure,
@@ -61,6 +57,24 @@ func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 	return nil
 }
 
+// proceduresIn returns the admitted procedures that a service selects, once for each entry that selects them.
+func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.WampProcedure] {
+	return func(yield func(*v1alpha1.WampProcedure) bool) {
+		admitted := c.procedures[service.Spec.Realm]
+		if admitted == nil {
+			return
+		}
+		for i := range service.Spec.Procedures {
+			entry := &service.Spec.Procedures[i]
+			for procedure := range admitted.near(entry.Match, entry.URI) {
+				if Selects(entry, procedure.Spec.Match, procedure.Spec.URI) && !yield(procedure) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // AddProcedure admits a procedure, or returns its conflict.
 func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 	service := c.ServiceOf(procedure)
@@ -72,9 +86,13 @@ func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 		}
 	}
 	if c.procedures == nil {
-		c.procedures = map[string][]*v1alpha1.WampProcedure{}
+		c.procedures = map[string]*names[*v1alpha1.WampProcedure]{}
 	}
-	c.procedures[procedure.Spec.Realm] = append(c.procedures[procedure.Spec.Realm], procedure)
+	spec := &procedure.Spec
+	if c.procedures[spec.Realm] == nil {
+		c.procedures[spec.Realm] = &names[*v1alpha1.WampProcedure]{}
+	}
+	c.procedures[spec.Realm].add(spec.Match, spec.URI, procedure)
 	return nil
 }
 

@@ -11,37 +11,30 @@ import (
 // entry is an element of spec.procedures with its service.
 type entry struct {
 	*v1alpha1.ServiceProcedure
-	service *v1alpha1.WampService
+	service  *v1alpha1.WampService
+	position int
 }
 
 // entries are those of the services of one realm.
-type entries struct {
-	exact map[string]entry
-	// patterns are sorted from general to specific: wildcards, then prefixes from short to long.
-	patterns []entry
-}
+type entries struct{ names[entry] }
 
 // add adds the entries of a service.
 func (e *entries) add(service *v1alpha1.WampService) {
-	if e.exact == nil {
-		e.exact = map[string]entry{}
-	}
 	for i := range service.Spec.Procedures {
-		added := entry{ServiceProcedure: &service.Spec.Procedures[i], service: service}
-		if added.Match == v1alpha1.MatchExact {
-			e.exact[added.URI] = added
-		} else {
-			e.patterns = append(e.patterns, added)
-		}
+		added := &service.Spec.Procedures[i]
+		e.names.add(added.Match, added.URI, entry{ServiceProcedure: added, service: service, position: i})
 	}
-	slices.SortStableFunc(e.patterns, func(a, b entry) int { return cmp.Compare(a.specificity(), b.specificity()) })
 }
 
+// specificity orders the entries that select one registration: wildcards, prefixes from short to long, the exact one.
 func (e entry) specificity() int {
-	if e.Match == v1alpha1.MatchWildcard {
+	switch e.Match {
+	case v1alpha1.MatchWildcard:
 		return 0
+	case v1alpha1.MatchPrefix:
+		return len(e.URI)
 	}
-	return len(e.URI)
+	return len(e.URI) + 1
 }
 
 // selecting returns the entries that select a registration, from general to specific.
@@ -49,15 +42,14 @@ func (e *entries) selecting(match v1alpha1.MatchPolicy, uri string) (found []ent
 	if e == nil {
 		return nil
 	}
-	for _, pattern := range e.patterns {
-		if Selects(pattern.ServiceProcedure, match, uri) {
-			found = append(found, pattern)
+	for candidate := range e.above(match, uri) {
+		if Selects(candidate.ServiceProcedure, match, uri) {
+			found = append(found, candidate)
 		}
 	}
-	exact, listed := e.exact[uri]
-	if listed && match == v1alpha1.MatchExact {
-		found = append(found, exact)
-	}
+	slices.SortFunc(found, func(a, b entry) int {
+		return cmp.Or(cmp.Compare(a.specificity(), b.specificity()), cmp.Compare(a.position, b.position))
+	})
 	return found
 }
 
@@ -106,21 +98,10 @@ func (e *entries) overlapping(other *v1alpha1.ServiceProcedure) (found entry, ok
 	if e == nil {
 		return entry{}, false
 	}
-	for _, pattern := range e.patterns {
-		if overlap(pattern.ServiceProcedure, other) {
-			return pattern, true
+	for candidate := range e.near(other.Match, other.URI) {
+		if overlap(candidate.ServiceProcedure, other) {
+			return candidate, true
 		}
 	}
-	if other.Match == v1alpha1.MatchExact {
-		found, ok = e.exact[other.URI]
-		return found, ok
-	}
-	// The smallest URI is returned, so that a message does not change with the order of the map.
-	for uri, exact := range e.exact {
-		if Selects(other, v1alpha1.MatchExact, uri) && (!ok || uri < found.URI) {
-			found = exact
-			ok = true
-		}
-	}
-	return found, ok
+	return entry{}, false
 }

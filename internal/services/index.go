@@ -50,8 +50,7 @@ func addService(realms map[string]*entries, service *v1alpha1.WampService) {
 
 // Lookup returns the service that a registration belongs to, or nil, and the settings of the procedure: those of
 // the service, overridden by the entries that select it and then by its WampProcedure, if there is one. The
-// settings share memory with these objects. The cost is one map lookup and one comparison for each prefix and
-// wildcard entry of the realm.
+// settings share memory with these objects. The cost does not grow with the number of entries.
 func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v1alpha1.WampService, v1alpha1.WampProcedureSpec) {
 	if x == nil {
 		return nil, v1alpha1.WampProcedureSpec{}

@@ -1,0 +1,191 @@
+package services
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/google/btree"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// names finds, among URIs and patterns, the few that may have a URI in common with another one. It returns
+// candidates in a fixed order, possibly more than once, and the caller compares each. So n declarations are checked
+// against each other without n² comparisons. The zero value is empty.
+type names[T any] struct {
+	byName map[name][]T
+	// prefixLengths are the distinct lengths of the prefixes, ascending.
+	prefixLengths []int
+	sorted        *btree.BTreeG[name]
+	wildcards     components[T]
+	others        components[T]
+}
+
+type name struct {
+	uri   string
+	match v1alpha1.MatchPolicy
+}
+
+func (n *names[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
+	if n.byName == nil {
+		n.byName = map[name][]T{}
+		n.sorted = btree.NewG(16, func(a, b name) bool { return a.uri < b.uri || a.uri == b.uri && a.match < b.match })
+	}
+	added := name{uri: uri, match: match}
+	n.byName[added] = append(n.byName[added], value)
+	n.sorted.ReplaceOrInsert(added)
+	at, known := slices.BinarySearch(n.prefixLengths, len(uri))
+	if match == v1alpha1.MatchPrefix && !known {
+		n.prefixLengths = slices.Insert(n.prefixLengths, at, len(uri))
+	}
+	if match == v1alpha1.MatchWildcard {
+		n.wildcards.add(added, value)
+	} else {
+		n.others.add(added, value)
+	}
+}
+
+// above returns candidates for the patterns that select a registration, and the values with its own name. Each
+// value is returned once.
+func (n *names[T]) above(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+	var lists [][]T
+	for _, length := range n.prefixLengths {
+		if length > len(uri) {
+			break
+		}
+		found := n.byName[name{uri: uri[:length], match: v1alpha1.MatchPrefix}]
+		if found != nil {
+			lists = append(lists, found)
+		}
+	}
+	if match != v1alpha1.MatchPrefix {
+		lists = append(lists, n.byName[name{uri: uri, match: match}])
+	}
+	if match == v1alpha1.MatchExact {
+		lists = append(lists, n.wildcards.meeting(name{uri: uri, match: match})...)
+	}
+	return chain(lists)
+}
+
+// near returns candidates for all names that have a URI in common with a name, or that begin with it if it is a prefix.
+func (n *names[T]) near(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		more := true
+		each := func(values iter.Seq[T]) {
+			for value := range values {
+				more = more && yield(value)
+				if !more {
+					return
+				}
+			}
+		}
+		each(n.above(match, uri))
+		if match == v1alpha1.MatchExact || n.sorted == nil {
+			return
+		}
+		pattern := name{uri: uri, match: match}
+		each(chain(n.wildcards.meeting(pattern)))
+		if match == v1alpha1.MatchWildcard {
+			each(chain(n.others.meeting(pattern)))
+			return
+		}
+		n.sorted.AscendGreaterOrEqual(name{uri: uri}, func(below name) bool {
+			if !strings.HasPrefix(below.uri, uri) {
+				return false
+			}
+			each(slices.Values(n.byName[below]))
+			return more
+		})
+	}
+}
+
+func chain[T any](lists [][]T) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for _, list := range lists {
+			for _, value := range list {
+				if !yield(value) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// components indexes names by each of their components. Two names meet only if at every position they have the same
+// component or one of them leaves it open, so the position with the fewest such names has all candidates.
+type components[T any] struct {
+	// at has the names with a component at a position. The component "" is the open one of a wildcard.
+	at map[component][]T
+	// whole has the URIs and wildcards by their number of components.
+	whole map[int][]T
+	// prefixes has the prefixes by their number of complete components. They leave all further positions open.
+	prefixes [][]T
+	all      []T
+}
+
+type component struct {
+	position int
+	text     string
+}
+
+// complete returns the components of a name, without the last one of a prefix, which a URI may continue.
+func (n name) complete() []string {
+	parts := strings.Split(n.uri, ".")
+	if n.match == v1alpha1.MatchPrefix {
+		return parts[:len(parts)-1]
+	}
+	return parts
+}
+
+func (c *components[T]) add(added name, value T) {
+	if c.at == nil {
+		c.at = map[component][]T{}
+		c.whole = map[int][]T{}
+	}
+	parts := added.complete()
+	for position, text := range parts {
+		key := component{position: position, text: text}
+		c.at[key] = append(c.at[key], value)
+	}
+	c.all = append(c.all, value)
+	if added.match != v1alpha1.MatchPrefix {
+		c.whole[len(parts)] = append(c.whole[len(parts)], value)
+		return
+	}
+	for len(c.prefixes) <= len(parts) {
+		c.prefixes = append(c.prefixes, nil)
+	}
+	c.prefixes[len(parts)] = append(c.prefixes[len(parts)], value)
+}
+
+// meeting returns disjoint lists that have all names that meet another one.
+func (c *components[T]) meeting(other name) [][]T {
+	if len(c.all) == 0 {
+		return nil
+	}
+	fewest := [][]T{c.all}
+	consider := func(lists [][]T) {
+		if total(lists) < total(fewest) {
+			fewest = lists
+		}
+	}
+	openAt := func(position int) [][]T { return c.prefixes[:min(position+1, len(c.prefixes))] }
+	parts := other.complete()
+	if other.match != v1alpha1.MatchPrefix {
+		consider(append([][]T{c.whole[len(parts)]}, openAt(len(parts)-1)...))
+	}
+	for position, text := range parts {
+		if text != "" {
+			consider(append([][]T{c.at[component{position, text}], c.at[component{position, ""}]}, openAt(position)...))
+		}
+	}
+	return fewest
+}
+
+func total[T any](lists [][]T) (n int) {
+	for _, list := range lists {
+		n += len(list)
+	}
+	return n
+}

@@ -12,6 +12,7 @@ func explainCommand(p *plugin) *cobra.Command {
 		Short: "Explain why a WampProcedure or WampService is not Ready",
 		Long: `Checks the WampCluster, the WampRealm, the declaration, the configuration of the routers
 and the registered callees. For each check that fails it shows the cause and what to do.
+It ends with the settings that calls have: idempotent, hold, timeout and maxAttempts.
 If both kinds have the name, write wampservice/NAME for the service.`,
 		Example:           `  kubectl wamp explain add -n shop`,
 		Args:              cobra.ExactArgs(1),

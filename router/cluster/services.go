@@ -167,10 +167,8 @@ func (r *Realm) ElectsServices() bool { return r.node.ElectsServices() }
 
 // ListedProcedures returns the procedures that a service names by their exact URI.
 func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.ProcedureKey) {
-	for key, d := range n.table.Declarations() {
-		if d.Service == service.ServiceID() && key.Realm == service.Realm && key.Match == registry.Exact && !key.IsService() {
-			keys = append(keys, key)
-		}
+	for _, uri := range n.calls.Declared(service.Realm).Listed(service.ServiceID()) {
+		keys = append(keys, registry.ProcedureKey{Realm: service.Realm, URI: uri})
 	}
 	return keys
 }

@@ -7,50 +7,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func (r *Realm) timeouts() *registry.RealmTimeouts {
-	all := r.node.table.CallLimits.Load()
-	if all != nil {
-		return all.Timeouts[r.name]
-	}
-	return nil
-}
-
 // HasTimeouts reports whether a timeout is declared in the realm. If not, calls need not ask for one.
-func (r *Realm) HasTimeouts() bool { return r.timeouts() != nil }
-
-// Timeout returns the declared timeout of the procedure that gets a call of the URI now: the one
-// with exactly that URI, else the best matching pattern. If no procedure is registered, the most
-// specific declaration applies. 0 means none.
-func (r *Realm) Timeout(uri string) time.Duration {
-	t := r.timeouts()
-	if t == nil {
-		return 0
-	}
-	exact, isExact := t.Declared[registry.ProcedureKey{Realm: r.name, Match: registry.Exact, URI: uri}]
-	best, isPattern := t.Patterns.Best(uri)
-	if !isExact && !isPattern {
-		return 0
-	}
-	p := r.serving(uri)
-	if p != nil {
-		return t.Declared[r.node.table.DeclaredAs(p.Key)]
-	}
-	if isExact {
-		return exact
-	}
-	return best
+func (r *Realm) HasTimeouts() bool {
+	all := r.node.table.CallLimits.Load()
+	return all != nil && all.Timeouts[r.name] != nil
 }
 
-// DeclaredTimeout returns the declared timeout of a registered procedure. 0 means none.
+// Timeout returns the declared timeout of a call of the URI that is made now. 0 means none.
+func (r *Realm) Timeout(uri string) time.Duration {
+	if !r.node.calls.Declared(r.name).Matches(uri) {
+		return 0 // without a search for the registration
+	}
+	return r.node.calls.Settings(r.name, uri, r.serving(uri)).Timeout
+}
+
+// DeclaredTimeout returns the declared timeout of a registered procedure. For a pattern it is that of the calls
+// that no more specific entry of a service matches. 0 means none.
 func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	p, ok := r.node.table.Procedures.Get(registration)
-	if ok {
-		d := r.node.table.Declaration(p.Key)
-		if d != nil {
-			return d.Timeout
-		}
+	if !ok {
+		return 0
 	}
-	return 0
+	return r.node.calls.Settings(r.name, p.Key.URI, p).Timeout
 }
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.

@@ -7,22 +7,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// maxLosses is how often a call to an idempotent procedure may be lost with its callee before its
-// caller gets an error. A call that seems to end its callees is given up earlier; see suspect.go.
+// maxLosses is how often an idempotent call without a declared maxAttempts may be lost with its callee before its
+// caller gets an error. Such a call is given up earlier if it seems to end its callees; see suspect.go.
 const maxLosses = 16
-
-// maxAttempts returns the declared bound for a call of the URI, or else maxLosses.
-func (d *Dealer) maxAttempts(uri string) int {
-	realm, ok := d.realm.(interface{ MaxAttempts(uri string) int })
-	if ok {
-		return cmp.Or(realm.MaxAttempts(uri), maxLosses)
-	}
-	return maxLosses
-}
 
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
 // first callee is lost.
@@ -31,6 +23,8 @@ type callCopy struct {
 	bytes  arena // holds what call refers to
 	memory reservation
 	losses int
+	// maxAttempts is the declared one when the copy was made, or 0.
+	maxAttempts int
 	// suspicions is how many of the losses the call may have caused itself.
 	suspicions int
 }
@@ -63,6 +57,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
+	s.maxAttempts = int(*hidden.Of(c))
 	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)
@@ -109,7 +104,7 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		s.memory.release()
 		return false
 	}
-	most := d.maxAttempts(s.call.URI)
+	most := cmp.Or(s.maxAttempts, maxLosses)
 	s.losses++
 	if s.losses >= most {
 		s.memory.release()

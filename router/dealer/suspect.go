@@ -15,7 +15,8 @@ import (
 //
 // When a callee's session ends, its router names at most one of the open calls as the suspect, in the details
 // of the answer that reports the loss. The caller's router counts the suspicions and gives the call up. Calls
-// that were merely open at the same time, or lost with a router, are not suspected.
+// that were merely open at the same time, or lost with a router, are not suspected. This is a guess, so it does not
+// override a declared maxAttempts.
 
 // suspicion is the reason why a call may have ended the session of its callee.
 type suspicion string
@@ -101,8 +102,9 @@ func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
 		return 0, true
 	}
 	s.suspicions++
+	tooOften := s.suspicions >= maxSuspicions || why == suspectSize && s.suspicions >= maxSizeSuspicions
 	switch {
-	case s.suspicions >= maxSuspicions, why == suspectSize && s.suspicions >= maxSizeSuspicions:
+	case tooOften && s.maxAttempts == 0:
 		return 0, false
 	case s.suspicions == maxSuspicions-1:
 		return lastAttemptDelay, true

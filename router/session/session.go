@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -177,6 +178,9 @@ type Session struct {
 	continues bool
 	accessState
 }
+
+// oversizeObserver is a Handler that wants to know when a message above the size limit is about to end the session.
+type oversizeObserver interface{ Oversized(*oversize.Error) }
 
 // New returns the session of a connection. ctx ends when the router stops.
 func New(ctx context.Context, cfg Config, conn Conn) *Session {
@@ -351,6 +355,11 @@ func (s *Session) readMessage() ([]byte, error) {
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
 	if errors.As(err, &broken) {
+		message, tooLarge := errors.AsType[*oversize.Error](err)
+		observer, observes := s.handler.(oversizeObserver)
+		if tooLarge && observes && !s.left {
+			observer.Oversized(message)
+		}
 		return &Refusal{URI: wamp.ErrProtocolViolation, Message: broken.Reason}
 	}
 	if dropped(err) {

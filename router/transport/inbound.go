@@ -80,11 +80,12 @@ func (p *conn) endReading() {
 	p.via.BeforeWait()
 	p.writeDeferred()
 	p.countMessages()
-	p.dropInput()
 	code, reason := closeCode(p.in.err)
 	if code == CloseTooBig {
 		p.stats.Oversizes.Add(1)
+		p.noteOversized()
 	}
+	p.dropInput()
 	p.out.mu.Lock()
 	p.out.code, p.out.reason = code, reason
 	p.out.mu.Unlock()

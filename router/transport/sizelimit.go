@@ -1,5 +1,17 @@
 package transport
 
+import (
+	"bytes"
+	"compress/flate"
+	"errors"
+	"io"
+	"math"
+
+	"github.com/gobwas/ws"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
+)
+
 // sizeLimit is the maximum size of a received message, with the option that sets it. A connection
 // has two limits: a small one until its session is open, so that clients without authentication
 // cannot fill the memory, and then that of all messages.
@@ -11,6 +23,43 @@ type sizeLimit struct {
 // exceeded returns the error for a message of n bytes.
 func (l *sizeLimit) exceeded(n uint64) error {
 	return protocolError(CloseTooBig, "a message of %d bytes is above the limit of %d (%s)", n, l.bytes, l.name)
+}
+
+// noteOversized adds the beginning of the message to the error about its size, so that the dealer can find the call
+// that the message answers. The first message of a batch need not be the large one.
+func (p *conn) noteOversized() {
+	in := &p.in
+	_, ownError := errors.AsType[*ProtocolError](in.err)
+	_, noted := errors.AsType[*oversize.Error](in.err)
+	if !ownError || noted {
+		return
+	}
+	head, deflated := in.parts, in.deflated
+	if !in.open {
+		head, deflated = p.beginningOfFrame()
+	}
+	switch {
+	case p.packing != nil && p.packing.batch != unbatched:
+		head = nil
+	case deflated:
+		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), oversize.HeadSize))
+	}
+	in.err = oversize.New(in.err, head)
+}
+
+// beginningOfFrame returns what has arrived of the payload of the next frame, unmasked.
+func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
+	arrived := p.in.buf[p.in.r:p.in.w]
+	var f frame
+	_, _ = p.framing.parse(arrived, &sizeLimit{bytes: math.MaxInt}, &f) // RawSocket fills f before it checks the length
+	if f.header == 0 {
+		return nil, false
+	}
+	payload = arrived[f.header:]
+	if f.masked {
+		ws.Cipher(payload, f.mask, 0)
+	}
+	return payload, f.deflated
 }
 
 // setSizes fills in the two limits.

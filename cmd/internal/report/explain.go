@@ -25,6 +25,8 @@ type Explanation struct {
 	URI       string `json:"uri"`
 	Ready     bool   `json:"ready"`
 	Steps     []Step `json:"steps"`
+	// Calls is empty unless the declaration is accepted.
+	Calls []CallSettings `json:"calls,omitempty"`
 }
 
 // Step is one thing that has to hold.
@@ -45,6 +47,9 @@ func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error
 	}
 	if e.declared(p, c, missing) {
 		e.callees(p, c)
+		if accepted(p) {
+			e.Calls = callSettings(c, p.Spec.Realm, []string{p.Spec.URI})
+		}
 	}
 	return e
 }
@@ -181,5 +186,6 @@ func (e *Explanation) Write(w io.Writer) error {
 		fmt.Fprintln(w, mark+s.What)
 		fmt.Fprint(w, wrapped("       ", s.Says))
 	}
+	fmt.Fprint(w, describeCalls(e.Calls))
 	return nil
 }

@@ -1,8 +1,11 @@
 package registry
 
 import (
+	"math"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
@@ -40,7 +43,13 @@ type Declaration struct {
 	Covers *Declaration
 	// Refined reports, for a procedure of a service, that a WampProcedure names it.
 	Refined bool
+
+	declaredForCalls
 }
+
+// declaredForCalls is what the resources declare for calls under the name of a Declaration. Unlike the fields of a
+// Declaration, it keeps apart what each entry of a service overrides. If it is the zero value, the fields apply.
+type declaredForCalls = hidden.Field[callsettings.Declaration]
 
 // Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
 type Failover struct {
@@ -53,62 +62,89 @@ type Failover struct {
 	LeaseDuration                       time.Duration
 }
 
-// CallLimits are the declared limits of calls, by URI. A call may have no callee yet, so they
+// CallLimits are the declared settings of calls, by URI. A call may have no callee yet, so they
 // cannot be kept with the registered procedures.
 type CallLimits struct {
-	holds    map[string]*realmHolds
 	Timeouts map[string]*RealmTimeouts
+
+	settingsByRealm
 }
 
-type realmHolds struct {
-	exact    map[string]time.Duration
-	refined  map[string]bool // exact URIs of services, whose hold may be shorter than that of their pattern
-	patterns pattern.Index[time.Duration]
-}
+type settingsByRealm = hidden.Field[map[string]*callsettings.Realm]
 
 // NewCallLimits returns the limits in a set of declarations.
 func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
-	all := CallLimits{holds: map[string]*realmHolds{}, Timeouts: newTimeouts(declared)}
-	for k, d := range declared {
-		if d.Hold <= 0 && d.Service == "" {
-			continue
-		}
-		r := all.holds[k.Realm]
-		if r == nil {
-			r = &realmHolds{exact: map[string]time.Duration{}, refined: map[string]bool{}}
-			all.holds[k.Realm] = r
-		}
-		if k.Match == Exact {
-			r.exact[k.URI] = d.Hold
-			r.refined[k.URI] = d.Service != ""
-		} else {
-			r.patterns.Add(k.Match, k.URI, d.Hold)
+	byRealm := map[string][]callsettings.Declaration{}
+	for key, d := range declared {
+		if !key.IsService() {
+			byRealm[key.Realm] = append(byRealm[key.Realm], d.forCalls(key))
 		}
 	}
-	return &all
+	realms := make(map[string]*callsettings.Realm, len(byRealm))
+	for realm, declarations := range byRealm {
+		realms[realm] = callsettings.NewRealm(declarations)
+	}
+	limits := &CallLimits{Timeouts: newTimeouts(declared)}
+	*hidden.Of(limits) = realms
+	return limits
 }
 
-// Hold returns how long a call of the URI may wait for a callee: the longest hold among the
-// declarations that match.
-func (h *CallLimits) Hold(realm, uri string) time.Duration {
+// forCalls returns the declaration as an input of the lookup of a call's settings.
+func (d *Declaration) forCalls(key ProcedureKey) callsettings.Declaration {
+	if *hidden.Of(d) != (callsettings.Declaration{}) {
+		return *hidden.Of(d)
+	}
+	out := callsettings.Declaration{Name: key.name(), Service: d.Service, Base: d.settings()}
+	if d.Service != "" {
+		out.Procedure = callsettings.OverridesOf(d.settings())
+	}
+	if d.Covers != nil {
+		out.Position = 1
+		out.Entry = callsettings.OverridesOf(d.Covers.settings())
+	}
+	return out
+}
+
+func (d *Declaration) settings() callsettings.Settings {
+	s := callsettings.Settings{Idempotent: d.Idempotent, Hold: d.Hold, Timeout: d.Timeout}
+	if d.Failover != nil {
+		s.MaxAttempts = d.Failover.MaxAttempts
+	}
+	return s
+}
+
+func (k ProcedureKey) name() callsettings.Name { return callsettings.Name{Match: k.Match, URI: k.URI} }
+
+// realm returns the lookup of a realm, or nil.
+func (h *CallLimits) realm(name string) *callsettings.Realm {
 	if h == nil {
-		return 0
+		return nil
 	}
-	r := h.holds[realm]
-	if r == nil {
-		return 0
-	}
-	hold := r.exact[uri]
-	if r.refined[uri] {
-		return hold
-	}
-	r.patterns.Each(uri, func(d time.Duration) { hold = max(hold, d) })
-	return hold
+	return (*hidden.Of(h))[name]
 }
 
-// RealmTimeouts are the declared timeouts of one realm. Declarations without a timeout are included
-// with 0, since a more specific one of them overrides a pattern. A realm without any declared
-// timeout has no RealmTimeouts, so that its calls need no lookup.
+// Hold returns how long a call of the URI may wait for a callee.
+func (h *CallLimits) Hold(realm, uri string) time.Duration {
+	return h.realm(realm).Lookup(uri, nil).Hold
+}
+
+// declareResends marks a list that is not published yet if some of its calls are idempotent. All calls of an exact
+// procedure have the same settings, so the list keeps their maxAttempts and they need no lookup.
+func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
+	realm := t.CallLimits.Load().realm(key.Realm)
+	name := key.name()
+	if key.IsService() || !realm.MayResend(name) {
+		return
+	}
+	v.Flags |= Idempotent
+	*hidden.Of(v) = uint8(min(realm.Lookup(key.URI, &name).MaxAttempts, math.MaxUint8))
+}
+
+// maxAttempts is the declared failover.maxAttempts of an idempotent procedure, or 0.
+type maxAttempts = hidden.Field[uint8]
+
+// RealmTimeouts are the timeouts of the declarations of one realm, with 0 for those that have none. A realm without
+// any declared timeout has no RealmTimeouts, so that its calls need no lookup.
 type RealmTimeouts struct {
 	Declared map[ProcedureKey]time.Duration
 	Patterns pattern.Index[time.Duration]

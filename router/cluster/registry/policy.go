@@ -63,7 +63,7 @@ const (
 	DiscloseCaller RegistrationFlags = 1 << iota
 	// ForwardTimeout leaves timeouts to the callee (REGISTER.Options.forward_timeout).
 	ForwardTimeout
-	// Idempotent marks a procedure that is declared idempotent. It comes from the declaration and
-	// never from a REGISTER.
+	// Idempotent marks a procedure whose calls are declared idempotent; for a pattern, some of them. It comes
+	// from the declarations and never from a REGISTER.
 	Idempotent
 )

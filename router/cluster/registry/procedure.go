@@ -86,6 +86,7 @@ type CalleeList struct {
 	Key       KeySource // for ByKey
 	Chooser   Chooser
 	Flags     RegistrationFlags // the union of the callees' flags
+	maxAttempts
 	// DetectsOutliers reports that callees are ejected when they fail.
 	DetectsOutliers bool
 	// KeyWaits is that of the Declaration.

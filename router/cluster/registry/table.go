@@ -175,6 +175,7 @@ func (t *Table) ReplaceCallee(p *Procedure, changed *Entry) {
 
 // publish makes v the list of a procedure.
 func (t *Table) publish(p *Procedure, v *CalleeList) {
+	t.declareResends(p.Key, v)
 	t.divide(v, p.Callees(), t.Declaration(p.Key))
 	t.linkService(p, v)
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0

@@ -90,7 +90,7 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 		r.name = p.Key.URI
 	}
 	if v.Flags != 0 {
-		r.lacks = r.describeFor(v.Flags)
+		r.lacks = x.describeForCallees(r, p, v)
 		if r.lacks != nil {
 			return waiting.Verdict{Reason: waiting.NoMemory}
 		}
@@ -124,19 +124,6 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 		return 0
 	}
 	return x.askOwner(r)
-}
-
-// describeForUnknownCallee prepares a call that goes to the owner because this router knows no callee. The owner may
-// know one that asks for the identity of callers, which only this router can add; the dealer of any other callee
-// removes it. The caller's dealer also has to learn that the procedure is declared idempotent. It returns what the
-// call must wait for before it can be sent.
-func (x *Router) describeForUnknownCallee(r *routing) Waiter {
-	flags := registry.DiscloseCaller
-	d := x.table.Declaration(r.called())
-	if d != nil && d.Idempotent {
-		flags |= registry.Idempotent
-	}
-	return r.describeFor(flags)
 }
 
 // sendToOwner sends a call to the owner of the slot, which chooses the callee.

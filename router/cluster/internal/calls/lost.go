@@ -126,10 +126,28 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 			return
 		}
 		taken, open := x.open.take(call)
-		if open {
-			answerLost(taken.caller, fmt.Sprintf(
-				"the call was lost: router %s, which had it, cannot be reached", m.Replica))
+		if !open {
+			return
 		}
+		text := fmt.Sprintf("the call was lost: router %s, which had it, cannot be reached", m.Replica)
+		if taken.asks && taken.forwarder == nil && taken.lost == 0 && x.Settings(taken.realm, taken.name, nil).Idempotent {
+			x.answerLostQuestion(taken.callRecord, text)
+			return
+		}
+		answerLost(taken.caller, text)
+	})
+}
+
+// answerLostQuestion answers an idempotent call that went to the owner only because this router knew no callee. It
+// counts as lost if there is a registration that the owner may have known. That is known here after OrderWait.
+func (x *Router) answerLostQuestion(c callRecord, text string) {
+	x.clock.AfterFunc(waiting.OrderWait, func() {
+		p := x.Serving(c.realm, c.name)
+		if p != nil && p.Key.Match == registry.Exact {
+			answerLost(c.caller, text)
+			return
+		}
+		x.failNoProcedure(&routing{callRecord: c, uri: c.name})
 	})
 }
 

@@ -3,6 +3,7 @@ package calls
 import (
 	"cmp"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
@@ -47,7 +48,11 @@ type Call struct {
 
 	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
 	described registry.RegistrationFlags // see callRecord
+	maxAttempts
 }
+
+// maxAttempts is the declared failover.maxAttempts of a call, or 0. It is set when Describe is called.
+type maxAttempts = hidden.Field[uint8]
 
 // callState is where a call of a caller here is, and so what holds its record.
 //

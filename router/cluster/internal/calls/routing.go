@@ -3,6 +3,7 @@ package calls
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
@@ -117,9 +118,9 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
-// describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what
-// the call must wait for before it can be sent.
-func (r *routing) describeFor(flags registry.RegistrationFlags) Waiter {
+// describeFor lets the caller's dealer react to flags of callees that are new for this call. maxAttempts is the
+// declared one, or 0. It returns what the call must wait for before it can be sent.
+func (r *routing) describeFor(flags registry.RegistrationFlags, maxAttempts uint8) Waiter {
 	missing := flags &^ r.described
 	if missing == 0 || r.describe == nil {
 		return nil
@@ -128,6 +129,7 @@ func (r *routing) describeFor(flags registry.RegistrationFlags) Waiter {
 	if c == nil {
 		c = r.rebuildCall()
 	}
+	*hidden.Of(c) = maxAttempts
 	details, lacks := r.describe(c, missing)
 	if lacks != nil {
 		return lacks

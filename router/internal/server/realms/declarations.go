@@ -17,6 +17,7 @@ import (
 // Declarations returns procedures in the form that the cluster uses.
 func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKey]cluster.Declaration, error) {
 	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
+	rules := map[*v1alpha1.Traffic]*registry.Traffic{} // the procedures of a service share theirs
 	for _, p := range procedures {
 		invoke, err := cluster.ParsePolicy(string(p.Spec.Invoke))
 		if err != nil {
@@ -34,7 +35,10 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 		d.Selection, d.Key = selection(p.Spec.Selection)
 		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
 		d.Failover = failover(p.Spec.Failover)
-		d.Traffic = traffic(p.Spec.Traffic)
+		if rules[p.Spec.Traffic] == nil {
+			rules[p.Spec.Traffic] = traffic(p.Spec.Traffic)
+		}
+		d.Traffic = rules[p.Spec.Traffic]
 		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
 			d.Selection = cluster.LocalFirst // every replica reaches the same service
 		}

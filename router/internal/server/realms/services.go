@@ -2,6 +2,8 @@ package realms
 
 import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -67,6 +69,17 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 	}
 	// A WampProcedure with the pattern of an entry refines that registration only, and not those below it.
 	unrefined := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
+	var patterns []*v1alpha1.WampProcedure
+	for _, p := range all {
+		if p.covers {
+			_, spec := unrefined.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+			patterns = append(patterns, &v1alpha1.WampProcedure{Spec: spec})
+		}
+	}
+	covering, err := Declarations(patterns)
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range all {
 		if p.service == nil {
 			continue
@@ -77,13 +90,18 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		d.Service = p.service.ID()
 		d.Refined = p.refined
 		if p.covers {
-			_, spec := unrefined.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
-			d.Covers, err = serviceDeclaration(p.service, &spec)
-			if err != nil {
-				return nil, err
-			}
+			d.Covers = new(covering[key])
+			d.Covers.Service = d.Service
 		}
 		declared[key] = d
+	}
+	for realm, declarations := range callsettings.Declarations(docs.Services, docs.Procedures) {
+		for _, forCalls := range declarations {
+			key := cluster.ProcedureKey{Realm: realm, Match: forCalls.Match, URI: forCalls.URI}
+			d := declared[key]
+			*hidden.Of(&d) = forCalls
+			declared[key] = d
+		}
 	}
 	for _, service := range docs.Services {
 		spec := service.Spec.ProcedureSpec(docs.PartitionPolicy())
@@ -97,7 +115,7 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 	return declared, nil
 }
 
-// serviceDeclaration returns the declaration with the settings of a service, or of one of its patterns.
+// serviceDeclaration returns the declaration with the settings of a service.
 func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec) (*cluster.Declaration, error) {
 	procedure := &v1alpha1.WampProcedure{Spec: *spec}
 	procedure.Spec.Match = v1alpha1.MatchExact

@@ -162,7 +162,8 @@ func (r *Reporter) instanceState(service cluster.ProcedureKey, i, active *instan
 	return state
 }
 
-// missing returns the sorted URIs of the procedures of a service that are not served. active may be nil.
+// missing returns the sorted URIs of the procedures of a service that are not served, neither by their own
+// registration nor by a pattern of the service. active may be nil.
 func (r *Reporter) missing(service cluster.ProcedureKey, procedures []cluster.ProcedureInfo, active *instance) (uris []string) {
 	served := map[cluster.ProcedureKey]bool{}
 	for _, key := range r.realms.Node.ListedProcedures(service) {
@@ -172,8 +173,14 @@ func (r *Reporter) missing(service cluster.ProcedureKey, procedures []cluster.Pr
 		key := procedures[i].ProcedureKey
 		served[key] = active == nil || active.procedures[key] || !r.realms.Node.ElectsServices()
 	}
+	byPattern := map[wamp.ID]bool{}
+	for i := range procedures {
+		p := &procedures[i]
+		byPattern[p.Registration] = p.Match != cluster.Exact && served[p.ProcedureKey]
+	}
+	realm := r.realms.Node.Realm(service.Realm)
 	for key, ok := range served {
-		if !ok {
+		if !ok && (key.Match != cluster.Exact || !byPattern[realm.Serving(key.URI)]) {
 			uris = append(uris, key.URI)
 		}
 	}

@@ -49,7 +49,6 @@ func (r *run) newJudge() *judge.Judge {
 			callee := inv.Registration.Callee.Of.(*session)
 			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
 		},
-		GivenUp:    func(c *judge.Call) bool { return r.askedOwnerForPattern(callOf(c)) },
 		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {
@@ -196,16 +195,6 @@ func (r *run) calleesOf(p *procedure) (callees []*session) {
 		}
 	}
 	return callees
-}
-
-// askedOwnerForPattern reports whether a call was made while its pattern had no callee. It then goes to the owner of its
-// URI, who may know an exact registration. That one is not idempotent, so the call must not be sent again.
-func (r *run) askedOwnerForPattern(c *call) bool {
-	made := around(c.life.from, transit)
-	listed := slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
-		return reg.life.from < made.from && reg.life.to > made.to && !r.unreachable(c, reg, made)
-	})
-	return c.procedure.prefix && !listed && len(c.invocations) == 0 && r.broken(c.life)
 }
 
 // mayBeSent reports whether a call may have been sent to a callee within a span. A call that waits is

@@ -143,3 +143,31 @@ func TestReturnedCallIsDisclosedToANewCallee(t *testing.T) {
 		allEndIn(t, "", answers[1:]...)
 	})
 }
+
+// "*@authid" selects a callee without an instance name too, with every policy.
+func TestTrafficDrainsAPrincipal(t *testing.T) {
+	realm := strings.Replace(routertest.OpenRealm, "  roles:", "  principals: [{authid: alice, role: all, ticket: {secretRef: {name: tickets, key: alice}}}]\n  roles:", 1) +
+		"---\n{apiVersion: v1, kind: Secret, metadata: {name: tickets}, stringData: {alice: ticket}}\n"
+	for _, invoke := range []string{"roundrobin", "first"} {
+		t.Run(invoke, func(t *testing.T) {
+			t.Parallel()
+			documents := realm + routertest.Procedure(trafficURI, "enforcement: Override, invoke: "+invoke+`, traffic: [{instances: "*@alice", percent: 0}]`)
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				alice, err := wamptest.LogIn(t, c.Dial(0, wamp.JSON), routertest.Realm, wamptest.WithTicket("alice", "ticket"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, err = alice.Register(trafficURI, nil, func(m *wamptest.Message) { alice.Yield(m) })
+				if err != nil {
+					t.Fatal(err)
+				}
+				calls := trafficInstance(t, c, 1, "west")
+				time.Sleep(2 * time.Second)
+				callFromAllReplicas(t, c, 50)
+				if calls.Load() != 3000 {
+					t.Errorf("the drained principal got %d calls", 3000-calls.Load())
+				}
+			})
+		})
+	}
+}

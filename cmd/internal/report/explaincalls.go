@@ -1,0 +1,124 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// maxCallGroups is how many different settings an explanation lists.
+const maxCallGroups = 20
+
+// CallSettings are the settings that calls of some URIs have with the current registrations.
+type CallSettings struct {
+	// URIs are as declared. A pattern stands for the calls that nothing more specific matches.
+	URIs       []string `json:"uris"`
+	Idempotent bool     `json:"idempotent"`
+	Hold       string   `json:"hold"`
+	// Timeout and MaxAttempts are absent if they are not declared.
+	Timeout     string `json:"timeout,omitempty"`
+	MaxAttempts int    `json:"maxAttempts,omitempty"`
+}
+
+func (s *CallSettings) String() string {
+	text := fmt.Sprintf("idempotent: %v, hold: %s, timeout: %s", s.Idempotent, s.Hold, cmp.Or(s.Timeout, "none"))
+	if s.Idempotent && s.MaxAttempts > 0 {
+		text += fmt.Sprintf(", maxAttempts: %d", s.MaxAttempts)
+	}
+	return text
+}
+
+// callSettings returns the settings of calls of the URIs in a realm, as the routers look them up. URIs with equal
+// settings share an entry.
+func callSettings(c *routers.Cluster, realm string, uris []string) []CallSettings {
+	declared := callsettings.NewRealm(acceptedDeclarations(c)[realm])
+	registered := registrationsOf(c, realm)
+	var groups []CallSettings
+	positions := map[callsettings.Settings]int{}
+	for _, uri := range uris {
+		settings := declared.Lookup(uri, registered.serving(uri))
+		settings.Hold = declared.Lookup(uri, nil).Hold
+		_, known := positions[settings]
+		if !known {
+			positions[settings] = len(groups)
+			group := CallSettings{Idempotent: settings.Idempotent, Hold: settings.Hold.String(), MaxAttempts: settings.MaxAttempts}
+			if settings.Timeout > 0 {
+				group.Timeout = settings.Timeout.String()
+			}
+			groups = append(groups, group)
+		}
+		group := &groups[positions[settings]]
+		group.URIs = append(group.URIs, uri)
+	}
+	return groups
+}
+
+func acceptedDeclarations(c *routers.Cluster) map[string][]callsettings.Declaration {
+	var services []*v1alpha1.WampService
+	for i := range c.Services {
+		if meta.IsStatusConditionTrue(c.Services[i].Status.Conditions, v1alpha1.ConditionAccepted) {
+			service := c.Services[i].DeepCopy()
+			service.Default()
+			services = append(services, service)
+		}
+	}
+	var procedures []*v1alpha1.WampProcedure
+	for i := range c.Procedures {
+		if accepted(&c.Procedures[i]) {
+			procedure := c.Procedures[i].DeepCopy()
+			procedure.Default()
+			procedures = append(procedures, procedure)
+		}
+	}
+	return callsettings.Declarations(services, procedures)
+}
+
+// registrations are those of one realm.
+type registrations struct {
+	exact    map[string]*callsettings.Name
+	patterns pattern.Index[*callsettings.Name]
+}
+
+func registrationsOf(c *routers.Cluster, realm string) *registrations {
+	all := &registrations{exact: map[string]*callsettings.Name{}}
+	for key := range c.Registered() {
+		name := callsettings.NameOf(key.Match, key.URI)
+		switch {
+		case key.Realm != realm:
+		case name.Match == wamp.Exact:
+			all.exact[name.URI] = &name
+		default:
+			all.patterns.Add(name.Match, name.URI, &name)
+		}
+	}
+	return all
+}
+
+// serving returns the registration that gets a call of the URI, or nil.
+func (r *registrations) serving(uri string) *callsettings.Name {
+	best, _ := r.patterns.Best(uri)
+	return cmp.Or(r.exact[uri], best)
+}
+
+func describeCalls(groups []CallSettings) string {
+	if len(groups) == 0 {
+		return ""
+	}
+	var text strings.Builder
+	text.WriteString("\nSettings of calls:\n")
+	for i := range groups[:min(len(groups), maxCallGroups)] {
+		fmt.Fprintf(&text, "  %s\n       %s\n", clean(some(groups[i].URIs, 3)), &groups[i])
+	}
+	if len(groups) > maxCallGroups {
+		fmt.Fprintf(&text, "  and %d more; -o yaml lists all\n", len(groups)-maxCallGroups)
+	}
+	return text.String()
+}

@@ -1,0 +1,102 @@
+package callsettings
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// NameOf returns the name with a valid match policy of the API.
+func NameOf(match v1alpha1.MatchPolicy, uri string) Name {
+	parsed, _ := wamp.ParseMatch(string(match))
+	return Name{Match: parsed, URI: uri}
+}
+
+// Declarations returns what services and procedures declare, by realm. They must have their defaults, and be free of
+// conflicts.
+func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure) map[string][]Declaration {
+	type key struct {
+		realm string
+		name  Name
+	}
+	byRealm := map[string][]Declaration{}
+	listedAt := map[key]int{}
+	bases := map[*v1alpha1.WampService]Settings{}
+	for _, service := range all {
+		realm := service.Spec.Realm
+		spec := service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable) // the policy changes no setting of a call
+		bases[service] = ofProcedure(&spec).over(Settings{})
+		id := service.ID()
+		for i := range service.Spec.Procedures {
+			entry := &service.Spec.Procedures[i]
+			name := NameOf(entry.Match, entry.URI)
+			listedAt[key{realm, name}] = len(byRealm[realm])
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: id, Base: bases[service], Position: i + 1, Entry: ofEntry(entry)})
+		}
+	}
+	index := services.NewIndex(all, nil, v1alpha1.PartitionAvailable)
+	for _, p := range procedures {
+		realm := p.Spec.Realm
+		name := NameOf(p.Spec.Match, p.Spec.URI)
+		overrides := ofProcedure(&p.Spec)
+		service, _ := index.Lookup(realm, p.Spec.Match, p.Spec.URI)
+		at, listed := listedAt[key{realm, name}]
+		switch {
+		case listed:
+			byRealm[realm][at].Procedure = overrides
+		case service != nil:
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: service.ID(), Base: bases[service], Procedure: overrides})
+		default:
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: overrides.over(Settings{})})
+		}
+	}
+	return byRealm
+}
+
+func ofEntry(entry *v1alpha1.ServiceProcedure) Overrides {
+	o := Overrides{Hold: ofDuration(entry.Hold), Timeout: ofDuration(entry.Timeout)}
+	if entry.Idempotent != nil {
+		o.Idempotent = Override[bool]{Value: *entry.Idempotent, Set: true}
+	}
+	return o
+}
+
+// ofProcedure returns what a WampProcedure sets. Its idempotent: false cannot be told from an omitted field.
+func ofProcedure(spec *v1alpha1.WampProcedureSpec) Overrides {
+	o := Overrides{
+		Idempotent: Override[bool]{Value: spec.Idempotent, Set: spec.Idempotent},
+		Hold:       ofDuration(spec.Hold),
+		Timeout:    ofDuration(spec.Timeout),
+	}
+	if spec.Failover != nil && spec.Failover.MaxAttempts != nil {
+		o.MaxAttempts = Override[int]{Value: int(*spec.Failover.MaxAttempts), Set: true}
+	}
+	return o
+}
+
+func ofDuration(d *metav1.Duration) Override[time.Duration] {
+	if d == nil {
+		return Override[time.Duration]{}
+	}
+	return Override[time.Duration]{Value: d.Duration, Set: true}
+}
+
+func (o Overrides) over(base Settings) Settings {
+	var folded layers
+	folded.add(&o, 1)
+	return folded.over(base)
+}
+
+// OverridesOf returns the overrides that set every setting.
+func OverridesOf(s Settings) Overrides {
+	return Overrides{
+		Idempotent:  Override[bool]{Value: s.Idempotent, Set: true},
+		Hold:        Override[time.Duration]{Value: s.Hold, Set: true},
+		Timeout:     Override[time.Duration]{Value: s.Timeout, Set: true},
+		MaxAttempts: Override[int]{Value: s.MaxAttempts, Set: true},
+	}
+}

@@ -1,0 +1,63 @@
+package calls
+
+import (
+	"math"
+
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Declared returns the lookup for the settings of calls in a realm, which may be nil.
+func (x *Router) Declared(realm string) *callsettings.Realm {
+	limits := x.table.CallLimits.Load()
+	if limits == nil {
+		return nil
+	}
+	return (*hidden.Of(limits))[realm]
+}
+
+// Settings returns the settings of a call of the URI that p gets. p is nil for a call without a callee.
+func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings.Settings {
+	if p == nil {
+		return x.Declared(realm).Lookup(uri, nil)
+	}
+	return x.Declared(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
+}
+
+// describeForCallees lets the caller's dealer react to the flags of a list. It returns what the call must wait for
+// before it can be sent.
+func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
+	flags := v.Flags
+	if flags&registry.Idempotent == 0 {
+		return r.describeFor(flags, 0)
+	}
+	maxAttempts := *hidden.Of(v)
+	if r.pattern {
+		settings := x.Settings(r.realm, r.uri, p)
+		maxAttempts = attemptsOf(settings)
+		if !settings.Idempotent {
+			flags &^= registry.Idempotent
+			maxAttempts = 1
+		}
+	}
+	if maxAttempts == 1 {
+		r.flags |= LastAttempt // so the callee's router keeps the call when the callee goes silent
+	}
+	return r.describeFor(flags, maxAttempts)
+}
+
+// describeForUnknownCallee prepares a call that goes to the owner because this router knows no callee. The owner may
+// know one that asks for the identity of callers, which only this router can add; the dealer of any other callee
+// removes it. The owner looks only for a registration of exactly the URI, so the call has the settings of that one.
+// It returns what the call must wait for before it can be sent.
+func (x *Router) describeForUnknownCallee(r *routing) Waiter {
+	flags := registry.DiscloseCaller
+	settings := x.Declared(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
+	if settings.Idempotent {
+		flags |= registry.Idempotent
+	}
+	return r.describeFor(flags, attemptsOf(settings))
+}
+
+func attemptsOf(s callsettings.Settings) uint8 { return uint8(min(s.MaxAttempts, math.MaxUint8)) }

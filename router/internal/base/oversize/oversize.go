@@ -1,0 +1,82 @@
+// Package oversize describes a received message that is above the size limit, and so is never read to its end.
+package oversize
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// HeadSize is enough bytes for the type and the request id of a message.
+const HeadSize = 64
+
+// Error is the error of the transport, with the beginning of the message.
+type Error struct {
+	cause error
+	head  []byte
+}
+
+// New returns the error for a message that begins with head, which it copies. head may be empty.
+func New(cause error, head []byte) *Error {
+	return &Error{cause: cause, head: bytes.Clone(head[:min(len(head), HeadSize)])}
+}
+
+func (e *Error) Error() string { return e.cause.Error() }
+
+// Unwrap returns the error of the transport.
+func (e *Error) Unwrap() error { return e.cause }
+
+// Invocation returns the id of the INVOCATION that the message answers, or 0 if it is no YIELD or ERROR. It reports
+// false if too little of the message is known.
+func (e *Error) Invocation(format wamp.Format) (request wamp.ID, readable bool) {
+	numbers := leadingNumbers(format, e.head)
+	if len(numbers) == 0 {
+		return 0, false
+	}
+	var at int
+	switch numbers[0] {
+	case uint64(wamp.Yield):
+		at = 1
+	case uint64(wamp.Error):
+		at = 2
+	default:
+		return 0, true
+	}
+	if len(numbers) <= at {
+		return 0, false
+	}
+	return wamp.ID(numbers[at]), true
+}
+
+// leadingNumbers returns the complete integers with which a truncated list begins.
+func leadingNumbers(format wamp.Format, head []byte) (numbers []uint64) {
+	rest := bytes.TrimLeft(head, " \t\r\n")
+	if len(rest) > 0 {
+		rest = rest[1:] // in each format, one byte opens a list as short as a message
+	}
+	for {
+		var n uint64
+		var err error
+		switch format {
+		case wamp.MessagePack:
+			n, rest, err = msgp.ReadUint64Bytes(rest)
+		case wamp.CBOR:
+			rest, err = cbor.UnmarshalFirst(rest, &n)
+		default:
+			number, after, complete := bytes.Cut(rest, []byte(","))
+			if !complete {
+				return numbers
+			}
+			rest = after
+			err = json.Unmarshal(number, &n)
+		}
+		if err != nil {
+			return numbers
+		}
+		numbers = append(numbers, n)
+	}
+}

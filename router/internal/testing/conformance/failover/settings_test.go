@@ -1,0 +1,195 @@
+package failover_test
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// payService is idempotent, with exceptions of each kind of entry.
+const payService = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: pay}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  idempotent: true
+  procedures:
+  - {uri: com.pay., match: prefix}
+  - {uri: com.pay.charge, idempotent: false}
+  - {uri: com.pay.cards., match: prefix, idempotent: false}
+  - {uri: com.pay..refund, match: wildcard, idempotent: false}
+  - {uri: com.pay.quick, timeout: 500ms}
+`
+
+// The entries of a service apply to the called URI, whichever way the instances have registered it.
+func TestEntriesOfAServiceApplyToEachCall(t *testing.T) {
+	t.Parallel()
+	type outcome struct {
+		err  string
+		runs int32
+	}
+	for uri, want := range map[string]outcome{
+		"com.pay.balance":      {"", 2},
+		"com.pay.charge":       {wamp.ErrCanceled, 1},
+		"com.pay.cards.add":    {wamp.ErrCanceled, 1},
+		"com.pay.bills.refund": {wamp.ErrCanceled, 1},
+		"com.pay.quick":        {wamp.ErrTimeout, 1},
+	} {
+		for match, registered := range map[string]string{"exact": uri, "prefix": "com.pay."} {
+			t.Run(uri+" at "+match, func(t *testing.T) {
+				t.Parallel()
+				routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + payService}, func(t *testing.T, c *routertest.Cluster) {
+					var runs atomic.Int32
+					for i := range 2 {
+						callee := c.Join(i)
+						_, err := callee.Register(registered, map[string]any{"match": match}, func(m *wamptest.Message) {
+							if runs.Add(1) > 1 {
+								callee.Yield(m)
+								return
+							}
+							time.AfterFunc(1200*time.Millisecond, callee.Kill)
+						})
+						if err != nil {
+							t.Fatal(err)
+						}
+						time.Sleep(time.Second)
+					}
+					_, err := c.Join(2).Call(uri)
+					time.Sleep(3 * time.Second)
+					got := outcome{wamptest.URI(err), runs.Load()}
+					if got != want {
+						t.Errorf("got %+v, want %+v", got, want)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestProcedureThatAPatternServesIsNotMissing(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + payService}, func(t *testing.T, c *routertest.Cluster) {
+		callee := c.Join(0)
+		for _, step := range []struct {
+			prefix  string
+			missing bool
+		}{{"com.pay.cards.", true}, {"com.pay.", false}} {
+			_, err := callee.Register(step.prefix, map[string]any{"match": "prefix"}, func(*wamptest.Message) {})
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(3 * time.Second)
+			problems := c.Admin(0, "/v1/problems")
+			if strings.Contains(problems, "ProceduresMissing") != step.missing {
+				t.Errorf("with %s registered: %s", step.prefix, problems)
+			}
+		}
+	})
+}
+
+func TestDeclaredMaxAttemptsOverridesTheGuess(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Procedure(countURI, "invoke: roundrobin, idempotent: true, failover: {maxAttempts: 6}")
+	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		var deliveries atomic.Int32
+		for i := range 8 {
+			callee := c.Join(i)
+			startCounter(t, callee, func(*wamptest.Message) {
+				deliveries.Add(1)
+				go callee.Kill()
+			})
+		}
+		_, err := c.Join(0).Call(countURI, strings.Repeat("x", 40_000))
+		if wamptest.URI(err) != wamp.ErrCanceled || deliveries.Load() != 6 {
+			t.Errorf("the call ended with %v after %d deliveries, want 6", err, deliveries.Load())
+		}
+	})
+}
+
+// The call whose answer is too large fails once. The older call that its callee had too is sent again.
+func TestAnswerAboveTheLimitFailsItsCallOnce(t *testing.T) {
+	t.Parallel()
+	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
+		for _, answer := range []string{"YIELD", "ERROR"} {
+			t.Run(format.String()+" "+answer, func(t *testing.T) {
+				t.Parallel()
+				cfg := routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + routertest.Procedure(countURI, "invoke: first, idempotent: true")}
+				cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.MessageSize = new(resource.MustParse("64Ki")) }
+				routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+					var largeAnswers atomic.Int32
+					for i := range 3 {
+						conn := c.DialFrom(c.ClientHost(fmt.Sprint("10.1.0.", i+1)), "ws://"+c.Address(i)+"/ws", format)
+						callee, err := wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, format), nil)
+						if err != nil {
+							t.Fatal(err)
+						}
+						_, err = callee.Register(countURI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
+							if m.Args[0] == "small" {
+								time.AfterFunc(5*time.Second, func() { callee.Yield(m) })
+								return
+							}
+							largeAnswers.Add(1)
+							large := strings.Repeat("x", 100_000)
+							if answer == "YIELD" {
+								go callee.Yield(m, large)
+							} else {
+								go callee.Fail(m, "com.example.error", large)
+							}
+						})
+						if err != nil {
+							t.Fatal(err)
+						}
+					}
+					caller := c.Join(2)
+					small := caller.StartCall(countURI, "small")
+					_, err := caller.Call(countURI, "large")
+					if wamptest.URI(err) != wamp.ErrPayloadSizeExceeded || !strings.Contains(err.Error(), "limits.messageSize") || largeAnswers.Load() != 1 {
+						t.Errorf("the call ended with %v after %d deliveries", err, largeAnswers.Load())
+					}
+					_, err = caller.Await(small)
+					if err != nil {
+						t.Errorf("the other call: %v", err)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestIdempotentCallWithoutACalleeOutlivesItsOwner(t *testing.T) {
+	t.Parallel()
+	for kind, declaration := range map[string]string{
+		"service": routertest.Service("pay", "idempotent: true, hold: 0s"),
+		"prefix":  routertest.Procedure("pay", "match: prefix, idempotent: true"),
+	} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + declaration}, func(t *testing.T, c *routertest.Cluster) {
+				caller := c.Join(2)
+				c.PowerOff(0)
+				var answers []<-chan *wamptest.Message
+				for i := range 30 {
+					answers = append(answers, caller.StartCall(fmt.Sprint("pay.p", i)))
+				}
+				for _, answer := range answers {
+					_, err := caller.Await(answer)
+					if wamptest.URI(err) != wamp.ErrNoSuchProcedure {
+						t.Errorf("a call ended with %v", err)
+					}
+				}
+			})
+		})
+	}
+}

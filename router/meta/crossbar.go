@@ -42,7 +42,7 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 	for _, e := range events {
 		list = append(list, crossbarEvent(e, a.caller.Realm))
 	}
-	return single(list)
+	return a.withEvents(events, single(list))
 }
 
 func crossbarEvent(e *cluster.Event, realm string) map[string]any {

@@ -45,7 +45,7 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}
 	events, full := m.broker.History(a.caller, match, uri, filter)
-	return result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}, nil
+	return a.withEvents(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}), nil
 }
 
 // eventsAfter is getEvents with the keyword argument position.
@@ -61,7 +61,7 @@ func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri strin
 	if err != nil {
 		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
 	}
-	return result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}, nil
+	return a.withEvents(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}), nil
 }
 
 func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.Match) []any {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -61,7 +63,12 @@ type Meta struct {
 	// crossbar is that of Config.
 	crossbar func() bool
 	replicas func() []string
+
+	memory
 }
+
+// memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
+type memory = hidden.Field[*budget.Budget]
 
 // New returns the meta API of a realm.
 func New(c Config) *Meta {
@@ -78,6 +85,10 @@ func New(c Config) *Meta {
 type result struct {
 	args   []any
 	kwargs map[string]any
+	// stored is the size of the payloads of events among the arguments, and converts reports that some of them
+	// have another serialization than the caller.
+	stored   int
+	converts bool
 }
 
 func single(v any) result { return result{args: []any{v}} }
@@ -85,6 +96,7 @@ func single(v any) result { return result{args: []any{v}} }
 const (
 	addTestament    = "wamp.session.add_testament"
 	flushTestaments = "wamp.session.flush_testaments"
+	getEvents       = "wamp.subscription.get_events"
 )
 
 // procedures are all procedures by URI. An error is a *cluster.Error.
@@ -119,23 +131,31 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.subscription.list_subscribers":  (*Meta).listSubscribers,
 	"wamp.subscription.count_subscribers": (*Meta).countSubscribers,
 	"wamp.subscription.remove_subscriber": (*Meta).removeSubscriber,
-	"wamp.subscription.get_events":        (*Meta).getEvents,
+	getEvents:                             (*Meta).getEvents,
 }
 
 // Call answers a call of a procedure that begins with wamp., in the goroutine that reads the
 // caller's connection. The caller's permission was checked before. An error is a *cluster.Error.
 func (m *Meta) Call(caller *session.Session, procedure string, _ wamp.Dict, p wamp.Payload) (wamp.Payload, error) {
+	r, err := m.run(caller, procedure, p)
+	if err != nil {
+		return wamp.Payload{}, err
+	}
+	return m.encode(caller, r)
+}
+
+func (m *Meta) run(caller *session.Session, procedure string, p wamp.Payload) (result, error) {
 	f := procedures[procedure]
 	if f == nil {
-		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrNoSuchProcedure, Message: fmt.Sprintf("the router has no procedure %q", procedure)}
+		return result{}, &cluster.Error{URI: wamp.ErrNoSuchProcedure, Message: fmt.Sprintf("the router has no procedure %q", procedure)}
 	}
 	if procedure != addTestament && procedure != flushTestaments && procedure != handover.ReleaseProcedure { // these are about the caller alone
 		m.realm.Refresh(caller.Context())
 	}
-	r, err := f(m, newArguments(caller, procedure, p))
-	if err != nil {
-		return wamp.Payload{}, err
-	}
+	return f(m, newArguments(caller, procedure, p))
+}
+
+func (m *Meta) encode(caller *session.Session, r result) (wamp.Payload, error) {
 	if r.args == nil && m.crossbar() {
 		r.args = []any{nil}
 	}

@@ -50,23 +50,42 @@ func (m *Meta) withService(details map[string]any, match cluster.Match, uri stri
 
 // findService returns the id that this replica uses for the list of the service with a name or "namespace/name".
 func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
-	var found []string
-	realm, ok := m.realm.(serviceRealm)
-	if ok {
-		found = slices.DeleteFunc(realm.Services(), func(id string) bool { return id != name && !strings.HasSuffix(id, "/"+name) })
-	}
+	found := m.servicesNamed(name)
 	switch len(found) {
 	case 0:
 		return 0, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
 	case 1:
-		if !realm.ElectsServices() {
-			return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
-				"a router of the cluster is older than 0.4.0, so each procedure of the service %s has its own active callee; "+
-					"name a procedure instead of the service, or upgrade all routers", found[0])}
+		err := m.checkElected(found[0])
+		if err != nil {
+			return 0, err
 		}
 		return m.procedureID(a.caller.Realm, cluster.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
 	}
-	return 0, a.invalid("service", "is the name of services in several namespaces: use namespace/name")
+	return 0, a.ambiguousService()
+}
+
+// servicesNamed returns the ids of the services with a name or "namespace/name".
+func (m *Meta) servicesNamed(name string) []string {
+	realm, ok := m.realm.(serviceRealm)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(realm.Services(), func(id string) bool { return id != name && !strings.HasSuffix(id, "/"+name) })
+}
+
+func (a *arguments) ambiguousService() error {
+	return a.invalid("service", "is the name of services in several namespaces: use namespace/name")
+}
+
+// checkElected returns an error if the routers do not elect services. It is the same for every name.
+func (m *Meta) checkElected(name string) error {
+	realm, ok := m.realm.(serviceRealm)
+	if !ok || realm.ElectsServices() {
+		return nil
+	}
+	return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+		"a router of the cluster is older than 0.4.0, so each procedure of the service %.300s has its own active callee; "+
+			"name a procedure instead of the service, or upgrade all routers", name)}
 }
 
 // publishElection publishes the result of an election. For a service it also publishes on_active for each of its
@@ -91,61 +110,14 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 	return true
 }
 
-// leasedProcedure returns the procedure in the first argument of a call about a lease.
-func (m *Meta) leasedProcedure(a *arguments) (cluster.ProcedureKey, error) {
-	if _, isURI, _ := a.str(0, "registration", false); isURI {
-		match, uri, err := a.procedureName()
-		return cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, err
-	}
-	id, name, err := m.registrationOrURI(a)
-	if err != nil {
-		return cluster.ProcedureKey{}, err
-	}
-	if realm, ok := m.realm.(failoverRealm); ok {
-		if p, _, found := realm.Activation(id); found {
-			return p.ProcedureKey, nil
-		}
-	}
-	return cluster.ProcedureKey{}, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "the realm has no registration " + name}
-}
-
-// startLease begins a call of wamp.service.lease.
-func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
-	procedure, err := m.leasedProcedure(a)
-	if err != nil {
-		done(wamp.Payload{}, err)
-		return
-	}
-	wait, err := a.boolean(named, "wait")
-	if err != nil {
-		done(wamp.Payload{}, err)
-		return
-	}
-	format := a.caller.Format()
-	realm.Lease(control.LeaseRequest{Procedure: procedure, Session: a.caller.ID, Wait: wait}, func(l control.Leased) {
-		if l.Error != nil {
-			done(wamp.Payload{}, l.Error)
-			return
-		}
-		done(wamp.NewPayload(format, []any{map[string]any{
-			"held": l.Held, "term": l.Term, "duration": l.Duration.Milliseconds(), "release": l.Recalled, "exclusive": l.Exclusive,
-		}}, nil))
-	})
-}
-
-// releaseLease implements wamp.service.release.
-func (m *Meta) releaseLease(a *arguments) (result, error) {
-	procedure, err := m.leasedProcedure(a)
-	if realm, ok := m.realm.(serviceRealm); ok && err == nil {
-		realm.ReleaseLease(procedure, a.caller.ID)
-	}
-	return result{}, err
-}
-
 // StartCancelable is Start, and also returns a function that gives the call up, or nil.
 func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
 	if realm, ok := m.realm.(serviceRealm); ok && procedure == handover.LeaseProcedure {
 		m.startLease(realm, newArguments(caller, procedure, p), done)
+		return nil, true
+	}
+	if procedure == getEvents {
+		m.answerHistory(caller, p, done)
 		return nil, true
 	}
 	if realm, ok := m.realm.(failoverRealm); ok && procedure == switchover {

@@ -12,6 +12,8 @@ import (
 
 // Limits are those of sessions; the transport has its own.
 type Limits struct {
+	// Memory is that of all clients together.
+	Memory *budget.Budget
 	// Realms has the memory of each realm, which replaces that in Dealer and Broker.
 	Realms               *budget.Realms
 	URIs                 wamp.URILimits
@@ -24,6 +26,7 @@ type Limits struct {
 func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
 	calls := budget.NewWithReserve(CallsLimit(memory), memory)
 	return Limits{
+		Memory: memory,
 		Realms: budget.NewRealms(memory, calls),
 		URIs:   uriLimits(l),
 		Dealer: dealer.Limits{

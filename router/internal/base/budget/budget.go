@@ -27,6 +27,8 @@ type Budget struct {
 	// takes from; see realms.go.
 	floor    atomic.Int64
 	realmCap *Budget
+	// ceiling is the use of the parent up to which the floor applies. 0 means always.
+	ceiling atomic.Int64
 
 	waiting atomic.Int32
 	mu      sync.Mutex
@@ -81,12 +83,17 @@ func (b *Budget) Take(bytes int) *Room {
 			}
 			return room
 		}
-		if floor := at.floor.Load(); floor > 0 && at.used.Load() <= floor {
+		if floor := at.floor.Load(); floor > 0 && at.used.Load() <= floor && at.belowCeiling(n) {
 			at.parent.Force(bytes)
 			return nil
 		}
 	}
 	return nil
+}
+
+func (b *Budget) belowCeiling(n int64) bool {
+	ceiling := b.ceiling.Load()
+	return ceiling == 0 || b.parent.Used()+n <= ceiling
 }
 
 // Force reserves bytes even beyond the limit, for what can neither wait nor be refused.

@@ -4,8 +4,9 @@ import "sync"
 
 // A realm can use all the memory that is free. What it has taken cannot be taken back, so the share of each
 // other realm is a floor: below it, a realm gets memory even when the router's budget is used up. The floors of
-// all realms add up to a quarter of that budget for each kind, for which the container has room. A cap is a
-// second budget of one realm, from which every kind takes too.
+// all realms add up to a quarter of that budget for each kind, for which the container has room. Floors shrink
+// when realms are added, while the older realms keep what they took. So a floor applies only up to a ceiling for
+// all realms together. A cap is a second budget of one realm, from which every kind takes too.
 
 // floorsPart is the fraction of the router's memory that the floors of one kind add up to.
 const floorsPart = 4
@@ -79,6 +80,7 @@ func (r *Realms) resize(realm *Realm) {
 		floor = 0 // the realm's own messages are all that its calls wait for
 	}
 	realm.Calls.floor.Store(floor)
+	realm.Calls.ceiling.Store(r.calls.Limit() + r.calls.Limit()/reservePart + r.router.Limit()/floorsPart)
 	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3) // the rest is for the callee that they wait for
 }
 

@@ -52,8 +52,9 @@ func (s *Share) Take(bytes int) error {
 		}
 	}
 	limit := s.of.Limit()
+	ceiling := limit/shareMost + limit/floorsPart
 	switch {
-	case limit == 0 || used <= s.bytes.floor.Load():
+	case limit == 0 || used <= s.bytes.floor.Load() && s.all.Used()+n <= ceiling:
 		s.bytes.Force(bytes)
 	case s.all.Used()+n > limit/shareMost, s.bytes.Take(bytes) != nil:
 		return ErrFull

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/scrapes"
 )
 
 // Source is the router whose state the port serves. Its methods may be called at any time from any
@@ -91,7 +92,7 @@ func New(cfg Config) *Server {
 	mux.HandleFunc("GET /healthz", s.healthz)
 	mux.HandleFunc("GET /readyz", report(cfg.Source.Missing, "not ready"))
 	mux.HandleFunc("GET /servingz", report(cfg.Source.NotServing, "not serving"))
-	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
+	mux.Handle("GET /metrics", scrapes.Share(promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})))
 	mux.HandleFunc("GET /v1/state", s.guarded(s.state))
 	mux.HandleFunc("GET /v1/links", s.guarded(s.links))
 	mux.HandleFunc("GET /v1/callees", s.guarded(s.callees))

@@ -16,32 +16,58 @@ type trafficFigures struct {
 	traffic *registry.Traffic
 	// counts are by the instances of an entry. The key "" is for the callees that match no entry.
 	counts map[string]*ServedCounts
+	// shared reports that several procedures have these figures, and succeeded that newer figures continue them.
+	// Only SetTraffic uses both.
+	shared, succeeded bool
 }
 
-// SetTraffic sets spec.traffic of the declared procedures, by registration id. When it reports a change, call
-// ApplyDeclared for every session of the realm.
+// SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same pointer share
+// their counts. When it reports a change, call ApplyDeclared for every session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
 	var before map[wamp.ID]*trafficFigures
 	last := d.traffic.Load()
 	if last != nil {
 		before = *last
 	}
+	sharing := map[*registry.Traffic][]wamp.ID{}
+	for id, traffic := range declared {
+		sharing[traffic] = append(sharing[traffic], id)
+	}
 	changed = len(before) != len(declared)
 	now := make(map[wamp.ID]*trafficFigures, len(declared))
-	for id, traffic := range declared {
-		old := before[id]
-		changed = changed || old == nil || !slices.Equal(old.traffic.Rules, traffic.Rules)
-		figures := &trafficFigures{traffic: traffic, counts: map[string]*ServedCounts{}}
-		for _, rule := range append([]registry.TrafficRule{{}}, traffic.Rules...) {
-			figures.counts[rule.Instances] = &ServedCounts{}
-			if old != nil && old.counts[rule.Instances] != nil {
-				figures.counts[rule.Instances] = old.counts[rule.Instances]
+	for traffic, ids := range sharing {
+		// Counts begin anew when they are shared and were not, or the other way round.
+		var old *trafficFigures
+		for _, id := range ids {
+			if before[id] != nil && before[id].shared == (len(ids) > 1) && !before[id].succeeded {
+				old = before[id]
+				old.succeeded = true
+				break
 			}
 		}
-		now[id] = figures
+		changed = changed || old == nil || !slices.Equal(old.traffic.Rules, traffic.Rules)
+		figures := newTrafficFigures(traffic, old)
+		figures.shared = len(ids) > 1
+		for _, id := range ids {
+			changed = changed || before[id] != old
+			now[id] = figures
+		}
 	}
 	d.traffic.Store(&now)
 	return changed
+}
+
+// newTrafficFigures returns figures that continue the counts of old, which may be nil.
+func newTrafficFigures(traffic *registry.Traffic, old *trafficFigures) *trafficFigures {
+	figures := &trafficFigures{traffic: traffic, counts: map[string]*ServedCounts{}}
+	for _, rule := range append([]registry.TrafficRule{{}}, traffic.Rules...) {
+		if old != nil && old.counts[rule.Instances] != nil {
+			figures.counts[rule.Instances] = old.counts[rule.Instances]
+		} else {
+			figures.counts[rule.Instances] = &ServedCounts{}
+		}
+	}
+	return figures
 }
 
 func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {

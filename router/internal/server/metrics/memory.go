@@ -11,7 +11,7 @@ var descMemory = []*prometheus.Desc{descKept, descWaits}
 
 // collectMemory reports the memory for clients. Requests that were refused because of it are in
 // descBeyond.
-func (r *Collector) collectMemory(out sink) {
+func (r *Collector) collectMemory(out *sink) {
 	out.gauge(descKept, float64(r.Memory.Used()))
 	out.counter(descWaits, r.Clients.Stats.MemoryWaits.Load())
 }

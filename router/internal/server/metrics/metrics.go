@@ -2,6 +2,7 @@
 package metrics
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -36,16 +37,6 @@ type Collector struct {
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
 	Problems    func() []problems.Problem
-}
-
-type sink chan<- prometheus.Metric
-
-func (s sink) gauge(d *prometheus.Desc, v float64, labels ...string) {
-	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
-}
-
-func (s sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
-	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), labels...)
 }
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
@@ -85,7 +76,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
-		descBuild, descCertEnds, descCertOK, descLoopStalls,
+		descBuild, descCertEnds, descCertOK, descLoopStalls, descOmitted,
 	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descTraffic, descOutgoing)...) {
 		out <- d
 	}
@@ -93,7 +84,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
-	out := sink(metrics)
+	out := r.newSink(metrics)
 	stats, documents := &r.Clients.Stats, r.Documents()
 	out.gauge(descReady, flag(len(r.State.Missing()) == 0))
 	out.gauge(descMembers, float64(len(r.Realms.Node.Members())))
@@ -125,18 +116,22 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	out.counter(descPauses, stats.Pauses.Load())
 	out.counter(descLoopStalls, stats.LoopStalls.Load())
 	r.collectMemory(out)
+	// If there are too many series, the last ones are omitted.
+	counts := r.perRealm()
+	for _, found := range out.realms {
+		n := cmp.Or(counts[found.Name], &realmCounts{})
+		of := out.of(found.Name)
+		of.gauge(descSessions, float64(n.sessions))
+		of.gauge(descRegistrations, float64(n.procedures))
+		of.gauge(descCallees, float64(n.callees))
+		of.gauge(descTopics, float64(n.topics))
+	}
 	r.collectRPC(out)
 	r.collectPubSub(out)
 	r.collectOutgoing(out)
-	r.collectProcedures(out)
 	r.collectProblems(out)
-	r.collectTraffic(out)
-	for name, n := range r.perRealm() {
-		out.gauge(descSessions, float64(n.sessions), name)
-		out.gauge(descRegistrations, float64(n.procedures), name)
-		out.gauge(descCallees, float64(n.callees), name)
-		out.gauge(descTopics, float64(n.topics), name)
-	}
+	r.collectProcedures(out)
+	out.gauge(descOmitted, float64(out.omitted))
 }
 
 type realmCounts struct{ sessions, procedures, callees, topics int }

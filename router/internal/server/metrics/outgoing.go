@@ -1,6 +1,15 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/outgoing"
+)
 
 var (
 	descWebhookEvents   = describe("webhook_events_total", "Events of a webhook, by outcome: delivered, rejected (by the receiver), expired (maxAge), overflow (the queue was full).", "realm", "webhook", "outcome")
@@ -12,19 +21,29 @@ var (
 var descOutgoing = []*prometheus.Desc{descWebhookEvents, descWebhookQueued, descWebhookRequests, descServiceRequests}
 
 // collectOutgoing reports the totals of webhooks and HTTP services.
-func (r *Collector) collectOutgoing(out sink) {
-	for _, s := range r.Webhooks.Stats() {
-		out.gauge(descWebhookQueued, float64(s.Queued), s.Realm, s.Name)
+func (r *Collector) collectOutgoing(out *sink) {
+	webhooks := r.Webhooks.Stats()
+	slices.SortFunc(webhooks, func(a, b outgoing.WebhookStats) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Name, b.Name))
+	})
+	for _, s := range webhooks {
+		of := out.of(s.Realm, s.Name)
+		of.gauge(descWebhookQueued, float64(s.Queued))
 		for outcome, n := range s.Events {
-			out.counter(descWebhookEvents, n, s.Realm, s.Name, outcome)
+			of.counter(descWebhookEvents, n, outcome)
 		}
 		for result, n := range s.Requests {
-			out.counter(descWebhookRequests, n, s.Realm, s.Name, result)
+			of.counter(descWebhookRequests, n, result)
 		}
 	}
-	for key, requests := range r.Realms.Services.Requests() {
-		for result, n := range requests {
-			out.counter(descServiceRequests, n, key.Realm, key.URI, key.Match.String(), result)
+	services := r.Realms.Services.Requests()
+	for _, key := range slices.SortedFunc(maps.Keys(services), compareKeys) {
+		for result, n := range services[key] {
+			out.of(key.Realm, key.URI, key.Match.String()).counter(descServiceRequests, n, result)
 		}
 	}
+}
+
+func compareKeys(a, b cluster.ProcedureKey) int {
+	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }

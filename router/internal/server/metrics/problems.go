@@ -1,6 +1,13 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"cmp"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
 
 var (
 	descProblem = describe("problem", "1 for each current problem of a declared procedure or service, as wamp status shows them. "+
@@ -11,11 +18,14 @@ var (
 
 var descProblems = []*prometheus.Desc{descProblem, descProblemCount}
 
-func (r *Collector) collectProblems(out sink) {
-	found := r.Problems()
+func (r *Collector) collectProblems(out *sink) {
+	found := slices.Clone(r.Problems())
+	slices.SortFunc(found, func(a, b problems.Problem) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	})
 	out.gauge(descProblemCount, float64(len(found)))
 	for i := range found {
 		p := &found[i]
-		out.gauge(descProblem, 1, p.Realm, p.Service, p.URI, string(p.Match), string(p.Reason))
+		out.of(p.Realm).gauge(descProblem, 1, p.Service, p.URI, string(p.Match), string(p.Reason))
 	}
 }

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
 var ofProcedure = []string{"realm", "procedure", "match"}
@@ -36,36 +39,66 @@ var (
 )
 
 // collectProcedures reports the calls of declared procedures. Those that were not called on this
-// replica have gauges only.
-func (r *Collector) collectProcedures(out chan<- prometheus.Metric) {
-	for _, p := range r.State.Load().Procedures {
-		labels := []string{p.Realm, p.URI, string(p.Match)}
-		out <- prometheus.MustNewConstMetric(descRunning, prometheus.GaugeValue, float64(p.Running), labels...)
-		out <- prometheus.MustNewConstMetric(descWaiting, prometheus.GaugeValue, float64(p.Waiting), labels...)
-	}
-	for found := range r.Realms.All {
-		for f := range found.Dealer.Figures {
-			labels := []string{found.Name, f.URI, f.Match.String()}
-			r.collectActiveChanges(out, cluster.ProcedureKey{Realm: found.Name, Match: f.Match, URI: f.URI})
-			if target := f.Target(); target > 0 {
-				out <- prometheus.MustNewConstMetric(descTarget, prometheus.GaugeValue, target.Seconds(), labels...)
-			}
-			c := f.Counts()
-			if c.Answered.Count == 0 {
-				continue
-			}
-			for how, n := range c.Outcomes {
-				// The first error has to be an increase.
-				if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
-					out <- prometheus.MustNewConstMetric(descEnded, prometheus.CounterValue, float64(n), append(labels, how.String())...)
-				}
-			}
-			if f.Target() > 0 {
-				out <- prometheus.MustNewConstMetric(descLate, prometheus.CounterValue, float64(c.Late), labels...)
-			}
-			out <- newHistogram(descAnswered, f, &c.Answered, answeredBounds, labels)
-			out <- newHistogram(descWaited, f, &c.Waited, waitedBounds, labels)
+// replica have gauges only, and counters that begin at 0.
+func (r *Collector) collectProcedures(out *sink) {
+	var declared []declaredProcedure
+	for _, realm := range out.realms {
+		for f := range realm.Dealer.Figures {
+			declared = append(declared, declaredProcedure{realm: realm, key: cluster.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, figures: f})
 		}
+	}
+	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
+
+	for _, p := range r.State.Load().Procedures { // first, because autoscalers read these
+		of := out.of(p.Realm, p.URI, string(p.Match))
+		of.gauge(descRunning, float64(p.Running))
+		of.gauge(descWaiting, float64(p.Waiting))
+	}
+	for _, p := range declared {
+		collectCalls(p.sink(out), p.figures)
+	}
+	r.collectTraffic(out, declared)
+	for _, p := range declared {
+		r.collectActiveChanges(p.sink(out), p.key)
+	}
+}
+
+type declaredProcedure struct {
+	realm   *realms.Realm
+	key     cluster.ProcedureKey
+	figures *dealer.Figures
+}
+
+func (p *declaredProcedure) sink(out *sink) realmSink {
+	return out.of(p.key.Realm, p.key.URI, p.key.Match.String())
+}
+
+func collectCalls(of realmSink, f *dealer.Figures) {
+	if target := f.Target(); target > 0 {
+		of.gauge(descTarget, target.Seconds())
+	}
+	c := f.Counts()
+	if c.Answered.Count == 0 {
+		return
+	}
+	for how, n := range c.Outcomes {
+		// The first error has to be an increase.
+		if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
+			of.counter(descEnded, n, how.String())
+		}
+	}
+	if f.Target() > 0 {
+		of.counter(descLate, c.Late)
+	}
+	of.histogram(descAnswered, f, &c.Answered, answeredBounds)
+	of.histogram(descWaited, f, &c.Waited, waitedBounds)
+}
+
+// histogram adds a histogram, which counts as the series of its classic form.
+func (s realmSink) histogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64) {
+	const infSumAndCount = 3
+	if s.admit(len(bounds) + infSumAndCount) {
+		s.all.out <- newHistogram(d, f, c, bounds, s.labels)
 	}
 }
 
@@ -105,12 +138,12 @@ var activeCauses = []v1alpha1.ActiveCause{
 
 // collectActiveChanges reports the changes of a procedure's active callee. With failover every cause has a
 // series from the start, so that its first change is an increase.
-func (r *Collector) collectActiveChanges(out chan<- prometheus.Metric, key registry.ProcedureKey) {
+func (r *Collector) collectActiveChanges(of realmSink, key registry.ProcedureKey) {
 	_, counts := r.Realms.Node.ActiveChanges(key)
 	all := r.Realms.Node.HasFailover(key)
 	for _, cause := range activeCauses {
 		if n := counts[string(cause)]; n > 0 || all {
-			out <- prometheus.MustNewConstMetric(descActiveChanges, prometheus.CounterValue, float64(n), key.Realm, key.URI, key.Match.String(), string(cause))
+			of.counter(descActiveChanges, uint64(n), string(cause))
 		}
 	}
 }

@@ -16,16 +16,17 @@ var (
 var descPubSub = []*prometheus.Desc{descEvents, descEventsDropped, descRetained, descRetainedBytes, descHistory, descHistoryBytes}
 
 // collectPubSub reports the totals of the brokers.
-func (r *Collector) collectPubSub(out sink) {
-	for found := range r.Realms.All {
+func (r *Collector) collectPubSub(out *sink) {
+	for _, found := range out.realms {
+		of := out.of(found.Name)
 		s := found.Broker.Stats()
-		out.counter(descEvents, s.Delivered, found.Name)
+		of.counter(descEvents, s.Delivered)
 		for reason, n := range s.Dropped {
-			out.counter(descEventsDropped, n, found.Name, reason)
+			of.counter(descEventsDropped, n, reason)
 		}
-		out.gauge(descRetained, float64(s.Retained), found.Name)
-		out.gauge(descRetainedBytes, float64(s.RetainedBytes), found.Name)
-		out.gauge(descHistory, float64(s.History), found.Name)
-		out.gauge(descHistoryBytes, float64(s.HistoryBytes), found.Name)
+		of.gauge(descRetained, float64(s.Retained))
+		of.gauge(descRetainedBytes, float64(s.RetainedBytes))
+		of.gauge(descHistory, float64(s.History))
+		of.gauge(descHistoryBytes, float64(s.HistoryBytes))
 	}
 }

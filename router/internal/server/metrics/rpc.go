@@ -26,18 +26,19 @@ var (
 var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descAgain, descCrowded, descLogins, descGuesses, descBeyond, descLimit}
 
 // collectRPC reports the totals of the dealers, and the limits.
-func (r *Collector) collectRPC(out sink) {
+func (r *Collector) collectRPC(out *sink) {
 	var registrations, calls, bytes, subscriptions, full uint64
 	_, open := r.Realms.Open()
-	for found := range r.Realms.All {
+	for _, found := range out.realms {
+		of := out.of(found.Name)
 		c := found.Dealer.Counts()
-		out.gauge(descInFlight, float64(open[found.Name]+found.HTTP.Open()), found.Name)
-		out.gauge(descQueued, float64(c.Queued), found.Name)
-		out.gauge(descHeld, float64(found.Cluster.HeldCalls()), found.Name)
-		out.counter(descCanceled, c.Canceled, found.Name)
-		out.counter(descTimedOut, c.TimedOut, found.Name)
-		out.counter(descRerouted, c.Rerouted, found.Name)
-		out.counter(descAgain, c.Resent, found.Name)
+		of.gauge(descInFlight, float64(open[found.Name]+found.HTTP.Open()))
+		of.gauge(descQueued, float64(c.Queued))
+		of.gauge(descHeld, float64(found.Cluster.HeldCalls()))
+		of.counter(descCanceled, c.Canceled)
+		of.counter(descTimedOut, c.TimedOut)
+		of.counter(descRerouted, c.Rerouted)
+		of.counter(descAgain, c.Resent)
 		registrations += c.RefusedRegistrations
 		calls += c.RefusedCalls
 		bytes += c.RefusedMemory
@@ -50,7 +51,7 @@ func (r *Collector) collectRPC(out sink) {
 	out.counter(descBeyond, bytes, "callMemory")
 	out.counter(descBeyond, subscriptions, "subscriptions")
 	out.counter(descBeyond, full+r.Clients.Stats.MemoryRefused.Load(), "memory")
-	r.Logins.Counts(func(realm, method, result string, n uint64) { out.counter(descLogins, n, realm, method, result) })
+	r.Logins.Counts(func(realm, method, result string, n uint64) { out.of(realm).counter(descLogins, n, method, result) })
 	out.counter(descGuesses, r.Logins.Delayed())
 	out.counter(descCrowded, r.Realms.Refused())
 	for name, value := range r.limitValues() {

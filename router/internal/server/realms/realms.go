@@ -83,6 +83,8 @@ type Set struct {
 	closing atomic.Int64
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
+
+	wholeServices atomic.Pointer[map[string]bool] // see CountsTrafficAsAWhole
 }
 
 // principalKey identifies a principal of a realm.

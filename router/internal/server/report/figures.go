@@ -31,7 +31,9 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 			if f := realm.Dealer.FiguresOf(id); f != nil {
 				c := f.Counts()
 				figures.Outcomes, figures.Times = outcomes(&c), times(&c.Answered)
-				figures.Traffic = trafficFigures(realm.Dealer, id)
+				if of != nil || !r.realms.CountsTrafficAsAWhole(p.Service) {
+					figures.Traffic = trafficFigures(realm.Dealer, id)
+				}
 			}
 		}
 		if of != nil {

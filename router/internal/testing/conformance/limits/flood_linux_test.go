@@ -100,6 +100,7 @@ func TestFlood(t *testing.T) {
 
 	if *floodFrom == 0 {
 		floodByHTTP(t, r)
+		floodByReaders(t, r)
 	}
 	t.Logf("seed %d", *floodSeed)
 	round, longest := *floodFrom, time.Duration(0)
@@ -260,7 +261,7 @@ func floodedRouter(t *testing.T) *suite.Process {
 		Path: filepath.Join(dir, "router.yaml"),
 	}
 	for path, content := range map[string]string{
-		filepath.Join(dir, "docs.yaml"): suite.RealmYAML("realm1", suite.Everything) + floodDocuments + floodRealms,
+		filepath.Join(dir, "docs.yaml"): suite.RealmYAML("realm1", suite.Everything) + floodDocuments + readerDocuments() + floodRealms,
 		r.Path: fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration
 listen: 127.0.0.1:%d

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
@@ -41,6 +42,7 @@ type Reconciler struct {
 	mu          sync.Mutex
 	namespaces  map[string]*namespaceState
 	subscribers []func(snapshot.ObjectKey)
+	requests    *rate.Limiter // for the lookups of all namespaces
 }
 
 // namespaceState is what the Reconciler remembers of a namespace. All of it can be read again after a restart.
@@ -53,6 +55,8 @@ type namespaceState struct {
 	// The other fields belong to Reconcile, which never runs twice at once for one namespace.
 
 	lookups map[session]*lookup
+	// requests and repeats bound the rate of lookups; see limitersFor.
+	requests, repeats *rate.Limiter
 	// labeled has the name of each pod with LabelActive. It is nil until these pods have been listed.
 	labeled map[types.UID]string
 }

@@ -27,9 +27,6 @@ const (
 	// maxRetry. A callee often registers before the kubelet has reported the address of its pod.
 	firstRetry = 250 * time.Millisecond
 	maxRetry   = 5 * time.Minute
-	// lookupsPerPass bounds the requests to the API server. Further lookups follow after passInterval.
-	lookupsPerPass = 25
-	passInterval   = time.Second
 )
 
 // lookup is the search for the pod of one session.
@@ -85,11 +82,14 @@ func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *na
 			waits = append(waits, l.due.Sub(now))
 			continue
 		}
-		if search.requests >= lookupsPerPass {
-			waits = append(waits, passInterval)
-			break
+		limiters := r.limitersFor(state, l)
+		if !limiters.allow(now) {
+			waits = append(waits, throttledRetry)
+			continue
 		}
+		before := search.requests
 		object, err := search.find(ctx, callees[id], l)
+		limiters.charge(now, search.requests-before)
 		if err != nil {
 			return 0, err
 		}

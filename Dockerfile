@@ -14,6 +14,7 @@ RUN --mount=type=cache,target=/go/pkg/mod go mod download
 COPY LICENSE ./
 COPY api api
 COPY cmd cmd
+COPY config/crd config/crd
 COPY controllers controllers
 COPY internal internal
 COPY router router

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -81,6 +82,12 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 		r.log.Warn("documents have a field that this version does not know, it has no effect", "unknown", unknown)
 		if len(warnings) < maxWarnings {
 			warnings = append(warnings, unknown)
+		}
+	}
+	for _, refused := range *hidden.Of(docs) {
+		r.log.Warn("documents have an invalid value, and are served nevertheless", "error", refused)
+		if len(warnings) < maxWarnings {
+			warnings = append(warnings, refused.Error())
 		}
 	}
 	for _, document := range docs.Ignored {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
@@ -52,6 +53,10 @@ Warnings name what is valid but leaves a resource not Ready, or is probably a mi
 			docs, err := config.LoadDocuments(documents)
 			if err != nil {
 				return err
+			}
+			refusedByKubernetes := *hidden.Of(docs)
+			if len(refusedByKubernetes) > 0 {
+				return errors.Join(refusedByKubernetes...)
 			}
 			warnings = append(warnings, warningsOf(docs)...)
 			warn(cmd.OutOrStdout(), warnings)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -51,6 +52,9 @@ func checkFolder(path string) error {
 
 // Warnings returns what is valid in the documents and probably not intended.
 func (d *Documents) Warnings() (warnings []string) {
+	for _, refused := range *hidden.Of(d) {
+		warnings = append(warnings, refused.Error())
+	}
 	warnings = append(warnings, d.advice...)
 	look := func(where, match, uri string) {
 		if err := checkVisible(match, uri); err != nil {

@@ -43,6 +43,8 @@ type Documents struct {
 	Unknown []string
 	// advice is the part of Warnings with file and line.
 	advice []string
+
+	refusedByKubernetes
 }
 
 // LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder
@@ -146,6 +148,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 			suggest(kind, []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}))
 		return
 	}
+	defer p.checkSchema(f, kind, doc)
 	switch kind {
 	case v1alpha1.KindWampRealm:
 		realm := &v1alpha1.WampRealm{}

@@ -1,0 +1,14 @@
+// Package crd embeds the CustomResourceDefinitions of this folder, and passes them to internal/schemas when it is
+// imported. It has no exported names.
+package crd
+
+import (
+	"embed"
+
+	"github.com/wamp-operator/wamp-operator/internal/schemas"
+)
+
+//go:embed wamp-operator.io_*.yaml
+var files embed.FS
+
+func init() { schemas.Register(files) }

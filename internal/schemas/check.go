@@ -1,0 +1,206 @@
+package schemas
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Violation is a value that the API server refuses.
+type Violation struct {
+	Line    int
+	Path    string
+	Message string
+}
+
+// Check returns the values in the spec of a document that the schema of its kind refuses. It does not report
+// unknown fields. The caller must have bounded the size of the document with its aliases expanded.
+func Check(kind string, document *yaml.Node) []Violation {
+	root := Of(kind)
+	var c checker
+	c.object(document, &Schema{Required: root.Required, Properties: map[string]*Schema{"spec": root.Properties["spec"]}}, "")
+	return c.found
+}
+
+type checker struct{ found []Violation }
+
+func (c *checker) refuse(n *yaml.Node, path, format string, args ...any) {
+	c.found = append(c.found, Violation{Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
+}
+
+func resolved(n *yaml.Node) *yaml.Node {
+	for n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	return n
+}
+
+// booleanWords are the plain scalars that are booleans in YAML 1.1, which kubectl reads, and texts in YAML 1.2.
+var booleanWords = strings.Fields("y Y yes Yes YES n N no No NO on On ON off Off OFF")
+
+// typeOf returns the type of a value in the JSON that kubectl sends for it.
+func typeOf(n *yaml.Node) string {
+	switch n.ShortTag() {
+	case "!!map":
+		return "object"
+	case "!!seq":
+		return "array"
+	case "!!null":
+		return "null"
+	case "!!bool":
+		return "boolean"
+	case "!!int", "!!float":
+		value := numberOf(n)
+		if value != math.Trunc(value) || math.IsInf(value, 0) {
+			return "number"
+		}
+		return "integer"
+	}
+	if n.Style == 0 && slices.Contains(booleanWords, n.Value) {
+		return "boolean"
+	}
+	return "string"
+}
+
+func numberOf(n *yaml.Node) (value float64) {
+	if n.Decode(&value) != nil {
+		return math.NaN()
+	}
+	return value
+}
+
+var typeNames = map[string]string{
+	"object": "a map", "array": "a list", "boolean": "true or false", "integer": "a whole number", "number": "a number", "string": "a text",
+}
+
+func (c *checker) value(n *yaml.Node, s *Schema, path string) {
+	n = resolved(n)
+	have := typeOf(n)
+	switch {
+	case have == s.Type, have == "integer" && s.Type == "number", s.IntOrString && (have == "integer" || have == "string"):
+	case s.IntOrString:
+		c.refuse(n, path, "%q is not a whole number or a text: write it in quotes", n.Value)
+		return
+	case have == "null":
+		c.refuse(n, path, "this is empty, and must be %s", typeNames[s.Type])
+		return
+	case s.Type == "string" && n.Kind == yaml.ScalarNode:
+		c.refuse(n, path, "%s is %s for Kubernetes: write it in quotes, %q", n.Value, typeNames[have], n.Value)
+		return
+	default:
+		c.refuse(n, path, "%q is not %s", n.Value, typeNames[s.Type])
+		return
+	}
+	switch have {
+	case "object":
+		c.object(n, s, path)
+	case "array":
+		c.list(n, s, path)
+	case "string":
+		c.text(n, s, path)
+	case "integer", "number":
+		c.number(n, s, path)
+	}
+}
+
+// fieldsOf returns the fields of a map. The API server drops those that are null.
+func fieldsOf(n *yaml.Node) (names []string, values map[string]*yaml.Node) {
+	values = make(map[string]*yaml.Node, len(n.Content)/2)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		name := n.Content[i].Value
+		value := resolved(n.Content[i+1])
+		if typeOf(value) != "null" {
+			names = append(names, name)
+			values[name] = value
+		}
+	}
+	return names, values
+}
+
+func (c *checker) object(n *yaml.Node, s *Schema, path string) {
+	child := func(name string) string { return strings.TrimPrefix(path+"."+name, ".") }
+	names, values := fieldsOf(n)
+	for _, name := range s.Required {
+		property := s.Properties[name]
+		if values[name] == nil && property != nil && property.Default == nil {
+			c.refuse(n, child(name), "this field is required")
+		}
+	}
+	if s.MaxProperties != nil && len(names) > *s.MaxProperties {
+		c.refuse(n, path, "this has %d entries: at most %d are allowed", len(names), *s.MaxProperties)
+	}
+	for _, name := range names {
+		switch {
+		case s.Properties[name] != nil:
+			c.value(values[name], s.Properties[name], child(name))
+		case s.Values != nil:
+			c.value(values[name], s.Values, child(name))
+		}
+	}
+}
+
+func (c *checker) list(n *yaml.Node, s *Schema, path string) {
+	if len(n.Content) < s.MinItems {
+		c.refuse(n, path, "this has %d entries: at least %d are required", len(n.Content), s.MinItems)
+	}
+	if s.MaxItems != nil && len(n.Content) > *s.MaxItems {
+		c.refuse(n, path, "this has %d entries: at most %d are allowed", len(n.Content), *s.MaxItems)
+	}
+	seen := map[string]int{}
+	for i, item := range n.Content {
+		at := fmt.Sprintf("%s[%d]", path, i)
+		c.value(item, s.Items, at)
+		if s.ListType != "set" && s.ListType != "map" {
+			continue
+		}
+		key := s.keyOf(resolved(item))
+		first, twice := seen[key]
+		if twice {
+			c.refuse(item, at, "this repeats the entry %d", first)
+		} else {
+			seen[key] = i
+		}
+	}
+}
+
+// keyOf returns what must be unique in an item of a set or of a list with keys.
+func (s *Schema) keyOf(item *yaml.Node) string {
+	key := item.Value
+	_, values := fieldsOf(item)
+	for _, name := range s.ListMapKeys {
+		if values[name] != nil {
+			key += fmt.Sprintf("%q", values[name].Value)
+		} else {
+			key += fmt.Sprintf("%q", fmt.Sprint(s.Items.Properties[name].Default))
+		}
+	}
+	return key
+}
+
+func (c *checker) text(n *yaml.Node, s *Schema, path string) {
+	length := utf8.RuneCountInString(n.Value)
+	switch {
+	case s.Enum != nil && !slices.Contains(s.Enum, any(n.Value)):
+		c.refuse(n, path, "%q is not one of %v", n.Value, s.Enum)
+	case length < s.MinLength:
+		c.refuse(n, path, "this has %d characters: at least %d are required", length, s.MinLength)
+	case s.MaxLength != nil && length > *s.MaxLength:
+		c.refuse(n, path, "this has %d characters: at most %d are allowed", length, *s.MaxLength)
+	case s.Pattern != nil && !s.Pattern.MatchString(n.Value):
+		c.refuse(n, path, "%q does not match %s", n.Value, s.Pattern)
+	}
+}
+
+func (c *checker) number(n *yaml.Node, s *Schema, path string) {
+	value := numberOf(n)
+	if s.Minimum != nil && value < *s.Minimum {
+		c.refuse(n, path, "%s is less than %v", n.Value, *s.Minimum)
+	}
+	if s.Maximum != nil && value > *s.Maximum {
+		c.refuse(n, path, "%s is more than %v", n.Value, *s.Maximum)
+	}
+}

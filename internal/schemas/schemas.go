@@ -1,0 +1,95 @@
+// Package schemas has the OpenAPI schemas of the CRDs, so that files are checked with the rules that the API server
+// has. A program must import config/crd, which embeds the CRDs.
+//
+// The rules in CEL are not evaluated here, since that would add the libraries of the API server to each router.
+// The Validate methods of the API types repeat those that concern routers.
+package schemas
+
+import (
+	"fmt"
+	"io/fs"
+	"regexp"
+	"strings"
+	"sync"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Schema is the part of an OpenAPI schema that the CRDs use.
+type Schema struct {
+	Type        string `yaml:"type"`
+	IntOrString bool   `yaml:"x-kubernetes-int-or-string"`
+	Default     any    `yaml:"default"`
+	Enum        []any  `yaml:"enum"`
+
+	Minimum *float64 `yaml:"minimum"`
+	Maximum *float64 `yaml:"maximum"`
+
+	MinLength int      `yaml:"minLength"`
+	MaxLength *int     `yaml:"maxLength"`
+	Pattern   *pattern `yaml:"pattern"`
+
+	Items       *Schema  `yaml:"items"`
+	MinItems    int      `yaml:"minItems"`
+	MaxItems    *int     `yaml:"maxItems"`
+	ListType    string   `yaml:"x-kubernetes-list-type"`
+	ListMapKeys []string `yaml:"x-kubernetes-list-map-keys"`
+
+	Properties map[string]*Schema `yaml:"properties"`
+	Required   []string           `yaml:"required"`
+	// Values is the schema of the values of a map.
+	Values        *Schema `yaml:"additionalProperties"`
+	MaxProperties *int    `yaml:"maxProperties"`
+}
+
+type pattern struct{ *regexp.Regexp }
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (p *pattern) UnmarshalYAML(n *yaml.Node) (err error) {
+	p.Regexp, err = regexp.Compile(n.Value)
+	return err
+}
+
+var (
+	files  fs.FS
+	mu     sync.Mutex
+	byKind = map[string]*Schema{}
+)
+
+// Register sets the folder of the CRDs. It is called once, when the program starts.
+func Register(folder fs.FS) { files = folder }
+
+// Of returns the schema of a kind of the operator. It panics for any other kind. The result must not be modified.
+func Of(kind string) *Schema {
+	mu.Lock()
+	defer mu.Unlock()
+	if byKind[kind] == nil {
+		schema, err := read(kind)
+		if err != nil {
+			panic(fmt.Sprintf("reading the embedded CRD of %s: %v", kind, err))
+		}
+		byKind[kind] = schema
+	}
+	return byKind[kind]
+}
+
+func read(kind string) (*Schema, error) {
+	content, err := fs.ReadFile(files, "wamp-operator.io_"+strings.ToLower(kind)+"s.yaml")
+	if err != nil {
+		return nil, err
+	}
+	var crd struct {
+		Spec struct {
+			Versions []struct {
+				Schema struct {
+					OpenAPI *Schema `yaml:"openAPIV3Schema"`
+				}
+			}
+		}
+	}
+	err = yaml.Unmarshal(content, &crd)
+	if err != nil {
+		return nil, err
+	}
+	return crd.Spec.Versions[0].Schema.OpenAPI, nil
+}

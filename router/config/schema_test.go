@@ -1,0 +1,35 @@
+package config
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+)
+
+// controllers/envtest compares every field with the API server.
+func TestValuesThatKubernetesRefusesAreServedWithAWarning(t *testing.T) {
+	t.Parallel()
+	for entry, want := range map[string]string{
+		"{instances: canary, percent: 0.5}": `spec.traffic[0].percent: "0.5" is not a whole number`,
+		"{instances: canary}":               "spec.traffic[0].percent: this field is required",
+		"{instances: no, percent: 0}":       "spec.traffic[0].instances: no is true or false for Kubernetes",
+		"{instances: canary, percent: 0.0}": "",
+	} {
+		docs, err := ParseDocuments("pay.yaml", []byte(`apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: pay}
+spec: {clusterRef: {name: shop}, realm: shop, uri: com.pay, invoke: random, traffic: [`+entry+`]}
+`))
+		if err != nil {
+			t.Fatalf("%s: %v", entry, err)
+		}
+		if docs.Procedures[0].Spec.Traffic.Shares()[0].Percent != 0 {
+			t.Errorf("%s is served as %v", entry, docs.Procedures[0].Spec.Traffic)
+		}
+		warnings := strings.Join(docs.Warnings(), "\n")
+		if !strings.Contains(warnings, want) || (len(*hidden.Of(docs)) == 0) != (want == "") {
+			t.Errorf("%s: got the warnings %q, want %q", entry, warnings, want)
+		}
+	}
+}

@@ -29,5 +29,9 @@ jobs:
     - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
       with:
         node-version: "22"
+    - name: Install micromamba
+      run: |
+        "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+        sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin
     # Namespaces and system packages need root. sudo resets PATH.
     - run: sudo env "PATH=$PATH" HOME=/root make nightly PARTS=${{ matrix.part }}

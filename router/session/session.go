@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -145,7 +146,11 @@ type Session struct {
 	// stopsAtGoodbye: see GoAway. Guarded by welcomeMu.
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
-	finishes   bool
+	finishes bool
+	// repeatsCalls: see goodbyeReason. It does not change after the client has joined.
+	repeatsCalls bool
+	// callsEnded is set before open calls are ended without an answer. Guarded by welcomeMu.
+	callsEnded bool
 	format     wamp.Format
 	attributes []Attribute // does not change once the client has joined
 
@@ -173,6 +178,9 @@ type Session struct {
 	continues bool
 	accessState
 }
+
+// oversizeObserver is a Handler that wants to know when a message above the size limit is about to end the session.
+type oversizeObserver interface{ Oversized(*oversize.Error) }
 
 // New returns the session of a connection. ctx ends when the router stops.
 func New(ctx context.Context, cfg Config, conn Conn) *Session {
@@ -281,6 +289,7 @@ func (s *Session) leave() {
 	if s.handler != nil && !s.left {
 		s.left = true
 		s.conn.Via().BeforeWait()
+		s.beforeEndOfCalls()
 		s.handler.Leave()
 	}
 }
@@ -346,6 +355,11 @@ func (s *Session) readMessage() ([]byte, error) {
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
 	if errors.As(err, &broken) {
+		message, tooLarge := errors.AsType[*oversize.Error](err)
+		observer, observes := s.handler.(oversizeObserver)
+		if tooLarge && observes && !s.left {
+			observer.Oversized(message)
+		}
 		return &Refusal{URI: wamp.ErrProtocolViolation, Message: broken.Reason}
 	}
 	if dropped(err) {
@@ -370,7 +384,7 @@ func (s *Session) Kill(reason, message string) {
 		if reason != wamp.CloseSystemShutdown {
 			s.report(&Refusal{URI: reason, Message: message}, true)
 		}
-		farewell := goodbye(reason)
+		farewell := goodbye(s.goodbyeReason(reason))
 		if message != "" {
 			farewell.Dict = wamp.MustDict(s.format, map[string]any{"message": message})
 		}

@@ -1,0 +1,188 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// revokedPause follows the revocation of a procedure or subscription of a Service.
+	revokedPause = time.Second
+	// maxBindBackoff is the longest pause before a refused one is requested again.
+	maxBindBackoff = 5 * time.Second
+)
+
+// declaration is a procedure or subscription of a Service.
+type declaration struct {
+	// name is for errors: "procedure com.example.add".
+	name string
+	// bind registers or subscribes.
+	bind func(ctx context.Context) (*binding, error)
+}
+
+// declare calls add unless the service is running. That is a mistake in the program, like a late route of an HTTP server.
+func (s *Service) declare(add func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.started {
+		panic("client: procedures, jobs and subscriptions must be declared before Service.Run")
+	}
+	add()
+}
+
+// Procedure declares a procedure. An error of the handler fails that call alone, and is logged unless it is an [*Error].
+// The first procedure names the WampService whose lease the jobs take.
+func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
+	var all Options
+	for _, o := range options {
+		all = merged(all, o.Options())
+	}
+	handler = serviceHandler(handler)
+	s.declare(func() {
+		first := len(s.procedures) == 0
+		bind := func(ctx context.Context) (*binding, error) {
+			r, err := s.client.Register(ctx, uri, handler, all)
+			if err != nil {
+				return nil, err
+			}
+			if first {
+				s.anchor.Store(r)
+			}
+			return &r.binding, nil
+		}
+		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})
+		if match := all["match"]; match == nil || match == string(MatchExact) {
+			s.handlers[uri] = handler
+		}
+	})
+}
+
+// serviceHandler adds the invocation to a handler's context, and logs the errors that the handler has not chosen as its answer.
+func serviceHandler(handler Handler) Handler {
+	return func(ctx context.Context, call *Invocation) (any, error) {
+		result, err := handler(context.WithValue(ctx, invocationKey{}, call), call)
+		if err == nil || ctx.Err() != nil {
+			return result, err
+		}
+		answer, chosen := errors.AsType[*Error](err)
+		_, invalid := errors.AsType[argumentError](err)
+		if !invalid && (!chosen || answer != nil && answer.notExecuted) {
+			slog.Error("WAMP handler failed", "uri", call.Procedure, "error", err)
+		}
+		return result, err
+	}
+}
+
+// Func returns a [Handler] for a function with one argument and one result. The argument is read with [Invocation.Decode].
+func Func[In, Out any](f func(ctx context.Context, call *Invocation, argument In) (Out, error)) Handler {
+	return func(ctx context.Context, call *Invocation) (any, error) {
+		var argument In
+		if err := call.Decode(&argument); err != nil {
+			return nil, err
+		}
+		return f(ctx, call, argument)
+	}
+}
+
+// Subscribe declares a subscription, as of [Client.Subscribe].
+func (s *Service) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) {
+	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
+		return s.client.Subscribe(ctx, topic, handler, all)
+	})
+}
+
+// Follow declares a subscription that resumes from the topic's history, as of [Client.Follow].
+func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
+	followed := false
+	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
+		sub, err := s.client.Follow(ctx, topic, handler, onGap, all)
+		if err != nil {
+			return nil, err
+		}
+		if followed { // the subscription was revoked, and its position is gone
+			sub.queue.Lock()
+			defer sub.queue.Unlock()
+			sub.queueGap()
+		}
+		followed = true
+		return sub, nil
+	})
+}
+
+func (s *Service) declareSubscription(topic string, options []SubscribeOptions, subscribe func(context.Context, Options) (*Subscription, error)) {
+	var all Options
+	for _, o := range options {
+		all = merged(all, o.Options())
+	}
+	bind := func(ctx context.Context) (*binding, error) {
+		sub, err := subscribe(ctx, all)
+		if err != nil {
+			return nil, err
+		}
+		return &sub.binding, nil
+	}
+	s.declare(func() { s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind}) })
+}
+
+// bindAll puts all declarations in place, and starts watchers that keep them there. It calls fail for a declaration that is
+// invalid. ctx has ended unless all are in place.
+func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, watchers *sync.WaitGroup) {
+	for _, declarations := range [][]declaration{s.subscriptions, s.procedures} {
+		_ = inParallel(len(declarations), func(i int) error {
+			b, err := s.bindWithRetries(ctx, declarations[i])
+			if err != nil {
+				fail(err)
+				return err
+			}
+			watchers.Go(func() { fail(s.keepBound(ctx, declarations[i], b)) })
+			return nil
+		})
+	}
+}
+
+// keepBound puts a declaration in place again each time that the router revokes it, until ctx ends or that fails.
+func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) error {
+	for {
+		select {
+		case <-b.Done():
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if b.Err() == nil || errors.Is(b.Err(), ErrClosed) {
+			return ErrClosed
+		}
+		s.client.report(fmt.Errorf("%s was revoked: %w", d.name, b.Err()))
+		pause(ctx, revokedPause)
+		var err error
+		b, err = s.bindWithRetries(ctx, d)
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (s *Service) bindWithRetries(ctx context.Context, d declaration) (*binding, error) {
+	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
+		b, err := d.bind(ctx)
+		if err == nil {
+			return b, nil
+		}
+		if !isTemporary(err) {
+			return nil, fmt.Errorf("%s: %w", d.name, err)
+		}
+		s.client.report(fmt.Errorf("%s was refused: %w", d.name, err))
+		pause(ctx, backoff)
+	}
+}
+
+// isTemporary reports whether the refusal of a registration or subscription can end without a change of the program.
+func isTemporary(err error) bool {
+	refusal, ok := errors.AsType[*Error](err)
+	return ok && refusal.URI != wamp.ErrInvalidURI && refusal.URI != wamp.ErrInvalidArgument
+}

@@ -35,7 +35,8 @@
 //  5. Lease. The holder's router sends each renewal to all routers. With exclusive and Majority it answers the callee when
 //     a majority has acknowledged it. A router acknowledges on the conditions on which it would vote (lease.go).
 //  6. Handover. The holder's router makes every change in the same steps: the job stops, the open calls finish, the tenure
-//     ends (handover.go). If its declarations give the holder another scope, the holder is its own successor (grouping.go).
+//     ends (handover.go). If its declarations give the holder another scope, the holder is its own successor, and
+//     tenures that are merged take each step together (grouping.go).
 //  7. Restart. A router that has started knows no votes and no leases. Its vote is binding for a claim after 1 s, and
 //     once it has the lists of all others or a leaseDuration has passed (leasetable.go).
 //

@@ -18,8 +18,12 @@ const (
 	Quiet = 12 * time.Second
 )
 
-// finishWithin is far more than any call or job of a scenario needs.
-const finishWithin = 8 * time.Second
+const (
+	// finishWithin is far more than any call or job of a scenario needs.
+	finishWithin = 8 * time.Second
+	// overdue is finishWithin by the clock of the fastest router.
+	overdue = finishWithin * 99 / 100
+)
 
 // Kind says what happens in a scenario. Each kind includes what the previous ones have.
 type Kind int

@@ -73,6 +73,9 @@ type World struct {
 // Stats counts what a world went through.
 type Stats struct {
 	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
+	// Stalls is 1 if a call was overdue although nothing has failed. That happens when a handler calls another service,
+	// which is between two holders at the moment at which both services are merged.
+	Stalls int
 }
 
 // Add adds the counts of another world.
@@ -83,6 +86,7 @@ func (s *Stats) Add(other Stats) {
 	s.Jobs += other.Jobs
 	s.FinishedJobs += other.FinishedJobs
 	s.Switchovers += other.Switchovers
+	s.Stalls += other.Stalls
 }
 
 // New returns a world whose routers serve s.Documents(replicas).
@@ -94,11 +98,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 	}
 	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
 	w.Fence.Undeclared = w.mayLackElection
-	if s.Kind != Edits {
-		// A handler may wait for another service, which is between two holders when both services are merged. It cannot
-		// finish then. The clocks of routers may be a little fast.
-		w.Fence.FinishWithin = finishWithin * 99 / 100
-	}
+	w.Fence.FinishWithin = overdue
 	return w
 }
 
@@ -242,6 +242,10 @@ func (w *World) send(by *session, c *call, ended func()) {
 	by.call(c.uri, []any{c.takes.Milliseconds(), c.nested}, nil, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
+		if w.faultless() && w.driver.Now()-c.sent >= overdue {
+			w.driver.Logf("%v has stalled", c)
+			w.Stats.Stalls = 1
+		}
 		if m != nil && m.Type == wamp.Result {
 			args := arguments(m)
 			c.instance = args[0].(string)

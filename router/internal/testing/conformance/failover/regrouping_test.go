@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
 // Regrouping is an edit that gives procedures another election. It is a planned handover to the same instance.
@@ -82,6 +83,71 @@ func TestRegroupingWaitsForOpenCalls(t *testing.T) {
 					job.wasNeverCutOff()
 				})
 			})
+		}
+	})
+}
+
+// An instance has a job in each of two services. After the merge they share a lease, which lasts until both have finished.
+func TestJobsOfMergedServicesFinishOneByOne(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
+		a := f.start(0, "a")
+		quick := a.runJob("svc.a", 0)
+		slow := a.runJob("svc.b", 3*time.Second)
+		next := f.start(1, "b").runJob("svc.b", 0)
+		time.Sleep(2 * time.Second)
+		f.declareInTurn(majorityOfThree+serviceOf("one", belowSvc), 0, 1, 2)
+		time.Sleep(4 * time.Second)
+		term := f.servedBy("a", "svc.a", "svc.b")
+		quick.runsIn(term)
+		slow.runsIn(term)
+
+		f.switchOver("svc.a")
+		time.Sleep(time.Second)
+		next.runsIn(f.servedBy("b", "svc.a", "svc.b"))
+		quick.wasNeverCutOff()
+		slow.wasNeverCutOff()
+	})
+}
+
+// A handler of svc.a calls svc.b while their services are merged. The service of svc.b has nothing to finish.
+func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
+	t.Parallel()
+	for _, other := range []string{"a", "b"} {
+		t.Run("svc.b at "+other, func(t *testing.T) {
+			withStandbys(t, "first", "", majorityOfThree+separateServices, func(t *testing.T, s *standbyService) {
+				sessions := map[string]*wamptest.Client{"a": s.join(0, "a"), "b": s.join(1, "b")}
+				s.must(s.register(sessions["a"], "a", "svc.a"))
+				s.must(s.register(sessions[other], other, "svc.b"))
+				keepLease(sessions["a"], 500*time.Millisecond)
+				time.Sleep(2 * time.Second)
+
+				caller := s.c.Join(2)
+				began := time.Now()
+				open := caller.StartCall("svc.a", 1500, "svc.b")
+				time.Sleep(100 * time.Millisecond)
+				s.declareInTurn([]string{serviceOf("merged", belowSvc)}, 1, 0, 2)
+				_, err := caller.Await(open)
+				s.must(err)
+				if took := time.Since(began); took > 2*time.Second {
+					t.Errorf("a call of 1.5 s took %v", took)
+				}
+			})
+		})
+	}
+}
+
+func TestRegroupedPoolLetsItsJobFinish(t *testing.T) {
+	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin"), func(t *testing.T, f *fenced) {
+		jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", time.Second)}
+		time.Sleep(2 * time.Second)
+		jobs["b"] = f.start(1, "b").runJob("svc.a", 0)
+		stop := f.load()
+		f.declareInTurn(serviceWith("renamed", belowSvc, "invoke: roundrobin"), 1, 0, 2)
+		time.Sleep(3 * time.Second)
+		longest := stop()
+		holder, _ := runningJob(t, jobs)
+		if state := jobs["a"].state(); holder != "a" || state.finished != 1 || state.cutOff > 0 || longest > 250*time.Millisecond {
+			t.Errorf("%s runs the job, that of a is %+v, and a call waited %v", holder, state, longest)
 		}
 	})
 }

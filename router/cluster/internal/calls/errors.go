@@ -8,6 +8,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -56,6 +57,10 @@ func (x *Router) whyUnserved(r *routing) string {
 		election, ok := x.table.Find(service)
 		if ok && election.Callees().Served() {
 			return fmt.Sprintf("the active instance of the service %s has not registered %q, and standbys get no calls", service.ServiceID(), p.Key.URI)
+		}
+		barred := func(e *registry.Entry) bool { return e.Standing().Barred }
+		if ok && election.Callees().Find(barred) != nil {
+			return fmt.Sprintf("no instance of the service %s can become active: each is drained, or its role may not register all procedures", service.ServiceID())
 		}
 	}
 	return fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", p.Key.URI)

@@ -49,7 +49,9 @@ class Subscription {
     /** @type {(args: any[], kwargs: Kwargs) => void} */
     const receive = (args, kwargs) => this.#receive(args, kwargs, session.dispatched[3]);
     const options = { match: this.match, _position: this.#position };
+    const missed = this.#subscription && this.#position === ''; // no router has named a position to resume from
     this.#subscription = await session.request((wamp) => wamp.subscribe(this.uri, receive, options));
+    if (missed) this.#receive([], {}, { _notice: 'gap' });
   }
 
   /** Drops the events whose handler has not begun. */

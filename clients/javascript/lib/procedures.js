@@ -24,6 +24,8 @@ class Procedure {
   #logger;
   /** Autobahn's Registration. @type {any} */
   #registration;
+  /** Settles with the answer to the latest REGISTER. @type {Promise<void> | undefined} */
+  #opening;
 
   /**
    * @param {string} uri
@@ -65,11 +67,15 @@ class Procedure {
       answer.then(forget, forget);
       return answer;
     };
-    this.#registration = await session.request((wamp) => wamp.register(this.uri, endpoint, this.#options));
+    this.#opening = session.request((wamp) => wamp.register(this.uri, endpoint, this.#options)).then((registration) => {
+      this.#registration = registration;
+    });
+    await this.#opening;
   }
 
   /** @param {Session} session */
   async close(session) {
+    await Promise.allSettled([this.#opening]);
     if (!this.isOpen(session)) return;
     await session.request((wamp) => wamp.unregister(this.#registration)).catch(() => {}); // it has ended either way
   }

@@ -1,6 +1,7 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPayload, checkUri } = require('./checks');
 const { Connection } = require('./connection');
@@ -17,6 +18,8 @@ const { readSettings } = require('./settings');
 
 const FIRST_BACKOFF = 100;
 const MAX_BACKOFF = 2000;
+// A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
+const STOPPED_PAUSE = 100;
 
 /** @implements {api.Service} */
 class Service {
@@ -120,7 +123,7 @@ class Service {
       items.push(item);
       arrived.set();
     });
-    this.#checkRunning();
+    if (!this.#running || this.#closed) await this.#refuse();
     const result = call.perform(this.#connection);
     const ended = settled(result);
     try {
@@ -260,9 +263,11 @@ class Service {
     if (this.#running) throw new Error('declare procedures, subscriptions and jobs before the Service is started');
   }
 
-  #checkRunning() {
+  /** Rejects a request of a service that is not started or has stopped. */
+  async #refuse() {
     if (!this.#running) throw new Error('the Service is not started: use run(main) or start()');
-    if (this.#closed) throw notConnected('the service has stopped');
+    await sleep(STOPPED_PAUSE);
+    throw notConnected('the service has stopped');
   }
 
   /**
@@ -270,7 +275,7 @@ class Service {
    * @param {() => Promise<any>} begin
    */
   async #openRequest(begin) {
-    this.#checkRunning();
+    if (!this.#running || this.#closed) await this.#refuse();
     const request = begin();
     this.#requests.add(request);
     try {

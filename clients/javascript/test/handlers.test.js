@@ -107,6 +107,29 @@ test('stop answers open calls before GOODBYE', async (t) => {
   await stopping;
 });
 
+test('stop undoes a registration that is under way', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.p', () => 1);
+  const peer = await join();
+  await until(() => peer.inbox.length > 0);
+  service.stop();
+  await peer.acceptRegistration();
+  await peer.expect(UNREGISTER);
+});
+
+test('a reconnect without a position is a gap', async (t) => {
+  const { service, join } = await setUp(t);
+  let gaps = 0;
+  service.subscribe('com.t', () => {}, { resume: true, onGap: () => gaps++ });
+  for (let i = 0; i < 2; i++) {
+    assert.equal(gaps, 0);
+    const peer = await join();
+    peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5);
+    peer.send(GOODBYE, {}, 'wamp.close.drained');
+  }
+  await until(() => gaps === 1);
+});
+
 test('events arrive in order, and resume behind the last one', async (t) => {
   const { service, join, log } = await setUp(t);
   const got = [];

@@ -12,6 +12,7 @@ from .router import (
     INTERRUPT,
     INVOCATION,
     REGISTER,
+    REGISTERED,
     RESULT,
     SUBSCRIBE,
     SUBSCRIBED,
@@ -107,6 +108,27 @@ class HandlersTest(RouterTest):
         await peer.expect(GOODBYE)
         peer.send(GOODBYE, {}, "wamp.close.goodbye_and_out")
         await soon(stopping)
+
+    async def test_stop_undoes_a_registration_that_is_under_way(self) -> None:
+        self.service.procedure("com.p")(lambda: 1)
+        peer = await self.join()
+        register = await peer.expect(REGISTER)
+        stopping = asyncio.create_task(self.service.stop())
+        await self.until(lambda: self.service.stopping)
+        peer.send(REGISTERED, register[1], 1)
+        await peer.expect(UNREGISTER)
+        peer.drop()
+        await soon(stopping)
+
+    async def test_reconnect_without_a_position_is_a_gap(self) -> None:
+        gap = threading.Event()
+        self.service.subscribe("com.t", resume=True, on_gap=gap.set)(print)
+        for _ in range(2):
+            self.assertFalse(gap.is_set())
+            peer = await self.join()
+            peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+            peer.send(GOODBYE, {}, "wamp.close.drained")
+        await self.until(gap.is_set)
 
     async def test_events_arrive_in_order_and_resume_behind_the_last_one(self) -> None:
         got: list[object] = []

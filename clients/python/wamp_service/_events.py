@@ -78,6 +78,9 @@ class Subscription:
             return subscribe
 
         def on_subscribed(subscribed: Any) -> None:
+            if self._session and self._position == "":  # no router has named a position to resume from
+                self._queue.append((Event(self.uri, "", {}), self._on_gap, (), {}))
+                self._start()
             self._session = session
             self._subscription = subscribed.subscription
             session.subscribers[self._subscription] = self._receive

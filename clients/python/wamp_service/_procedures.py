@@ -58,6 +58,7 @@ class Procedure:
         self._current = current
         self._session: Session | None = None  # to which _registration belongs
         self._registration = 0
+        self._opening: asyncio.Future[Any] | None = None  # the answer to the latest REGISTER
 
     def __str__(self) -> str:
         return f"register {self.uri}"
@@ -71,9 +72,13 @@ class Procedure:
             self._registration = registered.registration
             session.callees[self._registration] = lambda msg, details: self._begin(session, msg, details)
 
-        await session.request(lambda request: message.Register(request, self.uri, **self._options), on_registered)
+        answer = session.request(lambda request: message.Register(request, self.uri, **self._options), on_registered)
+        self._opening = answer
+        await answer
 
     async def close(self, session: Session) -> None:
+        if self._opening:
+            await asyncio.wait([self._opening])
         if self.is_open(session):
             with contextlib.suppress(CallError):
                 await session.request(lambda request: message.Unregister(request, self._registration))
@@ -89,6 +94,9 @@ class Procedure:
             del session.interrupts[msg.request]
             if task.cancelled():
                 session.send(_error(msg, CANCELED, ["the handler was canceled"]))
+            elif task.exception():  # the handler's error could not be described
+                log.error("the handler of %s failed", invocation.procedure, exc_info=task.exception())
+                session.send(_error(msg, _RUNTIME_ERROR, ["the handler failed"]))
 
         task.add_done_callback(on_done)
 

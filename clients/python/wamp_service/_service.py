@@ -6,7 +6,7 @@ import functools
 import logging
 import signal
 import ssl
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import Any, Literal, TypeVar
@@ -33,6 +33,8 @@ Result = TypeVar("Result")
 
 _FIRST_BACKOFF = 0.1
 _MAX_BACKOFF = 2.0
+# A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
+_STOPPED_PAUSE = 0.1
 
 
 class Service:
@@ -164,7 +166,7 @@ class Service:
         was lost. Keyword arguments that have the name of an option go into kwargs.
         """
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        with self._open_request():
+        async with self._open_request():
             return await perform(self._connection, call)
 
     async def stream(
@@ -184,7 +186,7 @@ class Service:
         """
         items: asyncio.Queue[Any] = asyncio.Queue()
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash, items.put_nowait)
-        self._check_running()
+        await self._check_running()
         calling = asyncio.create_task(perform(self._connection, call))
         calling.add_done_callback(items.put_nowait)
         try:
@@ -205,7 +207,7 @@ class Service:
         def build(request: int) -> Any:
             return message.Publish(request, topic, args=list(args), kwargs=kwargs, acknowledge=True)
 
-        with self._open_request():
+        async with self._open_request():
             session = await self._connection.wait(DEFAULT_TIMEOUT)
             if not session:
                 raise CallError(NOT_CONNECTED, [self._connection.failure], not_executed=True)
@@ -367,16 +369,17 @@ class Service:
         if self._running:
             raise RuntimeError("declare procedures, subscriptions and jobs before the Service is started")
 
-    def _check_running(self) -> None:
+    async def _check_running(self) -> None:
         if not self._running:
             raise RuntimeError("the Service is not started: use run(main), start() or async with")
         if self._closed:
+            await asyncio.sleep(_STOPPED_PAUSE)
             raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
 
-    @contextlib.contextmanager
-    def _open_request(self) -> Iterator[None]:
+    @contextlib.asynccontextmanager
+    async def _open_request(self) -> AsyncIterator[None]:
         """Keeps the connection open until the request has ended."""
-        self._check_running()
+        await self._check_running()
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._requests.add(ended)
         try:

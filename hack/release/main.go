@@ -5,7 +5,9 @@
 //	release -push -out dist
 //
 // The folder gets an OCI archive of each image for all architectures, kubectl-wamp, wamp and wamp-router for the machines that
-// people have, a manifest for krew, the packaged chart, crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
+// people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
+// people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
+// crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
 // the images' digests, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
 package main
 
@@ -105,7 +107,7 @@ func (r *release) make(version string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(r.temp) }()
-	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.images, r.archives, r.krew, r.chart, r.manifests, r.sums} {
+	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.images, r.archives, r.packages, r.krew, r.chart, r.manifests, r.sums} {
 		if err := step(); err != nil {
 			return err
 		}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"strings"
+	"time"
+)
+
+const (
+	module    = "wamp_service"
+	wheelFile = "Wheel-Version: 1.0\nGenerator: wamp-operator\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
+)
+
+// metadataFields maps keys of pyproject.toml, whose values are strings or lists of strings, to fields of METADATA.
+var metadataFields = []struct{ key, field string }{
+	{"name", "Name"},
+	{"description", "Summary"},
+	{"classifiers", "Classifier"},
+	{"requires-python", "Requires-Python"},
+	{"dependencies", "Requires-Dist"},
+}
+
+var (
+	semantic   = regexp.MustCompile(`^(\d+\.\d+\.\d+)(?:-([0-9A-Za-z]+(?:[.-][0-9A-Za-z]+)*))?$`)
+	preRelease = regexp.MustCompile(`^(alpha|beta|rc)\.?(\d+)$`)
+	quoted     = regexp.MustCompile(`"([^"]*)"`)
+)
+
+// pythonVersion converts a semantic version to one of PEP 440. A suffix without an equivalent becomes a development
+// release, which also sorts before the release.
+func pythonVersion(version string) (string, error) {
+	parts := semantic.FindStringSubmatch(version)
+	if parts == nil {
+		return "", fmt.Errorf("version %q is not one such as 1.2.3 or 1.2.3-rc.1", version)
+	}
+	release := parts[1]
+	suffix := strings.ToLower(parts[2])
+	if suffix == "" {
+		return release, nil
+	}
+	if pre := preRelease.FindStringSubmatch(suffix); pre != nil {
+		return release + map[string]string{"alpha": "a", "beta": "b", "rc": "rc"}[pre[1]] + pre[2], nil
+	}
+	return release + ".dev0+" + strings.ReplaceAll(suffix, "-", "."), nil
+}
+
+func metadata(source fs.FS, version string) ([]byte, error) {
+	files, err := read(source, "pyproject.toml", "README.md")
+	if err != nil {
+		return nil, err
+	}
+	project := files[0].data
+	readme := files[1].data
+	out := fmt.Appendf(nil, "Metadata-Version: 2.1\nVersion: %s\nDescription-Content-Type: text/markdown\n", version)
+	for _, m := range metadataFields {
+		value := regexp.MustCompile(`(?m)^` + m.key + ` = ("[^"]*"|\[(?:\s*"[^"]*",?)*\s*\])$`).FindSubmatch(project)
+		if value == nil {
+			return nil, fmt.Errorf("pyproject.toml has no string or list of strings for %s", m.key)
+		}
+		for _, item := range quoted.FindAllSubmatch(value[1], -1) {
+			out = fmt.Appendf(out, "%s: %s\n", m.field, item[1])
+		}
+	}
+	return fmt.Appendf(out, "\n%s", readme), nil
+}
+
+// wheel returns the wheel of a project, with the given semantic version.
+func wheel(source fs.FS, version string, created time.Time) (file, error) {
+	version, err := pythonVersion(version)
+	if err != nil {
+		return file{}, err
+	}
+	files, err := read(source, module+"/*.py", module+"/py.typed")
+	if err != nil {
+		return file{}, err
+	}
+	license, err := fs.ReadFile(source, "LICENSE")
+	if err != nil {
+		return file{}, err
+	}
+	description, err := metadata(source, version)
+	if err != nil {
+		return file{}, err
+	}
+	info := module + "-" + version + ".dist-info/"
+	files = append(files, file{info + "LICENSE", license}, file{info + "METADATA", description}, file{info + "WHEEL", []byte(wheelFile)})
+	var record []byte
+	for _, f := range files {
+		sum := sha256.Sum256(f.data)
+		record = fmt.Appendf(record, "%s,sha256=%s,%d\n", f.name, base64.RawURLEncoding.EncodeToString(sum[:]), len(f.data))
+	}
+	files = append(files, file{info + "RECORD", fmt.Appendf(record, "%sRECORD,,\n", info)})
+
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	for _, f := range files {
+		header := &zip.FileHeader{Name: f.name, Method: zip.Deflate, Modified: created}
+		header.SetMode(0o644)
+		member, err := archive.CreateHeader(header)
+		if err != nil {
+			return file{}, err
+		}
+		if _, err := member.Write(f.data); err != nil {
+			return file{}, err
+		}
+	}
+	err = archive.Close()
+	return file{module + "-" + version + "-py3-none-any.whl", out.Bytes()}, err
+}

@@ -41,6 +41,7 @@ include hack/tools/tools.mk
 include hack/operator.mk
 include hack/kube/kube.mk
 -include test/test.mk
+include clients/clients.mk
 include hack/nightly.mk
 include test/bench/bench.mk
 

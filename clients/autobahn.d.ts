@@ -1,0 +1,2 @@
+// Autobahn has no types, and @types/autobahn lacks the Session's constructor and its log-in helpers.
+declare module 'autobahn';

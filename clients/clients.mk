@@ -1,0 +1,50 @@
+# The packages for Python and JavaScript, and the contract suite, which also runs the Go client.
+
+##@ Client packages
+
+# Debian has the oldest supported Autobahn|Python. The newest one and the linters come from conda-forge.
+CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl ruff=0.16.9 mypy=2.3.0
+CLIENTS_ENV = $(WAMP_CACHE)/clients/$(shell echo '$(CLIENTS_CONDA)' | cksum | cut -d ' ' -f 1)
+CLIENTS_DEBIAN := python3-autobahn python3-nacl python3-pip python3-setuptools python3-wheel
+OLDEST_PYTHON ?= /usr/bin/python3
+CLIENTS_MODULES := clients/node_modules/.package-lock.json test/contract/oldest/node_modules/.package-lock.json
+
+PYTHON_SOURCES := clients/python/wamp_service clients/python/tests test/contract/programs/program.py test/chaos/ledger/service.py examples/python
+JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript
+
+# The scenarios mostly wait.
+CONTRACT = cd test && $(GO_TEST) -parallel 6 ./contract
+CONTRACT_PYTHONS = -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
+CONTRACT_RUN ?= .
+
+.PHONY: test-clients
+test-clients: lint-clients test-clients-unit ## Lint and test the packages, and run the contract suite in three languages (CONTRACT_RUN=Contract/go/Rollout); needs npm, and micromamba or conda
+	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_PYTHONS)
+
+.PHONY: test-clients-long
+test-clients-long: clients-tools ## Run the contract suite three times, and all of it with the oldest and the newest Autobahn
+	@$(CONTRACT) -count=3 -run '$(CONTRACT_RUN)' -args $(CONTRACT_PYTHONS) -long
+
+.PHONY: test-clients-unit
+test-clients-unit: clients-tools
+	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest
+	cd clients/python && '$(CLIENTS_ENV)/bin/python' -B -m unittest
+	node --test --test-reporter=dot clients/javascript/test/*.test.js
+
+.PHONY: lint-clients
+lint-clients: clients-tools ## Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them
+	'$(CLIENTS_ENV)/bin/ruff' check --no-cache --config clients/python/pyproject.toml $(PYTHON_SOURCES)
+	'$(CLIENTS_ENV)/bin/ruff' format --no-cache --diff --config clients/python/pyproject.toml $(PYTHON_SOURCES)
+	'$(CLIENTS_ENV)/bin/mypy' --cache-dir .cache/mypy --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))
+	clients/node_modules/.bin/eslint --config clients/eslint.config.js $(JAVASCRIPT_SOURCES)
+	clients/node_modules/.bin/tsc --project clients
+
+.PHONY: clients-tools
+clients-tools: $(CLIENTS_MODULES)
+	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, nacl, pip, wheel' 2>/dev/null || hack/apt-install $(CLIENTS_DEBIAN)
+	@[ -e '$(CLIENTS_ENV)/complete' ] && exit 0; \
+	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(CLIENTS_CONDA)"; exit 1; }; \
+	echo "Installing from conda-forge: $(CLIENTS_CONDA)"; \
+	rm -rf '$(CLIENTS_ENV)' && \
+	"$$conda" create --quiet --yes --prefix '$(CLIENTS_ENV)' --override-channels --channel conda-forge $(CLIENTS_CONDA) && \
+	touch '$(CLIENTS_ENV)/complete'

@@ -1,0 +1,149 @@
+package contract
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// The procedures of the service.
+const (
+	charge = "com.billing.charge"
+	block  = "com.billing.block"
+	count  = "com.billing.count"
+	echo   = "com.billing.echo"
+	fail   = "com.billing.fail"
+	nested = "com.billing.nested"
+	send   = "com.mail.send"
+)
+
+// forever is a number of milliseconds that outlasts each test.
+const forever = 3_600_000
+
+// command is a line that the caller reads.
+type command struct {
+	Do         string         `json:"do"`
+	ID         string         `json:"id"`
+	URI        string         `json:"uri"`
+	Args       []any          `json:"args"`
+	Kwargs     map[string]any `json:"kwargs"`
+	Idempotent bool           `json:"idempotent"`
+	Timeout    float64        `json:"timeout"` // seconds
+}
+
+// callOf returns a call whose timeout does not run out before the test's patience.
+func callOf(id, uri string, args ...any) command {
+	return command{Do: "call", ID: id, URI: uri, Args: append([]any{}, args...), Kwargs: map[string]any{}, Timeout: 2 * patience.Seconds()}
+}
+
+func (c command) idempotent() command {
+	c.Idempotent = true
+	return c
+}
+
+func (c command) within(timeout time.Duration) command {
+	c.Timeout = timeout.Seconds()
+	return c
+}
+
+func (c command) as(action string) command {
+	c.Do = action
+	return c
+}
+
+// begin sends a command to a caller.
+func (p *process) begin(c command) {
+	p.t.Helper()
+	must(p.t, json.NewEncoder(p.stdin).Encode(c))
+}
+
+// do returns the answer to a command.
+func (p *process) do(c command) event {
+	p.t.Helper()
+	p.begin(c)
+	return p.first("answer", c.ID)
+}
+
+// receipt is the result of charge, block and send.
+type receipt struct {
+	Instance string
+	Term     uint64
+}
+
+// receipt waits for the result of the call with an id.
+func (p *process) receipt(id string) receipt {
+	p.t.Helper()
+	answer := p.first("answer", id)
+	if answer.Error != "" {
+		p.t.Fatalf("call %s failed: %s", id, answer.Error)
+	}
+	var r receipt
+	must(p.t, json.Unmarshal(answer.Result, &r))
+	return r
+}
+
+// probe makes an idempotent call that returns at once.
+func (p *process) probe(uri string) receipt {
+	p.t.Helper()
+	id := fmt.Sprint("probe-", time.Now().UnixNano())
+	p.begin(callOf(id, uri, id, 0).idempotent())
+	return p.receipt(id)
+}
+
+// load keeps calls of a caller open that are not idempotent. It makes progress while the test waits in until.
+type load struct {
+	caller *process
+	begun  int
+}
+
+const openCalls = 16
+
+// until keeps up the load until a condition holds.
+func (l *load) until(what string, holds func() bool) {
+	l.caller.t.Helper()
+	eventually(l.caller.t, what, func() bool {
+		for open := l.begun - l.answered(); open < openCalls; open++ {
+			id := fmt.Sprint("load-", l.begun)
+			l.caller.begin(callOf(id, charge, id, l.begun%30)) // of different lengths, so that some call is always open
+			l.begun++
+		}
+		return holds()
+	})
+}
+
+// during keeps up the load while a step runs.
+func (l *load) during(what string, step func() error) {
+	l.caller.t.Helper()
+	result := make(chan error, 1)
+	go func() { result <- step() }()
+	l.until(what, func() bool { return len(result) > 0 })
+	must(l.caller.t, <-result)
+}
+
+func (l *load) answered() int { return len(l.caller.all("answer", "")) }
+
+// flows waits until calls that begin from now on are answered.
+func (l *load) flows() {
+	l.caller.t.Helper()
+	goal := l.begun + openCalls
+	l.until("further answers", func() bool { return l.answered() >= goal })
+}
+
+// verify waits for the open calls, and checks that each call succeeded and was executed once.
+func (l *load) verify(instances ...*process) {
+	t := l.caller.t
+	t.Helper()
+	l.caller.nth(l.begun, "answer", "")
+	executions := map[string]int{}
+	for _, instance := range instances {
+		for _, e := range instance.all("executed", "") {
+			executions[e.ID]++
+		}
+	}
+	for _, answer := range l.caller.all("answer", "") {
+		if answer.Error != "" || executions[answer.ID] != 1 {
+			t.Errorf("call %s: error %q, executed %d times", answer.ID, answer.Error, executions[answer.ID])
+		}
+	}
+	t.Logf("%d calls", l.begun)
+}

@@ -1,0 +1,147 @@
+package contract
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Arguments arrive as they were sent, also under names that libraries use themselves, and partial results in order.
+func values(t *testing.T, w *world) {
+	w.start(setup{})
+	w.service("one")
+	caller := w.caller()
+
+	c := callOf("echo", echo, "grüße 🙂", 1.5, nil, []any{true}, strings.Repeat("x", 30_000), "\x00 is not base64!")
+	for _, name := range []string{"self", "fun", "options", "procedure", "timeout", "details", "kwargs", "callee"} {
+		c.Kwargs[name] = name
+	}
+	var got any
+	must(t, json.Unmarshal(caller.do(c).Result, &got))
+	if want := map[string]any{"args": c.Args, "kwargs": c.Kwargs}; !reflect.DeepEqual(got, want) {
+		t.Errorf("echo returned %.300v", got)
+	}
+
+	const many = 1000
+	if answer := caller.do(callOf("count", count, many).as("stream")); answer.Error != "" {
+		t.Errorf("the stream failed: %s", answer.Error)
+	}
+	progress := caller.all("progress", "count")
+	if len(progress) != many {
+		t.Fatalf("got %d partial results, want %d", len(progress), many)
+	}
+	for i, e := range progress {
+		if string(e.Result) != fmt.Sprint(i+1) {
+			t.Fatalf("partial result %d is %s", i+1, e.Result)
+		}
+	}
+
+	for i := range many {
+		caller.begin(callOf(fmt.Sprint(i), charge, fmt.Sprint(i), 100))
+	}
+	caller.nth(many+2, "answer", "")
+	for _, answer := range caller.all("answer", "") {
+		if answer.Error != "" {
+			t.Fatalf("call %s of %d at once failed: %s", answer.ID, many, answer.Error)
+		}
+	}
+}
+
+// A call whose handler has run is not repeated, whatever URI its error has.
+func passedOnError(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.service("one")
+	caller := w.caller()
+	for _, c := range []command{callOf("payment", nested, "payment"), callOf("unavailable", fail, "unavailable")} {
+		answer := caller.do(c)
+		if answer.Error == "" || answer.NotExecuted {
+			t.Errorf("%s: got %+v, want the error of an executed call", c.URI, answer)
+		}
+		if n := len(one.all("executed", c.ID)); n != 1 {
+			t.Errorf("%s was executed %d times", c.URI, n)
+		}
+	}
+}
+
+// A call that the router refuses is repeated until there is a callee, or is reported as not executed.
+func refusedCall(t *testing.T, w *world) {
+	w.start(setup{hold: "0s"})
+	caller := w.caller()
+	caller.begin(callOf("early", charge, "early", 0))
+	eventually(t, "a refusal", func() bool {
+		answer := caller.do(callOf(fmt.Sprint(time.Now().UnixNano()), "com.nobody.home").within(time.Second))
+		if answer.Error == "wamp.error.timeout" { // the machine is too busy for the last attempt
+			return false
+		}
+		if answer.Error != "wamp.error.no_such_procedure" || !answer.NotExecuted {
+			t.Fatalf("got %+v, want a refusal", answer)
+		}
+		return true
+	})
+	one := w.service("one")
+	caller.receipt("early")
+	if n := len(one.all("executed", "early")); n != 1 {
+		t.Errorf("the call was executed %d times", n)
+	}
+}
+
+// An error in a handler fails that call and nothing else.
+func handlerErrors(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady")
+	caller := w.caller()
+	before := caller.probe(charge)
+	if answer := caller.do(callOf("own", fail, "own")); answer.Error != "com.billing.declined" {
+		t.Errorf("got %+v, want the handler's URI", answer)
+	}
+	for _, kind := range []string{"crash", "result"} {
+		if answer := caller.do(callOf(kind, fail, kind).idempotent()); !strings.HasPrefix(answer.Error, "wamp.error.") || answer.NotExecuted {
+			t.Errorf("%s: got %+v, want an error", kind, answer)
+		}
+	}
+	if after := caller.probe(charge); after != before || len(one.all("job_ended", "")) > 0 {
+		t.Errorf("the instance was interrupted: %+v answered before, and %+v after", before, after)
+	}
+	if !strings.Contains(one.log(), "handler broke") {
+		t.Error("the log lacks the handler's error")
+	}
+}
+
+// A timeout ends a call in the dialect whose unit is seconds too, and the session goes on.
+func timeout(t *testing.T, w *world) {
+	w.start(setup{realm: "dialect: Crossbar"})
+	one := w.service("one")
+	caller := w.caller()
+	caller.begin(callOf("other", charge, "other", forever))
+	one.first("executed", "other")
+	answer := caller.do(callOf("hangs", charge, "hangs", forever).idempotent().within(500 * time.Millisecond))
+	if answer.Error != "wamp.error.timeout" || answer.NotExecuted {
+		t.Errorf("got %+v, want a timeout", answer)
+	}
+	caller.probe(charge)
+	if answers := caller.all("answer", "other"); len(answers) > 0 {
+		t.Errorf("another call has ended too: %+v", answers)
+	}
+	if n := len(one.all("executed", "hangs")); n > 1 {
+		t.Errorf("the call was executed %d times", n)
+	}
+}
+
+// A synchronous handler delays neither other calls nor the lease.
+func blockingHandler(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady")
+	caller := w.caller()
+	const blocked = 10
+	for i := range blocked {
+		caller.begin(callOf(fmt.Sprint(i), block, fmt.Sprint(i), forever))
+	}
+	term := one.first("job_started", "").Term
+	if e := one.nth(blocked, "executed", ""); e.Term != term {
+		t.Errorf("the handler has term %d, and the job %d", e.Term, term)
+	}
+	caller.probe(charge)
+}

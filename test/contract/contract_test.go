@@ -1,0 +1,56 @@
+package contract
+
+import "testing"
+
+var scenarios = []struct {
+	name string
+	run  func(*testing.T, *world)
+	// library reports that the scenario depends much on the library below a package. Without -long, only these run
+	// with a second version of Autobahn.
+	library bool
+}{
+	{"Rollout", rollout, false},
+	{"FrozenRouter", frozenRouter, false},
+	{"KilledRouter", killedRouter, false},
+	{"CutInstance", cutInstance, false},
+	{"FrozenInstance", frozenInstance, false},
+	{"KilledInstance", killedInstance, false},
+	{"ExpiredToken", expiredToken, true},
+	{"Resume", resume, true},
+	{"Spread", spread, false},
+	{"Switchover", switchover, false},
+	{"SIGTERM", sigterm, true},
+	{"TwoServices", twoServices, false},
+	{"FailingJob", failingJob, false},
+	{"ReturningJob", returningJob, false},
+	{"BlockingHandler", blockingHandler, false},
+	{"HandlerErrors", handlerErrors, true},
+	{"PassedOnError", passedOnError, true},
+	{"RefusedCall", refusedCall, false},
+	{"Timeout", timeout, true},
+	{"Values", values, true},
+	{"LogIn", logIn, true},
+	{"BadSettings", badSettings, false},
+}
+
+func TestContract(t *testing.T) {
+	t.Parallel()
+	for _, l := range languages {
+		t.Run(l.name, func(t *testing.T) {
+			t.Parallel()
+			command, env := l.prepare(t)
+			for _, s := range scenarios {
+				if l.variant && !s.library && !*long {
+					continue
+				}
+				t.Run(s.name, func(t *testing.T) {
+					t.Parallel()
+					w := newWorld(t)
+					w.command = command
+					w.env = env
+					s.run(t, w)
+				})
+			}
+		})
+	}
+}

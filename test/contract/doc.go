@@ -1,0 +1,13 @@
+// Package contract tests that the clients for Python, JavaScript and Go keep their half of each failover promise.
+// Each scenario is written once, and runs the program of each language in programs/ against router processes.
+//
+// A program is started as "service" or as "caller", with its settings in the environment. It prints each event as one
+// line of JSON, and its log to standard error. programs/program.py is the reference.
+//
+// The service registers the procedures of the WampService billing, runs the jobs that JOBS names, and with MAIL=1 also
+// serves the WampService mail. The caller reads one command a line and runs all concurrently. With FOLLOW it follows a
+// topic.
+//
+// No verdict depends on the speed of the machine. Leases and timeouts last minutes, unless a scenario needs one to run
+// out. Such a scenario asserts only what holds after any number of further failovers.
+package contract

@@ -1,0 +1,204 @@
+package contract
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// Through nine restarts of routers under load, no call fails and none runs twice.
+func rollout(t *testing.T, w *world) {
+	w.start(setup{routers: 3, lease: "10s"})
+	one := w.active("one", "steady")
+	two := w.service("two", "JOBS=steady")
+	l := load{caller: w.caller()}
+	for restart := range 9 {
+		i := restart % 3
+		l.flows()
+		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
+		w.startRouter(i)
+		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+	}
+	l.flows()
+	l.verify(one, two)
+	if !*long { // routers that are starved of CPU take each other for dead, which ends leases
+		return
+	}
+	for _, e := range slices.Concat(one.all("job_ended", ""), two.all("job_ended", "")) {
+		if e.Lost {
+			t.Errorf("a job has lost its lease instead of finishing: %+v", e)
+		}
+	}
+}
+
+// A call that is lost with its instance is repeated only if it is idempotent, and then with the same transaction hash.
+func killedInstance(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.service("one")
+	two := w.service("two")
+	caller := w.caller()
+	caller.begin(callOf("once", charge, "once", forever))
+	caller.begin(callOf("again", charge, "again", forever).idempotent())
+	once := one.first("executed", "once")
+	first := one.first("executed", "again")
+	one.kill()
+
+	if answer := caller.first("answer", "once"); answer.Error != "wamp.error.canceled" || answer.NotExecuted {
+		t.Errorf("got %+v, want wamp.error.canceled", answer)
+	}
+	second := two.first("executed", "again")
+	if first.Hash == "" || first.Hash == once.Hash || second.Hash != first.Hash {
+		t.Errorf("the hash is %q, then %q, and %q in another call", first.Hash, second.Hash, once.Hash)
+	}
+	if second.Term <= first.Term {
+		t.Errorf("term %d follows term %d", second.Term, first.Term)
+	}
+	if len(two.all("executed", "once")) > 0 {
+		t.Error("the call that is not idempotent was executed twice")
+	}
+}
+
+// takenOver waits until the standby runs its job in a higher term than the former instance ever did.
+func takenOver(t *testing.T, former, standby *process) {
+	t.Helper()
+	eventually(t, "the standby's job", func() bool {
+		before := former.all("job_started", "")
+		after := standby.all("job_started", "")
+		return len(after) > 0 && after[len(after)-1].Term > before[len(before)-1].Term
+	})
+}
+
+// losesLease waits until the last job of an instance has ended because its lease is lost.
+func losesLease(t *testing.T, p *process) {
+	t.Helper()
+	eventually(t, p.name+" to lose its lease", func() bool {
+		ended := p.all("job_ended", "")
+		return len(ended) == len(p.all("job_started", "")) && ended[len(ended)-1].Lost
+	})
+}
+
+// An instance that wakes up after a take-over stops its job, and becomes the standby.
+func frozenInstance(t *testing.T, w *world) {
+	w.start(setup{lease: "2s", unresponsive: "3s"})
+	one := w.active("one", "steady")
+	two := w.service("two", "JOBS=steady")
+	caller := w.caller()
+	one.signal(syscall.SIGSTOP)
+	takenOver(t, one, two)
+	if got := caller.probe(charge); got.Instance != "two" {
+		t.Errorf("%s answers", got.Instance)
+	}
+	one.signal(syscall.SIGCONT)
+	one.first("job_ended", "")
+	two.kill()
+	takenOver(t, two, one)
+	caller.probe(charge)
+}
+
+// An instance that is cut off stops its job by its own clock, although its connection seems open.
+func cutInstance(t *testing.T, w *world) {
+	w.start(setup{lease: "2s"})
+	l := w.line(0)
+	one := w.active("one", "steady", at(l.address))
+	two := w.service("two", "JOBS=steady")
+	l.cut()
+	losesLease(t, one)
+	takenOver(t, one, two)
+}
+
+func killedRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGKILL) }
+
+func frozenRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGSTOP) }
+
+// lostRouter ends or freezes the router of service and caller. Both move to another one. The caller cannot know the
+// fate of its open calls, so it repeats only the idempotent one.
+func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
+	t.Helper()
+	w.start(setup{routers: 3, lease: "2s"})
+	other := w.line(1)
+	other.cut() // until the programs have chosen router 0
+	env := append(slices.Clone(defaultTimeouts), at(w.address(0), other.address))
+	one := w.active("one", "steady", env...)
+	caller := w.caller(env...)
+	caller.begin(callOf("once", charge, "once", forever))
+	caller.begin(callOf("again", charge, "again", forever).idempotent())
+	eventually(t, "the first call", func() bool { return len(one.all("executed", "once"))+len(caller.all("answer", "once")) > 0 })
+	one.first("executed", "again")
+
+	must(t, w.routers[0].Signal(signal))
+	other.mend()
+	if answer := caller.first("answer", "once"); answer.Error == "" || answer.NotExecuted {
+		t.Errorf("got %+v, want an error that leaves the execution open", answer)
+	}
+	one.nth(2, "executed", "again")
+	one.nth(2, "job_started", "")
+	caller.probe(charge)
+	if n := len(one.all("executed", "once")); n > 1 {
+		t.Errorf("the call that is not idempotent was executed %d times", n)
+	}
+}
+
+// A subscriber that was cut off gets each missed event once, or a gap notice if the history of 20 is too short.
+func resume(t *testing.T, w *world) {
+	w.start(setup{})
+	l := w.line(0)
+	follower := w.caller(append(slices.Clone(defaultTimeouts), at(l.address), "FOLLOW=com.news")...)
+	published := 0
+	publish := func(events int) {
+		w.administer(func(ctx context.Context, c *client.Client) error {
+			for range events {
+				published++
+				if err := c.Publish(ctx, "com.news", published, client.Options{"acknowledge": true}); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	received := func() []int {
+		var numbers []int
+		eventually(t, "the last event", func() bool {
+			numbers = nil
+			for _, e := range follower.all("received", "") {
+				numbers = append(numbers, e.Args...)
+			}
+			return slices.Contains(numbers, published)
+		})
+		return numbers
+	}
+	if answer := w.caller().do(callOf("publish", "com.news", 0).as("publish")); answer.Error != "" {
+		t.Fatalf("publishing: %s", answer.Error)
+	}
+	received()
+
+	l.cut()
+	publish(5)
+	l.mend()
+	if got := fmt.Sprint(received()); got != "[0 1 2 3 4 5]" || len(follower.all("gap", "")) > 0 {
+		t.Errorf("got the events %s and %d gap notices", got, len(follower.all("gap", "")))
+	}
+
+	l.cut()
+	publish(30)
+	l.mend()
+	received()
+	follower.first("gap", "")
+}
+
+// Programs with the same list of addresses do not all use the first. The chance of a false alarm is 3 to the -19.
+func spread(t *testing.T, w *world) {
+	w.start(setup{})
+	lines := []*line{w.line(0), w.line(0), w.line(0)}
+	for range 20 {
+		w.caller(at(lines[0].address, lines[1].address, lines[2].address)).kill()
+		unused := slices.DeleteFunc(slices.Clone(lines), func(l *line) bool { return l.accepted.Load() > 0 })
+		if len(unused) < 2 {
+			return
+		}
+	}
+	t.Error("20 programs have used the same address")
+}

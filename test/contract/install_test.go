@@ -1,0 +1,116 @@
+package contract
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// archives returns a folder with the packages as make release builds them.
+var archives = sync.OnceValues(func() (string, error) {
+	program, err := goBuild("packages", "../..", "./hack/packages")
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(scratch, "dist")
+	command := exec.Command(program, "-clients", "../../clients", "-version", "1.2.3-rc.1", "-out", dir)
+	command.Stderr = os.Stderr
+	return dir, command.Run()
+})
+
+func run(t *testing.T, dir string, command ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Dir = dir
+	cmd.Env = slices.DeleteFunc(os.Environ(), isSetting)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+	return string(out)
+}
+
+// serveExample copies the example's service and caller into a project, and expects an answer there.
+func serveExample(t *testing.T, project, interpreter, example string) {
+	t.Helper()
+	w := newWorld(t)
+	w.start(setup{})
+	var caller *process
+	for _, program := range []string{"service", "caller"} {
+		source, err := os.ReadFile("../../examples/" + strings.Replace(example, "*", program, 1))
+		must(t, err)
+		if lines := strings.Count(string(source), "\n"); lines > 25 {
+			t.Errorf("the example's %s has %d lines", program, lines)
+		}
+		file := filepath.Join(project, program+filepath.Ext(example))
+		must(t, os.WriteFile(file, source, 0o600))
+		caller = startProcess(t, program, []string{interpreter, file}, w.settings(program)...)
+	}
+	caller.prints("Hello world, from service")
+}
+
+// describeInstalled prints what pip has installed, apart from the version.
+const describeInstalled = `
+from importlib.metadata import distribution
+d = distribution("wamp-service")
+print(sorted(str(f) for f in d.files if f.parts[0] == "wamp_service" and f.suffix != ".pyc"))
+for field in "Name", "Summary", "Classifier", "Requires-Python", "Requires-Dist":
+    print(field, d.metadata.get_all(field))
+`
+
+// The Python package installs from its wheel and from a git URL, with the same result. Autobahn and setuptools come
+// from the system, so that the test needs no package index.
+func TestInstallPython(t *testing.T) {
+	t.Parallel()
+	repository := t.TempDir()
+	must(t, os.CopyFS(filepath.Join(repository, "clients", "python"), os.DirFS("../../clients/python")))
+	run(t, repository, "git", "init", "--quiet")
+	run(t, repository, "git", "add", ".")
+	run(t, repository, "git", "-c", "user.name=test", "-c", "user.email=test@example.invalid", "-c", "commit.gpgsign=false", "commit", "--quiet", "-m", "test")
+
+	var installed []string
+	for _, source := range []string{
+		filepath.Join(built(t, archives), "wamp_service-1.2.3rc1-py3-none-any.whl"),
+		"git+file://" + repository + "#subdirectory=clients/python",
+	} {
+		project := t.TempDir()
+		interpreter := filepath.Join(project, ".venv", "bin", "python")
+		run(t, project, *pythonOldest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+		run(t, project, interpreter, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", source)
+		installed = append(installed, run(t, project, interpreter, "-c", describeInstalled))
+		serveExample(t, project, interpreter, "python/*.py")
+	}
+	if installed[0] != installed[1] {
+		t.Errorf("the wheel has\n%s\nand setuptools makes\n%s", installed[0], installed[1])
+	}
+}
+
+// usesTypes compiles only if the declarations are found and are not all any.
+const usesTypes = `
+import { CallError, Service } from 'wamp-service';
+const service = new Service({ realm: 'realm1' });
+service.procedure('com.billing.charge', async ([account, amount]: [string, number]) => [account, amount, service.term]);
+service.job((lease) => lease.sleep());
+// @ts-expect-error
+await service.call('com.billing.charge', [], { idempotant: true }).catch((error) => error instanceof CallError);
+`
+
+// The JavaScript package installs from its archive, for CommonJS, ES modules and TypeScript. npm cannot install a
+// subdirectory of a git repository.
+func TestInstallJavaScript(t *testing.T) {
+	t.Parallel()
+	project := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(project, "package.json"), []byte("{}"), 0o600))
+	must(t, os.WriteFile(filepath.Join(project, "types.mts"), []byte(usesTypes), 0o600))
+	run(t, project, "npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund",
+		filepath.Join(built(t, archives), "wamp-service-1.2.3-rc.1.tgz"))
+	run(t, project, "node", "--input-type=module", "-e", "import { ApplicationError, CallError, Result, Service, run } from 'wamp-service'")
+	tsc, err := filepath.Abs(newestModules + "/.bin/tsc")
+	must(t, err)
+	run(t, project, tsc, "--noEmit", "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "types.mts")
+	serveExample(t, project, "node", "javascript/*.js")
+}

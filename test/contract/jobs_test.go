@@ -1,0 +1,111 @@
+package contract
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Two jobs keep the lease until both have returned. The standby's jobs begin afterwards, in a higher term.
+func switchover(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady,slow")
+	two := w.service("two", "JOBS=steady,slow")
+	l := load{caller: w.caller()}
+	l.flows()
+	w.switchover("billing", "two")
+	next := two.first("job_started", "")
+	for _, job := range []string{"steady", "slow"} {
+		ended := one.all("job_ended", job)
+		if len(ended) != 1 || ended[0].Lost || ended[0].Term >= next.Term {
+			t.Errorf("when the standby began in term %d, job %s had ended as %+v", next.Term, job, ended)
+		}
+	}
+	l.flows()
+	l.verify(one, two)
+	if got := l.caller.probe(charge); got != (receipt{"two", next.Term}) {
+		t.Errorf("%+v answers, want two in term %d", got, next.Term)
+	}
+}
+
+// At SIGTERM an instance finishes its job and its calls, and waits for no lease, which lasts five minutes here.
+func sigterm(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "slow")
+	w.service("standby", "JOBS=slow").stop()
+	two := w.service("two", "JOBS=steady")
+	caller := w.caller()
+	caller.begin(callOf("open", charge, "open", 2500))
+	one.first("executed", "open")
+
+	one.signal(syscall.SIGTERM)
+	two.first("job_started", "")
+	if ended := one.all("job_ended", "slow"); len(ended) != 1 || ended[0].Lost {
+		t.Errorf("when the standby began, the job had ended as %+v", ended)
+	}
+	if got := caller.receipt("open"); got.Instance != "one" {
+		t.Errorf("%s answered the open call", got.Instance)
+	}
+	if code := one.exitCode(); code != 0 {
+		t.Errorf("exit code %d", code)
+	}
+	if got := caller.probe(charge); got.Instance != "two" {
+		t.Errorf("%s answers", got.Instance)
+	}
+	caller.stop()
+
+	must(t, w.routers[0].Kill())
+	two.first("job_ended", "")
+	two.stop() // while it is not connected
+}
+
+// Two services in one process have their own leases and terms.
+func twoServices(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady", "MAIL=1")
+	one.first("job_started", "mail")
+	two := w.service("two", "JOBS=steady", "MAIL=1")
+	caller := w.caller()
+	w.switchover("mail", "two")
+	two.first("job_started", "mail")
+	w.switchover("mail", "one")
+
+	for uri, job := range map[string]event{charge: one.first("job_started", "steady"), send: one.nth(2, "job_started", "mail")} {
+		if got := caller.probe(uri); got != (receipt{"one", job.Term}) {
+			t.Errorf("%s is answered by %+v, but its job runs in one with term %d", uri, got, job.Term)
+		}
+	}
+	if ended := one.all("job_ended", "steady"); len(ended) > 0 {
+		t.Errorf("the job of billing has ended: %+v", ended)
+	}
+}
+
+// A job that fails is logged and retried, calls go on, and the lease is released.
+func failingJob(t *testing.T, w *world) {
+	one := restartedJob(t, w, "failing")
+	if log := one.log(); !strings.Contains(log, "database is down") || strings.Contains(log, "not connected") {
+		t.Error("the log should name the job's error, and not blame the router")
+	}
+	two := w.service("two", "JOBS=steady")
+	w.switchover("billing", "two")
+	two.first("job_started", "")
+}
+
+func returningJob(t *testing.T, w *world) { restartedJob(t, w, "returning") }
+
+// restartedJob checks that a job which ends at once is started again at a modest rate, and that no call fails.
+func restartedJob(t *testing.T, w *world, job string) *process {
+	t.Helper()
+	w.start(setup{})
+	l := load{caller: w.caller()}
+	began := time.Now()
+	one := w.active("one", job)
+	l.until("three runs of the job", func() bool { return len(one.all("job_started", job)) >= 3 })
+	l.verify(one)
+	starts := len(one.all("job_started", job))
+	if took := time.Since(began); starts > 1+int(took/(100*time.Millisecond)) {
+		t.Errorf("the job was started %d times in %v", starts, took)
+	}
+	return one
+}

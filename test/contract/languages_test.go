@@ -1,0 +1,111 @@
+package contract
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+var (
+	long         = flag.Bool("long", false, "run all scenarios with each version of Autobahn, and make the checks that need an idle machine")
+	routerFlag   = flag.String("router", "", "the program wamp-router; by default it is built")
+	pythonOldest = flag.String("python-oldest", "/usr/bin/python3", "a Python with the oldest supported Autobahn, pip and venv")
+	pythonNewest = flag.String("python-newest", "", "a Python with the newest Autobahn; without it, that variant is skipped")
+)
+
+// scratch holds what is built once for all tests.
+var scratch string
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	dir, err := os.MkdirTemp("", "contract-")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	scratch = dir
+	status := m.Run()
+	_ = os.RemoveAll(dir)
+	os.Exit(status)
+}
+
+// language is a way to run the program of the suite.
+type language struct {
+	name string
+	// variant reports that another entry runs the same program with another version of its library.
+	variant bool
+	// prepare returns the command without the role, and its environment.
+	prepare func(t *testing.T) (command, env []string)
+}
+
+var languages = []language{
+	{name: "python", prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonOldest) }},
+	{name: "javascript", prepare: func(t *testing.T) ([]string, []string) { return javascript(t, newestModules) }},
+	{name: "go", prepare: func(t *testing.T) ([]string, []string) { return []string{built(t, goProgram)}, nil }},
+	{name: "python-newest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonNewest) }},
+	{name: "javascript-oldest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, oldestModules) }},
+}
+
+// make test-clients installs these.
+const (
+	newestModules = "../../clients/node_modules"
+	oldestModules = "oldest/node_modules"
+)
+
+func python(t *testing.T, interpreter string) (command, env []string) {
+	t.Helper()
+	if interpreter == "" {
+		t.Skip("no interpreter is given; make test-clients installs one")
+	}
+	return []string{interpreter, "-B", "programs/program.py"}, []string{"PYTHONPATH=../../clients/python"}
+}
+
+func javascript(t *testing.T, modules string) (command, env []string) {
+	t.Helper()
+	if _, err := os.Stat(modules); err != nil {
+		t.Fatalf("%v: run make test-clients", err)
+	}
+	return []string{"node", "programs/program.js"}, []string{"NODE_PATH=" + built(t, javascriptPackage) + ":" + modules}
+}
+
+// javascriptPackage returns a folder with a copy of the package. A copy finds Autobahn in NODE_PATH, while the original
+// would find the one in clients/node_modules.
+var javascriptPackage = sync.OnceValues(func() (string, error) {
+	dir := filepath.Join(scratch, "modules")
+	return dir, os.CopyFS(filepath.Join(dir, "wamp-service"), os.DirFS("../../clients/javascript"))
+})
+
+var goProgram = sync.OnceValues(func() (string, error) { return goBuild("program", ".", "./programs/golang") })
+
+var routerProgram = sync.OnceValues(func() (string, error) {
+	if *routerFlag != "" {
+		return *routerFlag, nil
+	}
+	return goBuild("wamp-router", "../..", "./cmd/wamp-router")
+})
+
+func goBuild(name, module, pkg string) (string, error) {
+	program := filepath.Join(scratch, name)
+	if out, err := exec.Command("go", "build", "-C", module, "-o", program, pkg).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building %s: %w\n%s", pkg, err, out)
+	}
+	return program, nil
+}
+
+func built(t *testing.T, build func() (string, error)) string {
+	t.Helper()
+	path, err := build()
+	must(t, err)
+	return path
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

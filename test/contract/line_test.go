@@ -1,0 +1,75 @@
+package contract
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+)
+
+// line is a TCP proxy in front of a router. A connection that is cut stays open and drops all bytes.
+type line struct {
+	address  string
+	accepted atomic.Int64
+	// down cuts new connections too.
+	down atomic.Bool
+	// cutUpTo is the number of the last connection that is cut.
+	cutUpTo atomic.Int64
+}
+
+func (w *world) line(router int) *line {
+	listener, err := net.Listen("tcp", net.JoinHostPort(w.ip, "0"))
+	must(w.t, err)
+	l := &line{address: "ws://" + listener.Addr().String() + "/ws"}
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			near, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			number := l.accepted.Add(1)
+			far, err := net.Dial("tcp", w.replicas[router].Address)
+			if err != nil {
+				_ = near.Close()
+				continue
+			}
+			context.AfterFunc(w.t.Context(), func() { _ = errors.Join(near.Close(), far.Close()) })
+			running.Go(func() { l.forward(number, near, far) })
+			running.Go(func() { l.forward(number, far, near) })
+		}
+	})
+	w.t.Cleanup(func() {
+		_ = listener.Close()
+		running.Wait()
+	})
+	return l
+}
+
+// cut cuts all connections, until mend is called.
+func (l *line) cut() { l.down.Store(true) }
+
+// mend lets new connections through.
+func (l *line) mend() {
+	l.cutUpTo.Store(l.accepted.Load())
+	l.down.Store(false)
+}
+
+func (l *line) forward(number int64, from, to net.Conn) {
+	defer func() { _ = from.Close() }()
+	isCut := func() bool { return l.down.Load() || number <= l.cutUpTo.Load() }
+	buffer := make([]byte, 32<<10)
+	for {
+		n, err := from.Read(buffer)
+		if !isCut() {
+			_, _ = to.Write(buffer[:n])
+		}
+		if err != nil {
+			break
+		}
+	}
+	if !isCut() {
+		_ = to.Close()
+	}
+}

@@ -1,0 +1,149 @@
+package contract
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/hex"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+const secretDocument = `---
+apiVersion: v1
+kind: Secret
+metadata: {name: secret}
+stringData: {value: %q}
+`
+
+// Service and caller outlive their tokens: they log in again with the rotated file, and calls and job go on.
+func expiredToken(t *testing.T, w *world) {
+	const issuer = "https://issuer.invalid"
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1"}}})
+	must(t, err)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "1"}}, nil)
+	must(t, err)
+	issue := func(lifetime time.Duration) string {
+		claims := jwt.Claims{Issuer: issuer, Subject: "alice", Audience: jwt.Audience{"wamp"}, Expiry: jwt.NewNumericDate(time.Now().Add(lifetime))}
+		token, err := jwt.Signed(signer).Claims(claims).Serialize()
+		must(t, err)
+		return "WAMP_TICKET_FILE=" + w.write("token", token+"\n")
+	}
+	w.start(setup{
+		lease:     "2s", // on a busy machine, a token can expire before the lease is released
+		realm:     fmt.Sprintf("tokens: [{issuer: %q, audience: wamp, role: all, keysRef: {name: secret, key: value}}]", issuer),
+		documents: fmt.Sprintf(secretDocument, keys),
+	})
+
+	const lifetime = 4 * time.Second
+	rotateUntil := func(what string, holds func() bool) {
+		eventually(t, what, func() bool {
+			issue(lifetime)
+			return holds()
+		})
+	}
+	l := w.line(0)
+	service := w.launch("service", "one", "JOBS=steady", issue(lifetime))
+	caller := w.launch("caller", "caller", at(l.address), issue(lifetime))
+	rotateUntil("the first log-ins", func() bool { return len(service.all("job_started", "")) > 0 && len(caller.all("ready", "")) > 0 })
+	starts := len(service.all("job_started", ""))
+	connections := l.accepted.Load()
+	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.accepted.Load() > connections })
+	issue(time.Hour)
+	eventually(t, "a call and the job in the same term", func() bool {
+		term := caller.probe(charge).Term
+		started := service.all("job_started", "")
+		return started[len(started)-1].Term == term
+	})
+}
+
+// Each method logs in over TLS, with a name in the certificate that is not the host of the address.
+func logIn(t *testing.T, w *world) {
+	certificate, key := selfSigned(t, w)
+	public, private, err := ed25519.GenerateKey(nil)
+	must(t, err)
+	const password = "a long one that nobody guesses"
+	w.start(setup{
+		tls:       &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key, ClientCAFile: certificate},
+		documents: fmt.Sprintf(secretDocument, password),
+		realm: fmt.Sprintf(`principals:
+  - authid: alice
+    role: all
+    ticket: {secretRef: {name: secret, key: value}}
+    wampcra: {secretRef: {name: secret, key: value}}
+    cryptosign: {publicKeys: ["%x"]}
+    certificate: {subjects: [CN=contract.invalid]}`, public),
+	})
+	common := []string{
+		at("wss://" + w.replicas[0].Address + "/ws"), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_AUTHID=alice",
+	}
+	for _, env := range [][]string{
+		{"WAMP_TICKET_FILE=" + w.write("ticket", password+"\n")},
+		{"WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE=" + w.write("secret", password)},
+		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", hex.EncodeToString(private.Seed()))},
+		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
+	} {
+		w.caller(slices.Concat(common, env)...).stop()
+	}
+	for cause, setting := range map[string]string{
+		"authentication_denied": "WAMP_TICKET_FILE=" + w.write("wrong", "wrong"),
+		"certificate":           "WAMP_SERVER_NAME=other.invalid",
+	} {
+		p := w.launch("caller", "refused", append(slices.Clone(common), setting)...)
+		eventually(t, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
+		if len(p.all("ready", "")) > 0 {
+			t.Errorf("connected with %s", setting)
+		}
+	}
+}
+
+// selfSigned writes a certificate for contract.invalid, for routers and clients, and returns its file and that of its key.
+func selfSigned(t *testing.T, w *world) (certificateFile, keyFile string) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	template := &x509.Certificate{
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "contract.invalid"},
+		DNSNames:              []string{"contract.invalid"},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              time.Now().Add(time.Hour),
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+	}
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	must(t, err)
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	must(t, err)
+	certificateFile = w.write("tls.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})))
+	keyFile = w.write("tls.key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
+	return certificateFile, keyFile
+}
+
+// A bad setting ends the program at its start, with the name of the variable.
+func badSettings(t *testing.T, w *world) {
+	for _, setting := range []string{"WAMP_ADDRESS=ftp://" + w.ip, "WAMP_SILENCE_TIMEOUT=soon", "WAMP_AUTHMETHOD=magic", "WAMP_CA_FILE=" + w.dir + "/none"} {
+		p := w.launch("service", "one", at("ws://"+w.ip), setting)
+		name, _, _ := strings.Cut(setting, "=")
+		if code := p.exitCode(); code == 0 || !strings.Contains(p.log(), name) {
+			t.Errorf("%s: exit code %d, and the log should name the variable", setting, code)
+		}
+	}
+}

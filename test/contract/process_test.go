@@ -1,0 +1,198 @@
+package contract
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// patience bounds each wait. It only ends a test that would otherwise hang.
+const patience = 90 * time.Second
+
+// eventually waits until a condition holds.
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+// process is a program that runs until the test ends. Its output goes to files: whatever it has printed can be read at
+// once, so a test can compare the order of events in two processes.
+type process struct {
+	t      *testing.T
+	name   string
+	cmd    *exec.Cmd
+	stdin  io.Writer
+	dir    string
+	exited chan struct{}
+
+	parsed []event
+	offset int64 // the end of parsed in the file stdout
+}
+
+func startProcess(t *testing.T, name string, command []string, env ...string) *process {
+	t.Helper()
+	p := &process{t: t, name: name, dir: t.TempDir(), exited: make(chan struct{})}
+	stdout, err := os.Create(filepath.Join(p.dir, "stdout"))
+	must(t, err)
+	stderr, err := os.Create(filepath.Join(p.dir, "stderr"))
+	must(t, err)
+	p.cmd = exec.CommandContext(t.Context(), command[0], command[1:]...)
+	p.cmd.Env = append(slices.DeleteFunc(os.Environ(), isSetting), env...)
+	p.cmd.Stdout = stdout
+	p.cmd.Stderr = stderr
+	p.stdin, err = p.cmd.StdinPipe()
+	must(t, err)
+	must(t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
+	go func() {
+		_ = p.cmd.Wait()
+		close(p.exited)
+	}()
+	t.Cleanup(func() {
+		<-p.exited
+		if t.Failed() {
+			t.Logf("%s printed:\n%s\nand logged:\n%s", name, tail(p.output()), tail(p.log()))
+		}
+	})
+	return p
+}
+
+// isSetting reports whether a variable of the developer's shell would change what a program does.
+func isSetting(variable string) bool {
+	name, _, _ := strings.Cut(variable, "=")
+	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "FOLLOW", "PYTHONPATH", "NODE_PATH"}, name)
+}
+
+func tail(text string) string {
+	lines := strings.Split(text, "\n")
+	return strings.Join(lines[max(0, len(lines)-25):], "\n")
+}
+
+func (p *process) output() string { return p.read("stdout") }
+
+func (p *process) log() string { return p.read("stderr") }
+
+func (p *process) read(file string) string {
+	data, err := os.ReadFile(filepath.Join(p.dir, file))
+	must(p.t, err)
+	return string(data)
+}
+
+// prints waits until the standard output contains a text.
+func (p *process) prints(text string) {
+	p.t.Helper()
+	eventually(p.t, p.name+" to print "+text, func() bool { return strings.Contains(p.output(), text) })
+}
+
+func (p *process) signal(signal syscall.Signal) {
+	p.t.Helper()
+	must(p.t, p.cmd.Process.Signal(signal))
+}
+
+func (p *process) running() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+// exitCode waits for the end of the process.
+func (p *process) exitCode() int {
+	p.t.Helper()
+	eventually(p.t, p.name+" to exit", func() bool { return !p.running() })
+	return p.cmd.ProcessState.ExitCode()
+}
+
+// stop sends SIGTERM, and expects a clean exit.
+func (p *process) stop() {
+	p.t.Helper()
+	p.signal(syscall.SIGTERM)
+	if code := p.exitCode(); code != 0 {
+		p.t.Errorf("%s exited with %d after SIGTERM", p.name, code)
+	}
+}
+
+func (p *process) kill() {
+	p.t.Helper()
+	p.signal(syscall.SIGKILL)
+	p.exitCode()
+}
+
+// event is a line that a program prints.
+type event struct {
+	Event       string
+	ID          string
+	Job         string
+	Term        uint64
+	Hash        string
+	Lost        bool
+	Args        []int
+	Result      json.RawMessage
+	Error       string
+	NotExecuted bool `json:"not_executed"`
+}
+
+// events returns all events so far.
+func (p *process) events() []event {
+	p.t.Helper()
+	file, err := os.Open(filepath.Join(p.dir, "stdout"))
+	must(p.t, err)
+	defer func() { _ = file.Close() }()
+	added, err := io.ReadAll(io.NewSectionReader(file, p.offset, 1<<40))
+	must(p.t, err)
+	complete := added[:bytes.LastIndexByte(added, '\n')+1]
+	p.offset += int64(len(complete))
+	for line := range bytes.Lines(complete) {
+		var e event
+		if err := json.Unmarshal(line, &e); err != nil {
+			p.t.Fatalf("%s printed %q: %v", p.name, line, err)
+		}
+		p.parsed = append(p.parsed, e)
+	}
+	return p.parsed
+}
+
+// all returns the events of a kind so far. Unless subject is empty, it is their id or job.
+func (p *process) all(kind, subject string) []event {
+	p.t.Helper()
+	var found []event
+	for _, e := range p.events() {
+		if e.Event == kind && (subject == "" || e.ID == subject || e.Job == subject) {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// nth waits for the nth event, from 1, that all would return.
+func (p *process) nth(n int, kind, subject string) event {
+	p.t.Helper()
+	eventually(p.t, p.name+" to print "+kind+" "+subject, func() bool {
+		running := p.running()
+		found := len(p.all(kind, subject)) >= n
+		if !found && !running {
+			p.t.Fatalf("%s has exited without printing %s %s", p.name, kind, subject)
+		}
+		return found
+	})
+	return p.all(kind, subject)[n-1]
+}
+
+func (p *process) first(kind, subject string) event {
+	p.t.Helper()
+	return p.nth(1, kind, subject)
+}

@@ -1,0 +1,132 @@
+// The service and the caller of the contract suite. See ../doc.go.
+'use strict';
+const { createInterface } = require('node:readline');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { ApplicationError, CallError, Service, run } = require('wamp-service');
+
+/** @import { Handler, Invocation, Job } from 'wamp-service' */
+
+/**
+ * @param {string} event
+ * @param {object} [fields]
+ */
+function emit(event, fields) {
+  console.log(JSON.stringify({ event, ...fields }));
+}
+
+/**
+ * @param {Service} service
+ * @param {string} id
+ * @param {Invocation} invocation
+ */
+function executed(service, id, invocation) {
+  emit('executed', { id, term: service.term, hash: invocation.transactionHash });
+}
+
+/**
+ * @param {Service} service
+ * @returns {Handler}
+ */
+function makeCharge(service) {
+  return async ([id, ms], _, invocation) => {
+    executed(service, id, invocation);
+    await sleep(ms, null, { signal: invocation.signal });
+    return { instance: service.instance, term: service.term };
+  };
+}
+
+/** @param {Service} service */
+function addProcedures(service) {
+  service.procedure('com.billing.charge', makeCharge(service));
+  service.procedure('com.billing.nested', async ([id], _, invocation) => {
+    executed(service, id, invocation);
+    await service.call('com.nobody.home', [], { timeout: 300 });
+  });
+  service.procedure('com.billing.fail', ([kind], _, invocation) => {
+    if (kind === 'own') throw new ApplicationError('com.billing.declined', ['no funds']);
+    if (kind === 'unavailable') {
+      executed(service, kind, invocation);
+      throw new ApplicationError('wamp.error.no_such_procedure');
+    }
+    if (kind === 'crash') {
+      const error = new Error('handler broke');
+      throw Object.assign(error, { request: { error } });
+    }
+    return { count: 3n };
+  });
+  service.procedure('com.billing.block', makeCharge(service));
+  service.procedure('com.billing.count', async function* ([n]) {
+    for (let i = 1; i <= n; i++) yield i;
+  });
+  service.procedure('com.billing.echo', (args, kwargs) => ({ args, kwargs }));
+}
+
+/**
+ * @param {string} job
+ * @returns {Job}
+ */
+function makeJob(job) {
+  return async (lease) => {
+    emit('job_started', { job, term: lease.term });
+    try {
+      if (job === 'failing') throw new Error('database is down');
+      if (job !== 'returning') await lease.sleep();
+      if (job === 'slow') {
+        emit('job_finishing', { job });
+        await sleep(1000, null, { signal: lease.signal });
+      }
+    } finally {
+      emit('job_ended', { job, term: lease.term, lost: lease.lost });
+    }
+  };
+}
+
+async function serve() {
+  const billing = new Service();
+  const services = [billing];
+  addProcedures(billing);
+  for (const name of (process.env.JOBS ?? '').split(',').filter(Boolean)) billing.job(makeJob(name));
+  if (process.env.MAIL === '1') {
+    const mail = new Service();
+    services.push(mail);
+    mail.procedure('com.mail.send', makeCharge(mail));
+    mail.job(makeJob('mail'));
+  }
+  const running = run(services);
+  await Promise.all(services.map((service) => service.ready()));
+  emit('ready');
+  await running;
+}
+
+/**
+ * @param {Service} service
+ * @param {Record<string, any>} command
+ */
+async function obey(service, { do: action, id, uri, args, kwargs, idempotent, timeout }) {
+  const options = { kwargs, idempotent, timeout: 1000 * timeout };
+  let result = null;
+  try {
+    if (action === 'call') result = await service.call(uri, args, options);
+    else if (action === 'publish') await service.publish(uri, args);
+    else for await (const item of service.stream(uri, args, options)) emit('progress', { id, result: item });
+    emit('answer', { id, result });
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error;
+    emit('answer', { id, error: error.error, not_executed: error.notExecuted });
+  }
+}
+
+async function call() {
+  const service = new Service();
+  if (process.env.FOLLOW) {
+    service.subscribe(process.env.FOLLOW, (args) => emit('received', { args }), { resume: true, onGap: () => emit('gap') });
+  }
+  const running = service.run();
+  await service.ready();
+  emit('ready');
+  createInterface({ input: process.stdin }).on('line', (line) => obey(service, JSON.parse(line)));
+  await running;
+  process.stdin.destroy();
+}
+
+(process.argv[2] === 'service' ? serve : call)();

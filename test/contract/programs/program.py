@@ -1,0 +1,150 @@
+"""The service and the caller of the contract suite. See ../doc.go."""
+
+import asyncio
+import json
+import os
+import sys
+import threading
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Any
+
+from wamp_service import ApplicationError, CallError, Lease, Service, run
+
+printing = threading.Lock()
+
+
+def emit(event: str, **fields: Any) -> None:
+    with printing:
+        print(json.dumps({"event": event, **fields}), flush=True)
+
+
+def executed(service: Service, id: str) -> dict[str, Any]:
+    emit("executed", id=id, term=service.term, hash=service.invocation.transaction_hash)
+    return {"instance": service.instance, "term": service.term}
+
+
+def add_charge(service: Service, uri: str) -> None:
+    @service.procedure(uri)
+    async def charge(id: str, ms: int) -> dict[str, Any]:
+        executed(service, id)
+        await asyncio.sleep(ms / 1000)
+        return {"instance": service.instance, "term": service.term}
+
+
+def add_procedures(service: Service) -> None:
+    add_charge(service, "com.billing.charge")
+
+    @service.procedure("com.billing.nested")
+    async def nested(id: str) -> None:
+        executed(service, id)
+        await service.call("com.nobody.home", timeout=0.3)
+
+    @service.procedure("com.billing.fail")
+    async def fail(kind: str) -> object:
+        if kind == "own":
+            raise ApplicationError("com.billing.declined", "no funds")
+        if kind == "unavailable":
+            executed(service, kind)
+            raise ApplicationError("wamp.error.no_such_procedure")
+        if kind == "crash":
+            raise RuntimeError("handler broke")
+        return object()
+
+    @service.procedure("com.billing.block")
+    def block(id: str, ms: int) -> dict[str, Any]:
+        result = executed(service, id)
+        time.sleep(ms / 1000)
+        return result
+
+    @service.procedure("com.billing.count")
+    async def count(n: int) -> AsyncIterator[int]:
+        for i in range(1, n + 1):
+            yield i
+
+    @service.procedure("com.billing.echo")
+    async def echo(*args: Any, **kwargs: Any) -> dict[str, Any]:
+        return {"args": args, "kwargs": kwargs}
+
+
+def make_job(name: str) -> Callable[[Lease], Awaitable[None]]:
+    async def job(lease: Lease) -> None:
+        emit("job_started", job=name, term=lease.term)
+        try:
+            if name == "failing":
+                raise TimeoutError("database is down")
+            if name != "returning":
+                await lease.sleep()
+            if name == "slow":
+                emit("job_finishing", job=name)
+                await asyncio.sleep(1)
+        finally:
+            emit("job_ended", job=name, term=lease.term, lost=lease.lost)
+
+    return job
+
+
+def serve() -> None:
+    billing = Service()
+    services = [billing]
+    add_procedures(billing)
+    for name in os.environ.get("JOBS", "").replace(",", " ").split():
+        billing.job(make_job(name))
+    if os.environ.get("MAIL") == "1":
+        mail = Service()
+        services.append(mail)
+        add_charge(mail, "com.mail.send")
+        mail.job(make_job("mail"))
+
+    async def main() -> None:
+        for service in services:
+            await service.ready()
+        emit("ready")
+        await asyncio.Event().wait()
+
+    run(*services, main=main)
+
+
+async def obey(service: Service, command: dict[str, Any]) -> None:
+    uri = command["uri"]
+    args = command["args"]
+    options: dict[str, Any] = {name: command.get(name) for name in ("kwargs", "idempotent", "timeout")}
+    result = None
+    try:
+        if command["do"] == "call":
+            result = await service.call(uri, *args, **options)
+        elif command["do"] == "publish":
+            await service.publish(uri, *args)
+        else:
+            async for item in service.stream(uri, *args, **options):
+                emit("progress", id=command["id"], result=item)
+    except CallError as error:
+        emit("answer", id=command["id"], error=error.error, not_executed=error.not_executed)
+    else:
+        emit("answer", id=command["id"], result=result)
+
+
+def call() -> None:
+    service = Service()
+    if "FOLLOW" in os.environ:
+
+        @service.subscribe(os.environ["FOLLOW"], resume=True, on_gap=lambda: emit("gap"))
+        async def on_event(*args: Any) -> None:
+            emit("received", args=args)
+
+    async def main() -> None:
+        await service.ready()
+        emit("ready")
+        commands = asyncio.StreamReader()
+        await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(commands), sys.stdin)
+        running = set()
+        async for line in commands:
+            task = asyncio.create_task(obey(service, json.loads(line)))
+            running.add(task)
+            task.add_done_callback(running.discard)
+        await asyncio.Event().wait()
+
+    service.run(main)
+
+
+{"service": serve, "caller": call}[sys.argv[1]]()

@@ -1,0 +1,202 @@
+package contract
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// world is the routers of one scenario, and the language of its programs.
+type world struct {
+	t       *testing.T
+	command []string
+	env     []string
+	dir     string
+	ip      string
+
+	replicas []routerproc.Replica
+	routers  []*routerproc.Process // the latest run of each replica
+}
+
+// setup is how a scenario's routers differ from the default. Fields with YAML are inserted into the documents.
+type setup struct {
+	routers int    // default 1
+	lease   string // default 5m
+	// unresponsive is failover.unresponsiveAfter, by default 5m.
+	unresponsive string
+	hold         string // default 3m
+	realm        string // YAML: further fields of the WampRealm's spec
+	documents    string // YAML: further documents
+	tls          *v1alpha1.RouterTLS
+}
+
+const documents = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: contract}
+spec: {partitionPolicy: Majority, replicas: %d}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: contract}
+  realm: realm1
+  anonymous: {role: all}
+  eventHistory: [{uri: com.news, limit: 20}]
+  roles:
+  - name: all
+    permissions:
+    - {uri: com., match: prefix, allow: [call, register, publish, subscribe]}
+    - {uri: wamp.registration.switchover, allow: [call]}
+  %s
+`
+
+const serviceDocument = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: %[1]s}
+spec:
+  clusterRef: {name: contract}
+  realm: realm1
+  invoke: first
+  hold: %[2]s
+  procedures: [{uri: com.%[1]s., match: prefix}]
+  failover: {leaseDuration: %[3]s, unresponsiveAfter: %[4]s, unreachableAfter: 1m}
+`
+
+func newWorld(t *testing.T) *world {
+	return &world{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost()}
+}
+
+// write replaces a file at once, and returns its path.
+func (w *world) write(name, content string) string {
+	w.t.Helper()
+	path := filepath.Join(w.dir, name)
+	must(w.t, os.WriteFile(path+".new", []byte(content), 0o600))
+	must(w.t, os.Rename(path+".new", path))
+	return path
+}
+
+// start starts the routers, and waits until they are ready.
+func (w *world) start(s setup) {
+	w.t.Helper()
+	names := []string{"router-0", "router-1", "router-2"}[:cmp.Or(s.routers, 1)]
+	var all strings.Builder
+	fmt.Fprintf(&all, documents, len(names), s.realm)
+	for _, name := range []string{"billing", "mail", "example"} {
+		fmt.Fprintf(&all, serviceDocument, name, cmp.Or(s.hold, "3m"), cmp.Or(s.lease, "5m"), cmp.Or(s.unresponsive, "5m"))
+	}
+	w.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
+	var err error
+	w.replicas, err = routerproc.Cluster{
+		Name: "contract", Host: w.ip, Replicas: names, Dir: w.dir, Documents: w.write("documents.yaml", all.String()+s.documents),
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
+			c.TLS = s.tls
+			c.DrainTimeout = &metav1.Duration{Duration: 2 * time.Minute}
+		},
+	}.Write()
+	must(w.t, err)
+	w.routers = make([]*routerproc.Process, len(names))
+	for i := range w.routers {
+		w.startRouter(i)
+		w.t.Cleanup(func() {
+			_ = w.routers[i].Kill()
+			if w.t.Failed() {
+				log, _ := os.ReadFile(w.routerLog(i))
+				w.t.Logf("router %d logged:\n%s", i, tail(string(log)))
+			}
+		})
+	}
+	for i := range w.routers {
+		must(w.t, w.awaitReady(i))
+	}
+}
+
+func (w *world) routerLog(i int) string { return w.replicas[i].Configuration + ".log" }
+
+func (w *world) startRouter(i int) {
+	w.t.Helper()
+	p, err := routerproc.Start(routerproc.Options{Program: built(w.t, routerProgram), Configuration: w.replicas[i].Configuration, Log: w.routerLog(i)})
+	must(w.t, err)
+	w.routers[i] = p
+}
+
+func (w *world) awaitReady(i int) error {
+	return w.routers[i].AwaitReady(w.replicas[i].Admin, patience)
+}
+
+func (w *world) address(router int) string { return "ws://" + w.replicas[router].Address + "/ws" }
+
+// settings returns the environment of a program: all routers, and no timeout that a busy machine could cause.
+func (w *world) settings(name string) []string {
+	var addresses []string
+	for i := range w.routers {
+		addresses = append(addresses, w.address(i))
+	}
+	return []string{"INSTANCE=" + name, at(addresses...), "WAMP_SILENCE_TIMEOUT=300", "WAMP_REDIAL_AFTER=10"}
+}
+
+// defaultTimeouts restores the timeouts with which a program notices a dead router.
+var defaultTimeouts = []string{"WAMP_SILENCE_TIMEOUT=", "WAMP_REDIAL_AFTER="}
+
+func at(addresses ...string) string { return "WAMP_ADDRESS=" + strings.Join(addresses, ",") }
+
+// launch starts the program in a role, and does not wait for it.
+func (w *world) launch(role, name string, env ...string) *process {
+	w.t.Helper()
+	return startProcess(w.t, name, append(slices.Clone(w.command), role), slices.Concat(w.env, w.settings(name), env)...)
+}
+
+func (w *world) service(name string, env ...string) *process {
+	w.t.Helper()
+	p := w.launch("service", name, env...)
+	p.first("ready", "")
+	return p
+}
+
+// active starts an instance with jobs, and waits until it holds the lease.
+func (w *world) active(name, jobs string, env ...string) *process {
+	w.t.Helper()
+	p := w.service(name, append([]string{"JOBS=" + jobs}, env...)...)
+	p.first("job_started", "")
+	return p
+}
+
+func (w *world) caller(env ...string) *process {
+	w.t.Helper()
+	p := w.launch("caller", "caller", env...)
+	p.first("ready", "")
+	return p
+}
+
+// administer runs a function with a client of the first router.
+func (w *world) administer(do func(context.Context, *client.Client) error) {
+	w.t.Helper()
+	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	defer cancel()
+	c, err := client.Dial(ctx, client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", SilenceTimeout: patience})
+	must(w.t, err)
+	defer c.Close()
+	must(w.t, do(ctx, c))
+}
+
+func (w *world) switchover(service, to string) {
+	w.t.Helper()
+	w.administer(func(ctx context.Context, c *client.Client) error {
+		_, err := c.Call(ctx, "wamp.registration.switchover", client.Kwargs{"service": service, "to": to, "timeout": patience.Milliseconds()})
+		return err
+	})
+}

@@ -13,7 +13,7 @@ PYTHON_SOURCES := clients/python/wamp_service clients/python/tests test/contract
 JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript
 
 # The scenarios mostly wait.
-CONTRACT = cd test && $(GO_TEST) -parallel 6 ./contract
+CONTRACT = cd test && $(GO_TEST) -timeout 1h -parallel 6 ./contract
 CONTRACT_PYTHONS = -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
 CONTRACT_RUN ?= .
 

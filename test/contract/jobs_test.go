@@ -33,7 +33,12 @@ func switchover(t *testing.T, w *world) {
 func sigterm(t *testing.T, w *world) {
 	w.start(setup{})
 	one := w.active("one", "slow")
-	w.service("standby", "JOBS=slow").stop()
+	standby := w.service("standby", "JOBS=slow")
+	began := time.Now()
+	standby.stop()
+	if took := time.Since(began); *long && took > 30*time.Second {
+		t.Errorf("the standby stopped after %v: it has waited for the answer to its request for the lease", took)
+	}
 	two := w.service("two", "JOBS=steady")
 	caller := w.caller()
 	caller.begin(callOf("open", charge, "open", 2500))

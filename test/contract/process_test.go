@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// patience bounds each wait. It only ends a test that would otherwise hang.
-const patience = 90 * time.Second
+// patience bounds each wait. It only ends a test that would otherwise hang, and is shorter than the default lease.
+const patience = 4 * time.Minute
 
 // eventually waits until a condition holds.
 func eventually(t *testing.T, what string, holds func() bool) {

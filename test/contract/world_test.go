@@ -36,7 +36,7 @@ type setup struct {
 	lease   string // default 5m
 	// unresponsive is failover.unresponsiveAfter, by default 5m.
 	unresponsive string
-	hold         string // default 3m
+	hold         string // default 5m
 	realm        string // YAML: further fields of the WampRealm's spec
 	documents    string // YAML: further documents
 	tls          *v1alpha1.RouterTLS
@@ -97,7 +97,7 @@ func (w *world) start(s setup) {
 	var all strings.Builder
 	fmt.Fprintf(&all, documents, len(names), s.realm)
 	for _, name := range []string{"billing", "mail", "example"} {
-		fmt.Fprintf(&all, serviceDocument, name, cmp.Or(s.hold, "3m"), cmp.Or(s.lease, "5m"), cmp.Or(s.unresponsive, "5m"))
+		fmt.Fprintf(&all, serviceDocument, name, cmp.Or(s.hold, "5m"), cmp.Or(s.lease, "5m"), cmp.Or(s.unresponsive, "5m"))
 	}
 	w.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
 	var err error

@@ -93,6 +93,18 @@ test('stop renews until the job has returned, and releases before it unregisters
   await peer.expect(UNREGISTER);
 });
 
+test('a standby stops without an answer to its request', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.p', () => 1);
+  service.job(steady);
+  const peer = await join();
+  await peer.acceptRegistration();
+  await peer.expect(CALL, LEASE);
+  service.stop();
+  peer.send(RESULT, (await peer.expect(CALL, RELEASE))[1], {});
+  await peer.expect(UNREGISTER);
+});
+
 test('a refusal is logged once', async (t) => {
   const { service, join, log } = await setUp(t);
   service.procedure('com.p', () => 1);

@@ -111,6 +111,17 @@ class JobsTest(RouterTest):
         peer.drop()
         await soon(stopping)
 
+    async def test_standby_stops_without_an_answer_to_its_request(self) -> None:
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        await peer.accept_registration()
+        await peer.expect_call(LEASE)
+        stopping = asyncio.create_task(self.service.stop())
+        peer.send(RESULT, (await peer.expect_call(RELEASE))[1], {})
+        await peer.expect(UNREGISTER)
+        peer.drop()
+        await soon(stopping)
+
     async def test_refusal_is_logged_once(self) -> None:
         self.service.job(self.wait_forever)
         peer = await self.join()

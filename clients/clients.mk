@@ -3,7 +3,8 @@
 ##@ Client packages
 
 # Debian has the oldest supported Autobahn|Python. The newest one and the linters come from conda-forge.
-CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl ruff=0.16.9 mypy=2.3.0
+# cryptosign needs pynacl, base58 and ecdsa.
+CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa ruff=0.16.9 mypy=2.3.0
 CLIENTS_ENV = $(WAMP_CACHE)/clients/$(shell echo '$(CLIENTS_CONDA)' | cksum | cut -d ' ' -f 1)
 CLIENTS_DEBIAN := python3-autobahn python3-nacl python3-pip python3-setuptools python3-wheel
 OLDEST_PYTHON ?= /usr/bin/python3

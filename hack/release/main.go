@@ -6,7 +6,6 @@
 //
 // The folder gets an OCI archive of each image for all architectures, kubectl-wamp, wamp and wamp-router for the machines that
 // people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
-// people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
 // crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
 // the images' digests, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
 package main

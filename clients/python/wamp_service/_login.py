@@ -1,6 +1,6 @@
 """Log-in methods. Autobahn computes the signatures."""
 
-import importlib.util
+import importlib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -32,11 +32,14 @@ class Login:
             raise ValueError(f"WAMP_AUTHMETHOD: {self.method!r} is not one of {known}")
         if not self.secret_file:
             raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs WAMP_SECRET_FILE")
-        for module in _WITH_SECRET[self.method][1]:
-            if importlib.util.find_spec(module) is None:
-                raise ValueError(
-                    f"WAMP_AUTHMETHOD {self.method} needs the module {module}: install autobahn[encryption,scram]"
-                )
+        try:
+            for module in _WITH_SECRET[self.method][1]:
+                importlib.import_module(module)
+            self.authenticator()  # imports what this version of Autobahn needs besides
+        except ImportError as error:
+            raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs autobahn[encryption,scram]: {error}") from None
+        except ValueError:
+            raise ValueError(f"WAMP_SECRET_FILE: {self.secret_file} has no valid secret for {self.method}") from None
 
     def authenticator(self) -> Any:
         """Returns Autobahn's authenticator, or None. It reads the secret each time, because tokens are rotated."""

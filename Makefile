@@ -96,7 +96,7 @@ test-interfaces: $(GOTESTSUM)
 test-unit: test-packages test-interfaces ## Run the part of make test that needs no API server
 
 .PHONY: test-all
-test-all: test test-manifests test-no-loop test-growth test-chaos test-ui interop test-mixed test-seeds test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+test-all: test test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector
@@ -132,7 +132,15 @@ test-growth: ## Test that the work of routers does not grow with callees, calls,
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth
-	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -growth.parts=2 -growth.part=PART
+	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -test.skip OfDeclarations -growth.parts=2 -growth.part=PART
+
+.PHONY: test-growth-crds
+test-growth-crds: ## Test that no list or map of the CRDs causes more than n log n in check, operator and router
+	@mkdir -p bin
+	@counted=$$(go list -deps ./router ./controllers/snapshot | grep "^$$(go list -m)/" | paste -s -d , -) && \
+		$(GO_TEST) -c -o bin/growth-crds.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth
+	cd router/internal/testing/growth && printf '%s\n' 0 1 | \
+		xargs -P 2 -I PART $(CURDIR)/bin/growth-crds.test -test.timeout 30m -test.run OfDeclarations -growth.parts=2 -growth.part=PART
 
 ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
 

@@ -340,7 +340,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.add, invoke: ra
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: webhooks}
-spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, url: "https://a.test"}]}
+spec: {clusterRef: {name: demo}, realm: realm1, webhooks: [{name: a, uri: a, url: "https://a.test", headers: [{name: A, value: b}]}]}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

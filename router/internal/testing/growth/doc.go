@@ -6,6 +6,10 @@
 // events that cannot meet the first bound, with the reason and the packages that are concerned. These must meet
 // the second.
 //
+// TestGrowthOfDeclarations fills each list and map of the CRDs, alone and in pairs, and applies the second bound to
+// the work and the allocations of loading, compiling, serving, one scrape and one status. Run it with
+// make test-growth-crds.
+//
 // Work is the number of times that each basic block of the router's packages runs. Go's coverage counters
 // supply it, so the product has no counters for this, and new code is counted like old code. Each block is
 // compared by itself, so a short loop is not hidden by the rest of the work. A failure names its lines.

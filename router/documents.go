@@ -46,6 +46,7 @@ func (r *Router) applyNow(docs *config.Documents, err error) {
 	}
 	r.served.Store(&now)
 	r.admin.Changed(admin.ProcedureKey{})
+	r.recorder.DeclarationsChanged()
 }
 
 // maxWarnings bounds the warnings about served documents in the state.

@@ -19,6 +19,10 @@ func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
 		"/v1/problems":     func(url.Values) (any, error) { return problems.NewList(r.problems.Find()), nil },
 		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
+		"/v1/history": func(query url.Values) (any, error) {
+			return r.recorder.History(r.replica(), r.node.Member(), query), nil
+		},
+		"/v1/series": func(query url.Values) (any, error) { return r.recorder.Series(query), nil },
 		"/v1/calls": func(query url.Values) (any, error) {
 			return report.Calls(r.realms, query.Get("realm"), query.Get("procedure")), nil
 		},
@@ -58,6 +62,11 @@ func (r *Router) declared() *inspection.Declarations {
 		out.AddService(s)
 	}
 	return out
+}
+
+// record keeps the history of changes and the series of calls until the router closes.
+func (r *Router) record() {
+	r.recorder.Run(r.ctx, r.reporter, func() bool { return len(r.NotServing()) == 0 })
 }
 
 // watchProblems samples the outcomes of calls, and logs when another router has the name of this one.

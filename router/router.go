@@ -95,6 +95,7 @@ type Router struct {
 	certificate *certificate
 	admin       *admin.Server
 	problems    *report.ProblemFinder
+	recorder    *report.Recorder
 	registry    *prometheus.Registry
 	sessions    session.Config
 	memory      *budget.Budget // for all clients together
@@ -150,9 +151,13 @@ func Start(cfg Config) (*Router, error) {
 	if cfg.Development {
 		events.Level = slog.LevelWarn
 	}
+	r.recorder = report.NewRecorder()
 	r.realms = realms.New(r.ctx, realms.Config{
 		Replica: r.replica(), Limits: realms.NewLimits(&cfg.Configuration.Limits, r.memory), Log: events,
-		Changed: func(key admin.ProcedureKey) { r.admin.Changed(key) },
+		Changed: func(key admin.ProcedureKey) {
+			r.admin.Changed(key)
+			r.recorder.Changed(key)
+		},
 	})
 	r.joinWaitOver = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
@@ -293,6 +298,7 @@ func (r *Router) serve() {
 	r.wg.Go(r.endJoinWait)
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.watchProblems)
+	r.wg.Go(r.record)
 	r.wg.Go(r.releaseMemory)
 	r.wg.Go(r.realms.WatchCallees)
 	r.wg.Go(r.realms.WatchMinority)

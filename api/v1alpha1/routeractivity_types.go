@@ -54,6 +54,11 @@ type RouterRealmSession struct {
 	Session            uint64 `json:"session"`
 	// Replica is the one that the client is connected to.
 	Replica string `json:"replica"`
+	// Instance is the name that the client has given itself, and Address where it has connected from.
+	Instance string `json:"instance,omitempty"`
+	Address  string `json:"address,omitempty"`
+	// Joined is when the session began, in seconds since 1970. Only the answer of its own router has it.
+	Joined int64 `json:"joined,omitempty"`
 }
 
 // RouterTopic is a topic, or a pattern, that has subscribers.

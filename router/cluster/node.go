@@ -132,6 +132,9 @@ func Start(c Config) (*Node, error) {
 	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: randomBelow, Pending: c.Host.Pending}))
 	d.node = n
 	n.host = c.Host
+	if observer, ok := c.Host.(peerObserver); ok {
+		observer.ObservePeers(n.livePeers)
+	}
 	n.logger = c.Logger
 	n.throttled = c.Throttled
 	n.ctx, n.stop = context.WithCancel(context.Background())

@@ -22,6 +22,7 @@ type handler struct {
 	expiry   *time.Timer   // of the client's token; nil without one
 	newCalls atomic.Uint32 // callsPass until the session retires
 	goClient bool          // see dropCall; it belongs to the goroutine that reads the connection
+	joined   uint32        // in seconds since 1970
 }
 
 var _ interface {

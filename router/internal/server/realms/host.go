@@ -4,6 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -61,6 +62,9 @@ func (h host) Changed(key cluster.ProcedureKey) {
 	}
 	h.Set.Changed(admin.ProcedureKey{Realm: key.Realm, Match: v1alpha1.MatchPolicy(key.Match.String()), URI: key.URI})
 }
+
+// ObservePeers receives the function that lists the other routers.
+func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live }
 
 // Pending implements cluster.Host.
 func (h host) Pending(f func(cluster.Callee, cluster.Caller)) {

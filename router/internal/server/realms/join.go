@@ -2,6 +2,7 @@ package realms
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -55,7 +56,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.ID = newSessionID(id, func(id wamp.ID) bool { return r.handlers[id] != nil })
 	s.Realm, s.Identity, s.Access = in.Name, identity, &in.Access
 	s.OwnIDs = in.Access.Load().OwnIDs()
-	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s)}
+	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
 	r.handlers[s.ID] = h
 	in.sessions++
 	if counted {

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
@@ -56,9 +57,11 @@ type Config struct {
 
 	// The following need the Set themselves. They are assigned before Serve is called.
 
-	Node     *cluster.Node
-	Services *outgoing.Services
-	Tracer   *tracing.Tracer // nil without traces
+	Node *cluster.Node
+	// LivePeers returns the other routers of the cluster.
+	LivePeers func() []*registry.Member
+	Services  *outgoing.Services
+	Tracer    *tracing.Tracer // nil without traces
 	// Exporter returns the function that passes the events of a realm to its webhooks, or nil.
 	Exporter func(realm string) func(*cluster.Event)
 }
@@ -137,6 +140,16 @@ func (r *Set) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Cli
 		return h.session, h.dealer, h.broker, true
 	}
 	return nil, nil, nil, false
+}
+
+// Joined returns when a session of this router joined, in seconds since 1970. It returns 0 for other sessions.
+func (r *Set) Joined(id wamp.ID) int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if h := r.handlers[id]; h != nil {
+		return int64(h.joined)
+	}
+	return 0
 }
 
 // Names returns the names of the served realms, sorted.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -53,7 +54,7 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 		return out, false
 	}
 	for s := range found.Cluster.Sessions {
-		if strings.Contains(s.AuthID, text) || strings.Contains(s.AuthRole, text) {
+		if strings.Contains(s.AuthID, text) || strings.Contains(s.AuthRole, text) || strings.Contains(s.Replica, text) || r.hasName(&s, text) {
 			out.Sessions = append(out.Sessions, v1alpha1.RouterRealmSession{
 				RouterSessionState: v1alpha1.RouterSessionState{AuthID: s.AuthID, AuthRole: s.AuthRole},
 				Session:            uint64(s.Session), Replica: s.Replica,
@@ -76,8 +77,24 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), strings.Compare(string(a.Match), string(b.Match)))
 	})
 	out.Sessions = out.Sessions[:min(len(out.Sessions), v1alpha1.MaxRouterRealmItems)]
+	for i := range out.Sessions {
+		listed := &out.Sessions[i]
+		name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: wamp.ID(listed.Session)})
+		listed.Instance = name.Instance
+		listed.Address = name.Address
+		listed.Joined = r.realms.Joined(wamp.ID(listed.Session))
+	}
 	out.Topics = out.Topics[:min(len(out.Topics), v1alpha1.MaxRouterRealmItems)]
 	return out, true
+}
+
+// hasName reports whether the instance or the address of a session contains a text.
+func (r *Reporter) hasName(s *registry.SessionInfo, text string) bool {
+	if !strings.Contains(s.Details, text) { // saves decoding them
+		return false
+	}
+	name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: s.Session})
+	return strings.Contains(name.Instance, text) || strings.Contains(name.Address, text)
 }
 
 // Links implements admin.Source.

@@ -1,0 +1,354 @@
+package incidents
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+const (
+	// sameChange is how far apart the times of two routers may be for one change. It covers the time in which a
+	// loss is detected, and clocks that differ.
+	sameChange = 15 * time.Second
+	// quiet is the time without a related change after which an incident is over.
+	quiet = 15 * time.Second
+	// routerLead is how long before the loss of a router its effects may have been recorded.
+	routerLead = 3 * time.Second
+	// maxEvents is how many events an incident lists.
+	maxEvents = 60
+)
+
+// Severity is how much an incident matters.
+type Severity string
+
+// The severities.
+const (
+	// Failure is a lost router, an outage, a take-over that nobody asked for, or anything that made calls fail.
+	Failure Severity = "failure"
+	// Routine is all else, such as a start, a rolling update or a switchover.
+	Routine Severity = "routine"
+)
+
+// Incident is a group of changes that belong together.
+type Incident struct {
+	// Began and Ended are the times of the first change and of the last one.
+	Began    time.Time `json:"began"`
+	Ended    time.Time `json:"ended"`
+	Severity Severity  `json:"severity"`
+	// Summary is one line: "router-0 lost; orders moved from orders-1 to orders-2; calls waited up to 1.2 s".
+	Summary string `json:"summary"`
+	// Subjects are the services and procedures that have changed.
+	Subjects []problems.Subject `json:"subjects,omitempty"`
+	// Callers is what the callers at the routers that still run noticed.
+	Callers Effect `json:"callers"`
+	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
+	Events  []Event `json:"events"`
+	Omitted int     `json:"omitted,omitempty"`
+}
+
+// Event is a change with the routers that saw it.
+type Event struct {
+	Change
+	// Text states the change in a sentence.
+	Text   string   `json:"text"`
+	SeenBy []string `json:"seenBy"`
+	// Isolated reports that only routers saw it which more routers had lost at that time. It is not in the summary.
+	Isolated bool `json:"isolated,omitempty"`
+
+	members []string // of SeenBy
+	// cutOff is the loss of a router in SeenBy, if the event is Isolated.
+	cutOff *Event
+}
+
+// Merge returns the incidents in the histories of several routers, the newest first.
+func Merge(histories []*History) []Incident {
+	events := distinct(histories)
+	markIsolated(events)
+	groups := group(events)
+	for _, history := range histories {
+		for _, impact := range history.Impacts {
+			attribute(groups, impact)
+		}
+	}
+	all := make([]Incident, 0, len(groups))
+	for _, g := range slices.Backward(groups) {
+		all = append(all, g.incident())
+	}
+	slices.SortStableFunc(all, func(a, b Incident) int { return b.Began.Compare(a.Began) })
+	return all
+}
+
+// Since returns when the oldest of the histories began. It is zero if none has.
+func Since(histories []*History) time.Time {
+	var since time.Time
+	for _, history := range histories {
+		if !history.Since.IsZero() && (since.IsZero() || history.Since.Before(since)) {
+			since = history.Since
+		}
+	}
+	return since
+}
+
+// distinct returns each change once, with the earliest of its times, the oldest first.
+func distinct(histories []*History) []*Event {
+	type observation struct {
+		Change
+		by *History
+	}
+	var all []observation
+	for _, history := range histories {
+		for _, change := range history.Changes {
+			all = append(all, observation{change, history})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b observation) int {
+		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.by.Member, b.by.Member))
+	})
+
+	type identity struct {
+		kind    Kind
+		subject problems.Subject
+		id      string
+	}
+	recent := map[identity][]*Event{}
+	var events []*Event
+	for _, seen := range all {
+		id := identity{seen.Kind, seen.Subject, seen.ID}
+		candidates := slices.DeleteFunc(recent[id], func(e *Event) bool { return seen.At.Sub(e.At) > sameChange })
+		at := slices.IndexFunc(candidates, func(e *Event) bool { return !slices.Contains(e.members, seen.by.Member) })
+		if at < 0 {
+			at = len(candidates)
+			candidates = append(candidates, &Event{Change: seen.Change})
+			events = append(events, candidates[at])
+		}
+		recent[id] = candidates
+		event := candidates[at]
+		event.members = append(event.members, seen.by.Member)
+		event.SeenBy = append(event.SeenBy, seen.by.Router)
+		event.Instance = cmp.Or(event.Instance, seen.Instance)
+		event.Term = max(event.Term, seen.Term)
+	}
+	return events
+}
+
+// markIsolated finds the events that only the smaller side of a split saw. To a router that is cut off or frozen, all
+// others seem lost.
+func markIsolated(events []*Event) {
+	type absence struct {
+		loss  *Event
+		until time.Time // zero while the router has not returned
+	}
+	absences := map[string][]absence{} // by member
+	for _, e := range events {
+		past := absences[e.ID]
+		switch {
+		case e.Kind == RouterLost:
+			absences[e.ID] = append(past, absence{loss: e})
+		case e.Kind == RouterJoined && len(past) > 0 && past[len(past)-1].until.IsZero():
+			past[len(past)-1].until = e.At.Add(routerLead)
+		}
+	}
+	for _, e := range events {
+		outvoted := func(a absence) bool {
+			during := e.At.After(a.loss.At.Add(-routerLead)) && (a.until.IsZero() || e.At.Before(a.until))
+			return during && len(a.loss.members) > len(e.members)
+		}
+		connected := func(member string) bool { return !slices.ContainsFunc(absences[member], outvoted) }
+		if !slices.ContainsFunc(e.members, connected) {
+			own := absences[e.members[0]]
+			e.Isolated = true
+			e.cutOff = own[slices.IndexFunc(own, outvoted)].loss
+		}
+	}
+}
+
+// eventGroup is an incident while its events are collected.
+type eventGroup struct {
+	events      []*Event
+	first, last time.Time
+	// departed reports that something has left. routerLeft is when a router last did, or zero.
+	departed   bool
+	routerLeft time.Time
+	hasRouter  bool
+	subjects   map[problems.Subject]bool
+	instances  map[string]bool
+	callers    Effect
+}
+
+// isArrival reports whether a change only adds something.
+func (c *Change) isArrival() bool {
+	return c.Kind == RouterJoined || c.Kind == InstanceJoined || c.Kind == OutageEnded || c.Cause == v1alpha1.CauseRegistered
+}
+
+// group divides events into incidents, the oldest first.
+//
+// An event belongs to a recent incident with the same subject or instance, or in which a router has just left. The
+// return of a router and the end of an outage belong to the incident that they end, however old that is. An
+// isolated event belongs to the incident in which its routers were lost.
+func group(events []*Event) []*eventGroup {
+	order := func(e *Event) time.Time {
+		if e.ofRouter() && !e.isArrival() {
+			return e.At.Add(-routerLead)
+		}
+		return e.At
+	}
+	agreed := withoutIsolated(events)
+	slices.SortStableFunc(agreed, func(a, b *Event) int { return order(a).Compare(order(b)) })
+
+	type absent struct {
+		router  string
+		subject problems.Subject
+	}
+	awaiting := map[absent]*eventGroup{}
+	groupOf := map[*Event]*eventGroup{}
+	var all, recent []*eventGroup
+	for _, e := range agreed {
+		recent = slices.DeleteFunc(recent, func(g *eventGroup) bool { return e.At.Sub(g.last) > quiet })
+		what := absent{subject: e.Subject}
+		if e.ofRouter() {
+			what.router = e.Router
+		}
+		var chosen *eventGroup
+		if e.isArrival() {
+			chosen = awaiting[what]
+		}
+		for _, g := range slices.Backward(recent) {
+			if chosen == nil && g.accepts(e) {
+				chosen = g
+			}
+		}
+		if chosen == nil {
+			chosen = &eventGroup{first: e.At, subjects: map[problems.Subject]bool{}, instances: map[string]bool{}}
+			all = append(all, chosen)
+		}
+		if !slices.Contains(recent, chosen) {
+			recent = append(recent, chosen)
+		}
+		chosen.add(e)
+		groupOf[e] = chosen
+		if e.isArrival() && e.Kind != InstanceJoined {
+			delete(awaiting, what)
+		} else if e.Kind == RouterLost || e.Kind == RouterStopped || e.Kind == OutageBegan {
+			awaiting[what] = chosen
+		}
+	}
+	for _, e := range events {
+		cause := e
+		for cause.Isolated { // ends, because each step leads to an event that more routers saw
+			cause = cause.cutOff
+		}
+		if e.Isolated {
+			groupOf[cause].add(e)
+		}
+	}
+	return all
+}
+
+func withoutIsolated(events []*Event) []*Event {
+	return slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return e.Isolated })
+}
+
+// accepts reports whether an event is related to a recent incident.
+func (g *eventGroup) accepts(e *Event) bool {
+	switch {
+	case !e.isArrival() && !g.departed:
+		return false // a start is not the beginning of a failure
+	case e.ofRouter():
+		return g.hasRouter
+	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quiet:
+		return true
+	}
+	return g.subjects[e.Subject] || g.instances[e.Instance]
+}
+
+func (g *eventGroup) add(e *Event) {
+	g.events = append(g.events, e)
+	if e.At.Before(g.first) {
+		g.first = e.At
+	}
+	if e.At.After(g.last) {
+		g.last = e.At
+	}
+	g.departed = g.departed || !e.isArrival()
+	if e.ofRouter() {
+		g.hasRouter = true
+		if !e.isArrival() {
+			g.routerLeft = e.At
+		}
+		return
+	}
+	g.subjects[e.Subject] = true
+	for _, name := range []string{e.Instance, e.From} {
+		if name != "" {
+			g.instances[name] = true
+		}
+	}
+}
+
+// attribute adds an impact to the incident that has the nearest change of its subject.
+func attribute(groups []*eventGroup, impact Impact) {
+	var nearest *eventGroup
+	distance := sameChange
+	for _, g := range groups {
+		if impact.At.Before(g.first.Add(-sameChange)) || impact.At.After(g.last.Add(sameChange)) {
+			continue
+		}
+		for _, e := range g.events {
+			apart := impact.At.Sub(e.At).Abs()
+			if e.Subject == impact.Subject && apart < distance {
+				nearest = g
+				distance = apart
+			}
+		}
+	}
+	if nearest != nil {
+		nearest.callers.Add(impact.Effect)
+	}
+}
+
+func (g *eventGroup) incident() Incident {
+	slices.SortStableFunc(g.events, func(a, b *Event) int { return a.At.Compare(b.At) })
+	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers}
+	agreed := withoutIsolated(g.events)
+	listed := map[problems.Subject]bool{{}: true}
+	for _, e := range agreed {
+		if e.isFailure() {
+			out.Severity = Failure
+		}
+		if !listed[e.Subject] {
+			listed[e.Subject] = true
+			out.Subjects = append(out.Subjects, e.Subject)
+		}
+	}
+	if g.departed && g.callers.Failed > 0 {
+		out.Severity = Failure
+	}
+	out.Summary = strings.Join(slices.Concat(routerClauses(agreed), subjectClauses(agreed, out.Subjects), g.callerClauses()), "; ")
+	if out.Summary == "" {
+		out.Summary = agreed[0].statement()
+	}
+
+	out.Omitted = max(0, len(g.events)-maxEvents)
+	for i, e := range g.events {
+		if i >= maxEvents/2 && i < maxEvents/2+out.Omitted {
+			continue
+		}
+		slices.Sort(e.SeenBy)
+		e.Text = e.sentence()
+		out.Events = append(out.Events, *e)
+	}
+	return out
+}
+
+func (c *Change) isFailure() bool {
+	switch c.Cause {
+	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned:
+		return true
+	default:
+		return c.Kind == RouterLost || c.Kind == OutageBegan
+	}
+}

@@ -1,0 +1,134 @@
+package incidents
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+var (
+	start   = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	orders  = problems.Subject{Realm: "shop", Service: "orders"}
+	billing = problems.Subject{Realm: "shop", Service: "billing"}
+)
+
+func at(seconds float64) time.Time { return start.Add(time.Duration(seconds * float64(time.Second))) }
+
+func router(seconds float64, kind Kind, name string) Change {
+	return Change{At: at(seconds), Kind: kind, Router: name, ID: name}
+}
+
+func instance(seconds float64, kind Kind, subject problems.Subject, name string) Change {
+	return Change{At: at(seconds), Kind: kind, Subject: subject, Instance: name, ID: name}
+}
+
+func move(seconds float64, subject problems.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
+	return Change{At: at(seconds), Kind: Moved, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
+}
+
+// seenBy returns the histories of routers that saw the same changes. Their clocks are a second apart.
+func seenBy(routers string, changes ...Change) []*History {
+	var all []*History
+	for i, name := range strings.Fields(routers) {
+		history := &History{Router: name, Member: name}
+		for _, change := range changes {
+			change.At = change.At.Add(time.Duration(i) * time.Second)
+			history.Changes = append(history.Changes, change)
+		}
+		all = append(all, history)
+	}
+	return all
+}
+
+func summaries(histories []*History) []string {
+	var out []string
+	for _, incident := range slices.Backward(Merge(histories)) {
+		out = append(out, string(incident.Severity)+": "+incident.Summary)
+	}
+	return out
+}
+
+func TestMerge(t *testing.T) {
+	for name, c := range map[string]struct {
+		histories []*History
+		want      []string
+	}{
+		"a start is not a part of the loss that follows it": {
+			seenBy("r1 r2",
+				instance(0, InstanceJoined, orders, "o1"), instance(1, InstanceJoined, orders, "o2"),
+				instance(6, InstanceLeft, orders, "o1"), move(6, orders, "o1", "o2", v1alpha1.CauseRouterLost), router(6.2, RouterLost, "r0")),
+			[]string{"routine: orders gained o1 and o2", "failure: r0 lost; orders moved from o1 to o2"},
+		},
+		"a return belongs to its loss, however late": {
+			seenBy("r1 r2", router(0, RouterLost, "r0"), instance(100, InstanceJoined, billing, "b1"), router(600, RouterJoined, "r0")),
+			[]string{"failure: r0 lost for 10 min", "routine: billing gained b1"},
+		},
+		"a restart is routine": {
+			seenBy("r1 r2", router(0, RouterStopped, "r0"), instance(1, InstanceLeft, orders, "o1"), instance(2, InstanceJoined, orders, "o1"), router(40, RouterJoined, "r0")),
+			[]string{"routine: r0 restarted; orders briefly lost o1"},
+		},
+		"services that fail at the same time by themselves are two incidents": {
+			seenBy("r1 r2", move(0, orders, "o1", "o2", v1alpha1.CauseCalleeLeft), move(1, billing, "b1", "b2", v1alpha1.CauseSwitchover)),
+			[]string{"failure: orders moved from o1 to o2 (the instance left)", "routine: billing moved from b1 to b2 (switchover)"},
+		},
+		"an outage that has ended, and one that has not": {
+			seenBy("r1", instance(0, OutageBegan, orders, ""), instance(45, OutageEnded, orders, ""), instance(300, OutageBegan, orders, "")),
+			[]string{"failure: orders had no instance for 45 s", "failure: orders lost all instances"},
+		},
+		"flapping is one incident": {
+			seenBy("r1 r2",
+				move(0, orders, "o1", "o2", v1alpha1.CauseEjected), move(4, orders, "o2", "o1", v1alpha1.CauseEjected), move(8, orders, "o1", "o2", v1alpha1.CauseEjected)),
+			[]string{"failure: orders moved 3 times, last from o1 to o2"},
+		},
+		"the view of a router that was cut off is not in the summary": {
+			append(
+				seenBy("r1 r2", router(0, RouterLost, "r0"), router(30, RouterJoined, "r0")),
+				seenBy("r0", router(0, RouterLost, "r1"), router(0, RouterLost, "r2"), instance(0, OutageBegan, orders, ""),
+					router(30, RouterJoined, "r1"), router(30, RouterJoined, "r2"), instance(30, OutageEnded, orders, ""))...),
+			[]string{"failure: r0 lost for 30 s"},
+		},
+		"a kind of a later release": {seenBy("r1", instance(0, "Renamed", orders, "o1")), []string{"routine: orders: Renamed"}},
+	} {
+		if got := summaries(c.histories); !slices.Equal(got, c.want) {
+			t.Errorf("%s:\ngot  %q\nwant %q", name, got, c.want)
+		}
+	}
+}
+
+func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
+	histories := seenBy("r1 r2", router(0, RouterLost, "r0"), move(0, orders, "o1", "o2", v1alpha1.CauseRouterLost))
+	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, Effect: Effect{Calls: 100, Failed: 1, WaitedSeconds: 1.2}}}
+	histories[1].Impacts = []Impact{
+		{At: at(1), Effect: Effect{Calls: 50, Failed: 2, WaitedSeconds: 0.3}},
+		{At: at(500), Subject: billing, Effect: Effect{Calls: 7, Failed: 7}}, // its change has been dropped
+	}
+	incident := Merge(histories)[0]
+	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed"; incident.Summary != want || incident.Callers.Calls != 150 {
+		t.Errorf("got %q with %d calls, want %q with 150", incident.Summary, incident.Callers.Calls, want)
+	}
+	if len(incident.Events) != 2 || !slices.Equal(incident.Events[0].SeenBy, []string{"r1", "r2"}) {
+		t.Errorf("events: %+v", incident.Events)
+	}
+}
+
+func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
+	var log Log
+	log.Add(router(0, RouterLost, "r0"))
+	for i := range 10 * Kept {
+		log.Add(instance(float64(100+i), InstanceLeft, orders, fmt.Sprint("o", i)))
+		log.AddImpact(Impact{At: at(float64(100 + i)), Subject: orders})
+	}
+	changes, impacts := log.Entries()
+	if len(changes) != 1+Kept || len(impacts) != Kept {
+		t.Errorf("the log has %d changes and %d impacts", len(changes), len(impacts))
+	}
+	found := Merge([]*History{{Changes: changes}})
+	if len(found) != 2 || found[1].Summary != "r0 lost" || len(found[0].Events) != maxEvents || found[0].Omitted != Kept-maxEvents {
+		t.Errorf("got %q", summaries([]*History{{Changes: changes}}))
+	}
+}

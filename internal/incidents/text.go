@@ -1,0 +1,311 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+const (
+	// maxClauses is how many different things a summary states about services and procedures.
+	maxClauses = 3
+	// noticeableWait is the shortest wait that a summary names. Shorter ones occur without any change.
+	noticeableWait = 50 * time.Millisecond
+)
+
+var causes = map[v1alpha1.ActiveCause]string{
+	v1alpha1.CauseRegistered:      "a newer instance registered",
+	v1alpha1.CauseCalleeLeft:      "the instance left",
+	v1alpha1.CauseRouterLost:      "its router was lost",
+	v1alpha1.CauseUnreachable:     "the instance went silent",
+	v1alpha1.CauseEjected:         "the instance failed its calls",
+	v1alpha1.CauseRecovered:       "an instance recovered",
+	v1alpha1.CauseDrain:           "its router was stopping",
+	v1alpha1.CauseNotReturned:     "the instance did not reconnect",
+	v1alpha1.CauseSwitchover:      "switchover",
+	v1alpha1.CauseFailback:        "failback",
+	v1alpha1.CauseInstanceDrained: "the instance was drained",
+}
+
+// sentence returns the text of an event.
+func (e *Event) sentence() string {
+	text := e.statement()
+	if e.More {
+		text += "; the same happened to further procedures"
+	}
+	if e.Isolated {
+		text += fmt.Sprintf(" (seen only by %s while cut off from the other routers)", strings.Join(e.SeenBy, ", "))
+	}
+	return text
+}
+
+func (c *Change) statement() string {
+	name := NameOf(c.Subject)
+	switch c.Kind {
+	case RouterJoined:
+		return c.Router + " joined the cluster"
+	case RouterStopped:
+		return c.Router + " began to stop"
+	case RouterLost:
+		return c.Router + " was lost, with the connections of its clients"
+	case InstanceJoined:
+		return fmt.Sprintf("%s joined %s at %s", c.Instance, name, c.Router)
+	case InstanceLeft:
+		return fmt.Sprintf("%s left %s at %s", c.Instance, name, c.Router)
+	case OutageBegan:
+		return name + " lost its last instance"
+	case OutageEnded:
+		return name + " has an instance again"
+	case Moved, LeaseMoved:
+		if c.Kind == LeaseMoved {
+			name = "the lease of " + name
+		}
+		text := fmt.Sprintf("%s took over %s from %s", c.Instance, name, c.From)
+		if c.Term != 0 {
+			text += fmt.Sprintf(" in term %d", c.Term)
+		}
+		if c.Cause != "" {
+			text += " (" + cmp.Or(causes[c.Cause], string(c.Cause)) + ")"
+		}
+		return text
+	}
+	return fmt.Sprintf("%s: %s", name, c.Kind) // a kind of a later release
+}
+
+// clauses collects names by what is said about them, in the order of their first mention.
+type clauses struct {
+	predicates []string
+	names      map[string][]string
+}
+
+func (c *clauses) add(name, predicate string) {
+	if c.names == nil {
+		c.names = map[string][]string{}
+	}
+	if c.names[predicate] == nil {
+		c.predicates = append(c.predicates, predicate)
+	}
+	c.names[predicate] = append(c.names[predicate], name)
+}
+
+// routerClauses states what has happened to routers.
+func routerClauses(events []*Event) []string {
+	var routers []string
+	byRouter := map[string][]*Event{}
+	for _, e := range events {
+		if !e.ofRouter() {
+			continue
+		}
+		if byRouter[e.Router] == nil {
+			routers = append(routers, e.Router)
+		}
+		byRouter[e.Router] = append(byRouter[e.Router], e)
+	}
+	var found clauses
+	for _, router := range routers {
+		found.add(router, routerPredicate(byRouter[router]))
+	}
+	var out []string
+	for _, predicate := range found.predicates {
+		out = append(out, enumerate(found.names[predicate])+" "+predicate)
+	}
+	return out
+}
+
+func routerPredicate(events []*Event) string {
+	losses := ofKind(events, RouterLost)
+	last := events[len(events)-1]
+	switch {
+	case len(losses) > 1:
+		return fmt.Sprintf("lost %d times", len(losses))
+	case len(losses) == 1 && last.Kind == RouterJoined:
+		return "lost for " + duration(last.At.Sub(losses[0].At))
+	case len(losses) == 1:
+		return "lost"
+	case last.Kind == RouterStopped:
+		return "stopped"
+	case len(ofKind(events, RouterStopped)) > 0:
+		return "restarted"
+	}
+	return "joined"
+}
+
+// subjectClauses states what has happened to services and procedures, the worst first.
+func subjectClauses(events []*Event, subjects []problems.Subject) []string {
+	bySubject := map[problems.Subject][]*Event{}
+	for _, e := range events {
+		bySubject[e.Subject] = append(bySubject[e.Subject], e)
+	}
+	var outages, moves, instances clauses
+	incomplete := map[string]bool{} // by predicate
+	for _, subject := range subjects {
+		own := bySubject[subject]
+		into := &outages
+		predicate := outagePredicate(own)
+		if predicate == "" {
+			into = &moves
+			predicate = movePredicate(own)
+		}
+		if predicate == "" {
+			into = &instances
+			predicate = instancePredicate(own)
+		}
+		if predicate == "" {
+			continue
+		}
+		into.add(NameOf(subject), predicate)
+		incomplete[predicate] = incomplete[predicate] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
+	}
+	var out []string
+	omitted := 0
+	for _, found := range []*clauses{&outages, &moves, &instances} {
+		for _, predicate := range found.predicates {
+			names := found.names[predicate]
+			switch {
+			case len(out) == maxClauses:
+				omitted += len(names)
+			case incomplete[predicate]:
+				out = append(out, names[0]+" and many other procedures "+predicate)
+			default:
+				out = append(out, enumerate(names)+" "+predicate)
+			}
+		}
+	}
+	if omitted > 0 {
+		out = append(out, fmt.Sprintf("%d more changed", omitted))
+	}
+	return out
+}
+
+func outagePredicate(events []*Event) string {
+	outages := ofKind(events, OutageBegan)
+	if len(outages) == 0 {
+		return ""
+	}
+	var total time.Duration
+	var began time.Time // of the current outage
+	for _, e := range events {
+		switch {
+		case e.Kind == OutageBegan && began.IsZero():
+			began = e.At
+		case e.Kind == OutageEnded && !began.IsZero():
+			total += e.At.Sub(began)
+			began = time.Time{}
+		}
+	}
+	switch {
+	case !began.IsZero():
+		return "lost all instances"
+	case len(outages) > 1:
+		return fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
+	}
+	return "had no instance for " + duration(total)
+}
+
+func movePredicate(events []*Event) string {
+	moves := ofKind(events, Moved)
+	if len(moves) == 0 {
+		return ""
+	}
+	last := moves[len(moves)-1]
+	text := fmt.Sprintf("from %s to %s", last.From, last.Instance)
+	if len(moves) > 1 {
+		return fmt.Sprintf("moved %d times, last %s", len(moves), text)
+	}
+	if last.Cause != v1alpha1.CauseRouterLost && causes[last.Cause] != "" { // the summary names a lost router already
+		text += " (" + causes[last.Cause] + ")"
+	}
+	return "moved " + text
+}
+
+func instancePredicate(events []*Event) string {
+	var names []string
+	balance := map[string]int{}
+	for _, e := range events {
+		if !e.ofInstance() {
+			continue
+		}
+		if _, known := balance[e.Instance]; !known {
+			names = append(names, e.Instance)
+		}
+		if e.Kind == InstanceJoined {
+			balance[e.Instance]++
+		} else {
+			balance[e.Instance]--
+		}
+	}
+	var found clauses
+	for _, name := range names {
+		switch {
+		case balance[name] < 0:
+			found.add(name, "lost")
+		case balance[name] > 0:
+			found.add(name, "gained")
+		default:
+			found.add(name, "briefly lost")
+		}
+	}
+	var parts []string
+	for _, verb := range found.predicates {
+		parts = append(parts, verb+" "+enumerate(found.names[verb]))
+	}
+	if leases := ofKind(events, LeaseMoved); len(leases) > 0 {
+		parts = append(parts, "passed the lease to "+leases[len(leases)-1].Instance)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// callerClauses states what callers noticed. Nothing is stated if no call was counted.
+func (g *eventGroup) callerClauses() []string {
+	if !g.departed || g.callers.Calls == 0 {
+		return nil
+	}
+	var out []string
+	waited := time.Duration(g.callers.WaitedSeconds * float64(time.Second))
+	if waited >= noticeableWait {
+		out = append(out, "calls waited up to "+duration(waited))
+	}
+	switch g.callers.Failed {
+	case 0:
+		return append(out, "no call failed")
+	case 1:
+		return append(out, "1 call failed")
+	}
+	return append(out, fmt.Sprintf("%d calls failed", g.callers.Failed))
+}
+
+func ofKind(events []*Event, kind Kind) []*Event {
+	return slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return e.Kind != kind })
+}
+
+// enumerate joins the first names of many.
+func enumerate(names []string) string {
+	const most = 3
+	switch n := len(names); {
+	case n == 1:
+		return names[0]
+	case n <= most:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	default:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most-1], ", "), n-most+1)
+	}
+}
+
+func duration(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	case d < 10*time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	}
+	return fmt.Sprintf("%.0f h", d.Hours())
+}

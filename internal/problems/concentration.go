@@ -1,0 +1,62 @@
+package problems
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Concentrations returns the services whose instances are all connected to one router, and the same for all clients,
+// although other routers are ready. States has the routers that responded, by name.
+//
+// These are risks and no faults: a load balancer produces them by chance, and all calls are served. So they have
+// no Reason, and neither alerts nor status --check count them.
+func Concentrations(services []v1alpha1.RouterServiceState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
+	ready := 0
+	members := 0
+	var occupied []string
+	for name, state := range states {
+		members = max(members, len(state.Members))
+		if state.Ready {
+			ready++
+		}
+		if state.Sessions > 0 {
+			occupied = append(occupied, name)
+		}
+	}
+	if ready < 2 {
+		return nil
+	}
+	var found []Problem
+	// A router that did not respond may have clients.
+	if len(occupied) == 1 && len(states) >= members && states[occupied[0]].Sessions > 1 {
+		found = append(found, Problem{
+			Summary: "All clients depend on " + occupied[0],
+			Text: fmt.Sprintf("All %d sessions are connected to that router, and are disconnected together if it is lost. "+
+				"Give clients the addresses of all routers, or that of a load balancer.", states[occupied[0]].Sessions),
+		})
+	}
+	for i := range services {
+		service := &services[i]
+		if len(service.Instances) < 2 || service.Omitted > 0 {
+			continue
+		}
+		router := service.Instances[0].Replica
+		if slices.ContainsFunc(service.Instances, func(instance v1alpha1.RouterInstanceState) bool { return instance.Replica != router }) {
+			continue
+		}
+		found = append(found, Problem{
+			Subject: Subject{Realm: service.Realm, Service: service.Service},
+			Summary: "all instances depend on " + router,
+			Text:    "If that router is lost, no instance serves calls until one has reconnected. Connect an instance to another router.",
+		})
+	}
+	return found
+}
+
+// AffectsCalls reports whether calls fail because of a problem with this reason. With the others, calls are slow or
+// at risk.
+func (r Reason) AffectsCalls() bool {
+	return r == NoCallee || r == NoUsableCallee || r == ProceduresMissing || r == CallsUnserved || r == CallsFail
+}

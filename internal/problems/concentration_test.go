@@ -1,0 +1,40 @@
+package problems
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestConcentrations(t *testing.T) {
+	for name, c := range map[string]struct {
+		members   string
+		sessions  map[string]int // of the routers that responded
+		instances string         // a router for each
+		want      []string
+	}{
+		"all at one router":         {"abc", map[string]int{"a": 3, "b": 0, "c": 0}, "aa", []string{"All clients depend on a", "Service orders in shop: all instances depend on a"}},
+		"only the instances":        {"abc", map[string]int{"a": 1, "b": 2, "c": 0}, "bb", []string{"Service orders in shop: all instances depend on b"}},
+		"spread":                    {"abc", map[string]int{"a": 1, "b": 1, "c": 0}, "ab", nil},
+		"one client":                {"abc", map[string]int{"a": 1, "b": 0, "c": 0}, "a", nil},
+		"one router":                {"a", map[string]int{"a": 3}, "aa", nil},
+		"a router has not answered": {"abc", map[string]int{"a": 3, "b": 0}, "", nil},
+	} {
+		states := map[string]*v1alpha1.RouterReplicaState{}
+		for router, sessions := range c.sessions {
+			states[router] = &v1alpha1.RouterReplicaState{Ready: true, Sessions: sessions, Members: make([]string, len(c.members))}
+		}
+		service := v1alpha1.RouterServiceState{Service: "orders", Realm: "shop"}
+		for _, router := range c.instances {
+			service.Instances = append(service.Instances, v1alpha1.RouterInstanceState{RouterCalleeState: v1alpha1.RouterCalleeState{Replica: string(router)}})
+		}
+		var got []string
+		for _, problem := range Concentrations([]v1alpha1.RouterServiceState{service}, states) {
+			got = append(got, problem.Title())
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// maxAlike is how many procedures are recorded when the same happens to many at once. One callee with thousands of
+// declared procedures would otherwise displace the whole history.
+const maxAlike = 10
+
+// memberState is another router as the last comparison found it.
+type memberState struct {
+	*registry.Member
+	// stopped reports that RouterStopped was recorded.
+	stopped bool
+}
+
+// compareMembers returns the changes of the other routers.
+func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
+	var changes []incidents.Change
+	add := func(kind incidents.Kind, m *memberState) {
+		changes = append(changes, incidents.Change{At: at, Kind: kind, Router: m.Replica, ID: string(m.ID)})
+		if kind != incidents.RouterJoined {
+			r.routerLeft = at
+		}
+	}
+	live := r.reporter.realms.LivePeers()
+	for _, id := range slices.Sorted(maps.Keys(r.members)) {
+		known := r.members[id]
+		if !known.stopped && known.Draining.Load() {
+			known.stopped = true
+			add(incidents.RouterStopped, known)
+		}
+		if slices.ContainsFunc(live, func(m *registry.Member) bool { return m.ID == id }) {
+			continue
+		}
+		delete(r.members, id)
+		if !known.stopped {
+			add(incidents.RouterLost, known)
+		}
+	}
+	for _, m := range live {
+		if known := r.members[m.ID]; known != nil {
+			known.Member = m
+			continue
+		}
+		r.members[m.ID] = &memberState{Member: m}
+		add(incidents.RouterJoined, r.members[m.ID])
+	}
+	return changes
+}
+
+// subjectState is a service or a declared procedure as the last comparison found it.
+type subjectState struct {
+	instances map[wamp.ID]instanceName
+	// active is the name of the instance that was active last. It is empty after an outage.
+	active string
+	// lastMove is the time of the newest change of the active instance that was read, in microseconds since 1970.
+	lastMove int64
+	// inOutage reports that the subject has had instances and has none.
+	inOutage bool
+	// disturbed is the time of the last recorded change that callers may notice.
+	disturbed time.Time
+}
+
+type instanceName struct{ name, router string }
+
+// compareSubjects returns the changes of the subjects that may have some.
+func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
+	subjects := r.changedSubjects(pending)
+	callees := r.calleesOf(subjects)
+	var changes []incidents.Change
+	for _, subject := range subjects {
+		state := r.subjects[subject]
+		if state == nil {
+			state = &subjectState{}
+			r.subjects[subject] = state
+		}
+		changes = append(changes, r.compareInstances(subject, state, callees[subject], pending.since)...)
+		changes = append(changes, r.compareActive(subject, state)...)
+	}
+	changes = limitAlike(changes)
+	for _, change := range changes {
+		if change.Kind != incidents.InstanceJoined {
+			r.subjects[change.Subject].disturbed = change.At
+		}
+	}
+	return changes
+}
+
+// changedSubjects returns the subjects of the pending changes, sorted. If that is all of them, it forgets those that
+// are not declared any more.
+func (r *Recorder) changedSubjects(pending pendingChanges) []problems.Subject {
+	found := map[problems.Subject]bool{}
+	add := func(key cluster.ProcedureKey) {
+		subject, declared := r.subjectOf(key)
+		if declared {
+			found[subject] = true
+		}
+	}
+	for key := range pending.keys {
+		add(clusterKey(key))
+	}
+	if pending.all {
+		for _, key := range r.reporter.realms.Node.ServiceKeys() {
+			add(key)
+		}
+		for realm := range r.reporter.realms.All {
+			for figures := range realm.Dealer.Figures {
+				add(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
+			}
+		}
+		maps.DeleteFunc(r.subjects, func(subject problems.Subject, _ *subjectState) bool { return !found[subject] })
+	}
+	return slices.SortedFunc(maps.Keys(found), func(a, b problems.Subject) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	})
+}
+
+func keyOf(subject problems.Subject) cluster.ProcedureKey {
+	if subject.Service != "" {
+		return registry.ServiceKey(subject.Realm, subject.Service)
+	}
+	return clusterKey(admin.ProcedureKey{Realm: subject.Realm, Match: subject.Match, URI: subject.URI})
+}
+
+// calleesOf returns the registrations of each subject. A session may be listed several times.
+func (r *Recorder) calleesOf(subjects []problems.Subject) map[problems.Subject][]registry.CalleeInfo {
+	node := r.reporter.realms.Node
+	callees := make(map[problems.Subject][]registry.CalleeInfo, len(subjects))
+	var unelected []cluster.ProcedureKey
+	for _, subject := range subjects {
+		key := keyOf(subject)
+		info, listed := node.Procedure(key)
+		callees[subject] = info.Callees
+		// The election of a service lists each instance once. Without one, all procedures must be read.
+		if key.IsService() && (!listed || !node.ElectsServices()) {
+			unelected = append(unelected, key)
+		}
+	}
+	for key, procedures := range node.ProceduresOfServices(unelected) {
+		subject := problems.Subject{Realm: key.Realm, Service: key.ServiceID()}
+		for i := range procedures {
+			callees[subject] = append(callees[subject], procedures[i].Callees...)
+		}
+	}
+	return callees
+}
+
+// compareInstances returns the instances that have left and joined, and the beginning or the end of an outage.
+func (r *Recorder) compareInstances(subject problems.Subject, state *subjectState, callees []registry.CalleeInfo, at time.Time) []incidents.Change {
+	present := map[wamp.ID]instanceName{}
+	expected := false // an instance was sent away, and calls wait for its return
+	for i := range callees {
+		callee := &callees[i]
+		known, wasPresent := state.instances[callee.Session]
+		_, seen := present[callee.Session]
+		switch {
+		case callee.Left:
+			expected = true
+		case seen:
+		case wasPresent:
+			present[callee.Session] = known
+		default:
+			present[callee.Session] = r.nameOf(callee)
+		}
+	}
+	var changes []incidents.Change
+	differences := func(kind incidents.Kind, in, notIn map[wamp.ID]instanceName) {
+		for _, session := range slices.Sorted(maps.Keys(in)) {
+			if _, both := notIn[session]; !both {
+				changes = append(changes, incidents.Change{
+					At: at, Kind: kind, Subject: subject, Instance: in[session].name, Router: in[session].router,
+					ID: strconv.FormatUint(uint64(session), 10),
+				})
+			}
+		}
+	}
+	differences(incidents.InstanceLeft, state.instances, present)
+	differences(incidents.InstanceJoined, present, state.instances)
+	switch {
+	case len(present) > 0 && state.inOutage:
+		state.inOutage = false
+		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageEnded, Subject: subject})
+	case len(present) == 0 && state.instances != nil && !state.inOutage && !expected:
+		state.inOutage = true
+		state.active = ""
+		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageBegan, Subject: subject})
+	}
+	if len(present) > 0 || state.instances != nil { // nil stands for a subject that never had an instance
+		state.instances = present
+	}
+	return changes
+}
+
+func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
+	who := r.reporter.realms.Node.CalleeName(callee)
+	name := v1alpha1.RouterCalleeState{Instance: who.Instance, AuthID: who.AuthID, Address: who.Address}.Name()
+	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica}
+}
+
+// compareActive returns the take-overs since the last comparison.
+func (r *Recorder) compareActive(subject problems.Subject, state *subjectState) []incidents.Change {
+	key := keyOf(subject)
+	kind := incidents.Moved
+	d := r.reporter.realms.Node.Declaration(key)
+	if d != nil && !v1alpha1.InvocationPolicy(d.Invoke.String()).HasActiveCallee() {
+		kind = incidents.LeaseMoved
+	}
+	var changes []incidents.Change
+	for _, move := range r.reporter.activeChanges(key) {
+		if move.At <= state.lastMove {
+			continue
+		}
+		state.lastMove = move.At
+		from := cmp.Or(move.From, state.active)
+		if move.To == "" {
+			continue
+		}
+		state.active = move.To
+		if from == "" || from == move.To {
+			continue
+		}
+		changes = append(changes, incidents.Change{
+			At: time.UnixMicro(move.At), Kind: kind, Subject: subject, Instance: move.To, From: from,
+			Cause: move.Cause, Term: move.Term, ID: strconv.FormatUint(move.ToStamp, 10),
+		})
+	}
+	if state.inOutage {
+		state.active = ""
+	}
+	return changes
+}
+
+// limitAlike keeps at most maxAlike of the changes that differ only in their procedure.
+func limitAlike(changes []incidents.Change) []incidents.Change {
+	type likeness struct {
+		kind           incidents.Kind
+		instance, from string
+	}
+	var kept []incidents.Change
+	positions := map[likeness][]int{}
+	for _, change := range changes {
+		if !change.IsProcedure() {
+			kept = append(kept, change)
+			continue
+		}
+		like := likeness{change.Kind, change.Instance, change.From}
+		if at := positions[like]; len(at) == maxAlike {
+			kept[at[maxAlike-1]].More = true
+			continue
+		}
+		positions[like] = append(positions[like], len(kept))
+		kept = append(kept, change)
+	}
+	return kept
+}

@@ -1,0 +1,205 @@
+package report
+
+import (
+	"maps"
+	"math"
+	"net/url"
+	"runtime/metrics"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+	durations "github.com/wamp-operator/wamp-operator/router/admin/times"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+)
+
+// Calls count for a change if they end between prelude before it and aftermath after it. Calls of a silent instance
+// time out before it is replaced, and a call that has waited ends some time after the take-over.
+const (
+	prelude   = 10 * time.Second
+	aftermath = 15 * time.Second
+)
+
+// countedCalls are the totals of one declared procedure at the last step.
+type countedCalls struct {
+	totals
+	answered, waited v1alpha1.RouterTimes
+}
+
+// routerTotals are the totals of the router at a time.
+type routerTotals struct {
+	at            time.Time
+	calls, errors uint64
+	processorTime time.Duration
+}
+
+// stepCalls are the calls of one subject that ended in one step.
+type stepCalls struct {
+	errors   uint64
+	answered v1alpha1.RouterTimes
+	effect   incidents.Effect
+}
+
+// subjectSeries is the past of one subject.
+type subjectSeries struct {
+	points []inspection.Point
+	// unattributed are the steps within prelude that have not counted for a change. They have no subject.
+	unattributed []incidents.Impact
+}
+
+// sample ends a step.
+func (r *Recorder) sample(now time.Time) {
+	end := now.Add(inspection.SeriesStep / 10).Truncate(inspection.SeriesStep).Unix() // a timer may fire early by the wall clock
+	oldest := end - int64(inspection.SeriesLength.Seconds())
+	expired := func(p inspection.Point) bool { return p.At <= oldest }
+	steps := r.readCalls()
+	before := r.totals
+	r.totals = r.readTotals(now)
+	memory := memoryInUse()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), inspection.Point{
+		At: end, Calls: uint32(r.totals.calls - min(before.calls, r.totals.calls)), Errors: uint32(r.totals.errors - min(before.errors, r.totals.errors)),
+	})
+	r.router.First = r.router.Points[0].At
+	r.router.Latest = end
+	r.router.MemoryBytes = memory
+	if r.totals.processorTime > 0 && now.After(before.at) {
+		r.router.CPU = new((r.totals.processorTime - before.processorTime).Seconds() / now.Sub(before.at).Seconds())
+	}
+	for subject, step := range steps {
+		series := r.series[subject]
+		if series == nil {
+			series = &subjectSeries{}
+			r.series[subject] = series
+		}
+		series.points = append(series.points, inspection.Point{
+			At: end, Calls: uint32(step.effect.Calls), Errors: uint32(step.errors), P99: float32(durations.Quantile(step.answered, 0.99)),
+		})
+		series.unattributed = append(series.unattributed, incidents.Impact{At: now, Effect: step.effect})
+	}
+	for subject, series := range r.series {
+		r.attribute(subject, series, now)
+		series.points = slices.DeleteFunc(series.points, expired)
+	}
+	maps.DeleteFunc(r.series, func(_ problems.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
+}
+
+// attribute counts the latest calls of a subject for its last change, or else for the last router that left.
+func (r *Recorder) attribute(subject problems.Subject, series *subjectSeries, now time.Time) {
+	var impact incidents.Impact
+	state := r.subjects[subject]
+	switch {
+	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
+		impact.At = state.disturbed
+		impact.Subject = subject
+	case now.Sub(r.routerLeft) <= aftermath:
+		impact.At = r.routerLeft
+	default:
+		series.unattributed = slices.DeleteFunc(series.unattributed, func(step incidents.Impact) bool { return now.Sub(step.At) >= prelude })
+		return
+	}
+	for _, step := range series.unattributed {
+		impact.Add(step.Effect)
+	}
+	series.unattributed = nil
+	if impact.Calls > 0 {
+		r.log.AddImpact(impact)
+	}
+}
+
+// readCalls returns the calls that have ended since the last step.
+func (r *Recorder) readCalls() map[problems.Subject]*stepCalls {
+	steps := map[problems.Subject]*stepCalls{}
+	counted := make(map[*dealer.Figures]*countedCalls, len(r.counted))
+	for realm := range r.reporter.realms.All {
+		for figures := range realm.Dealer.Figures {
+			current := totalsOf(figures)
+			if current.all == 0 {
+				continue
+			}
+			last := r.counted[figures]
+			if last == nil {
+				last = &countedCalls{}
+			}
+			counted[figures] = last
+			if current == last.totals {
+				continue
+			}
+			subject, declared := r.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
+			if !declared {
+				continue
+			}
+			if steps[subject] == nil {
+				steps[subject] = &stepCalls{}
+			}
+			counts := figures.Counts()
+			next := countedCalls{totals: current, answered: times(&counts.Answered), waited: times(&counts.Waited)}
+			steps[subject].add(last, &next)
+			*last = next
+		}
+	}
+	r.counted = counted
+	return steps
+}
+
+// add adds the calls between two readings.
+func (s *stepCalls) add(before, now *countedCalls) {
+	failed := now.timeouts - before.timeouts + now.lost - before.lost + now.unserved - before.unserved
+	s.errors += failed + now.errors - before.errors
+	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
+	effect := incidents.Effect{Calls: now.all - before.all, Failed: failed}
+	for bucket := range durations.Since(now.waited, before.waited).Buckets {
+		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // its upper bound
+	}
+	s.effect.Add(effect)
+}
+
+func (r *Recorder) readTotals(now time.Time) routerTotals {
+	activity := r.reporter.Activity(nil)
+	return routerTotals{at: now, calls: activity.Calls, errors: activity.Errors, processorTime: processorTime()}
+}
+
+// memoryInUse returns the memory that the Go runtime has mapped and not released.
+func memoryInUse() uint64 {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64() - samples[1].Value.Uint64()
+}
+
+// Series answers GET /v1/series.
+func (r *Recorder) Series(query url.Values) *inspection.Series {
+	subject := problems.Subject{
+		Realm: query.Get("realm"), Service: query.Get("service"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match")),
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if subject != (problems.Subject{}) {
+		out := &inspection.Series{First: r.router.First, Latest: r.router.Latest}
+		if series := r.series[subject]; series != nil {
+			out.Points = slices.Clone(series.points)
+		}
+		return out
+	}
+	out := r.router
+	out.Points = slices.Clone(out.Points)
+	after := out.Latest - inspection.RecentSteps*int64(inspection.SeriesStep.Seconds())
+	for subject, series := range r.series {
+		recent := inspection.RecentCalls{Subject: subject, Point: inspection.Point{At: out.Latest}}
+		for _, point := range slices.Backward(series.points) {
+			if point.At <= after {
+				break
+			}
+			recent.Add(point)
+		}
+		if recent.Calls > 0 {
+			out.Recent = append(out.Recent, recent)
+		}
+	}
+	return &out
+}

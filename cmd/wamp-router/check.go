@@ -17,40 +17,24 @@ import (
 func checkCommand() *cobra.Command {
 	var documents []string
 	var file string
-	var strict bool
+	var strict, externalSecrets bool
 	cmd := &cobra.Command{
-		Use:   "check [-f FILE ...] [--config FILE] [--strict]",
+		Use:   "check [-f FILE ...] [--config FILE] [--strict] [--external-secrets]",
 		Short: "Check documents or a configuration and report problems with file and line",
 		Long: `Check documents or a configuration and report problems with file and line. With --config it also
 opens what the configuration names: certificates, keys, the token, the folder of the Unix socket
 and the documents, so run it where the router will run.
 
-Warnings name what is valid but leaves a resource not Ready, or is probably a mistake. With
---strict they make the check fail.`,
-		Example: "  wamp-router check -f config/samples\n  wamp-router check --config /etc/wamp/router/router.yaml",
+Warnings name what is valid but leaves a resource not Ready, leaves a port unprotected, or is
+probably a mistake. With --strict they make the check fail. Documents of other kinds, such as a
+Deployment, are skipped.`,
+		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n  wamp-router check --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" && len(documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
-			var warnings []string
-			if file != "" {
-				cfg, err := config.LoadRouter(file)
-				if err != nil {
-					return err
-				}
-				if err := config.CheckFiles(cfg); err != nil {
-					return err
-				}
-				peers := config.PeersFile(file)
-				if _, err := config.LoadPeers(peers, func(field string) {
-					warnings = append(warnings, fmt.Sprintf("%s: %s is not known and has no effect", peers, field))
-				}); err != nil {
-					return err
-				}
-				documents = append(documents, cfg.Documents...)
-			}
-			docs, err := config.LoadDocuments(documents)
+			docs, warnings, err := load(file, documents)
 			if err != nil {
 				return err
 			}
@@ -58,7 +42,13 @@ Warnings name what is valid but leaves a resource not Ready, or is probably a mi
 			if len(refusedByKubernetes) > 0 {
 				return errors.Join(refusedByKubernetes...)
 			}
-			warnings = append(warnings, warningsOf(docs)...)
+			if externalSecrets {
+				var external []string
+				warnings, external = withoutExternalSecrets(warnings, docs)
+				for _, secret := range external {
+					fmt.Fprintf(cmd.OutOrStdout(), "note: Secret %s must come from elsewhere\n", secret)
+				}
+			}
 			warn(cmd.OutOrStdout(), warnings)
 			for _, realm := range docs.Realms {
 				for _, narrowed := range realm.NarrowedPermissions() {
@@ -66,7 +56,7 @@ Warnings name what is valid but leaves a resource not Ready, or is probably a mi
 				}
 			}
 			for _, ignored := range docs.Ignored {
-				fmt.Fprintln(cmd.OutOrStdout(), ignored)
+				fmt.Fprintln(cmd.OutOrStdout(), "note:", ignored)
 			}
 			if docs.Refused > 0 {
 				return fmt.Errorf("%s to another namespace would be refused", count(docs.Refused, "reference"))
@@ -88,7 +78,39 @@ Warnings name what is valid but leaves a resource not Ready, or is probably a mi
 	cmd.Flags().StringSliceVarP(&documents, "filename", "f", nil, "file or folder of documents; may be repeated")
 	cmd.Flags().StringVarP(&file, "config", "c", "", "RouterConfiguration; the documents that it names are checked too")
 	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
+	cmd.Flags().BoolVar(&externalSecrets, "external-secrets", false, "do not warn of Secrets that are not among the documents")
 	return cmd
+}
+
+// load reads documents, and a configuration with its own documents unless file is empty. It returns their warnings.
+func load(file string, documents []string) (*config.Documents, []string, error) {
+	if file == "" {
+		docs, err := config.LoadDocuments(documents)
+		if err != nil {
+			return nil, nil, err
+		}
+		return docs, warningsOf(docs), nil
+	}
+	cfg, err := config.LoadRouter(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := config.CheckFiles(cfg); err != nil {
+		return nil, nil, err
+	}
+	var unknown []string
+	peersFile := config.PeersFile(file)
+	peers, err := config.LoadPeers(peersFile, func(field string) {
+		unknown = append(unknown, fmt.Sprintf("%s: %s is not known and has no effect", peersFile, field))
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	docs, err := config.LoadDocuments(append(documents, cfg.Documents...))
+	if err != nil {
+		return nil, nil, err
+	}
+	return docs, slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), countWarnings(peers, docs), warningsOf(docs)), nil
 }
 
 // warningsOf returns what in documents is valid, but leaves a resource not Ready or is probably a mistake.

@@ -31,12 +31,12 @@ listens on --listen, and each further router ten ports higher. A router's admini
 above its client port, and serves a page that shows routers, callees and take-overs live.
 
 -f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl apply
-takes them; they are watched. Without -f there is one realm, realm1, open to everyone. If the files
-have no WampRealm, the realms that they name are open to everyone.
+takes them; they are watched, and other kinds are skipped. Without -f there is one realm, realm1,
+open to everyone. If the files have no WampRealm, the realms that they name are open to everyone.
 
 A POST request to an administration port stops one router and starts it again 10 s later:
 
-  curl -X POST http://127.0.0.1:8081/restart/dev-0
+  curl -X POST http://127.0.0.1:8101/restart/dev-0
 
 ?down=1m sets the pause, and ?drain=true stops the router as a rolling update does.`,
 		Example: "  wamp-router dev\n  wamp-router dev --replicas 1 -f config/samples",
@@ -111,12 +111,11 @@ from any router: the routers act as one. Watch it in a browser:
 
   http://%s/
 
-Stop one router for 10 s:
-
-  curl -X POST http://%s/restart/dev-0
-
-Ctrl-C stops.
-`, "ws://"+first.Address()+"/ws", "ws://"+last.Address()+"/ws", first.AdminAddress(), first.AdminAddress())
+`, "ws://"+first.Address()+"/ws", "ws://"+last.Address()+"/ws", last.AdminAddress())
+	if last != first { // the last one serves the page
+		fmt.Fprintf(out, "Stop the router of the first callee for 10 s:\n\n  curl -X POST http://%s/restart/%s\n\n", last.AdminAddress(), first.State().Replica)
+	}
+	fmt.Fprintln(out, "Ctrl-C stops.")
 }
 
 // describeDocuments prints the warnings about documents, and which of their settings have no effect here.
@@ -125,6 +124,11 @@ func describeDocuments(out io.Writer, docs *config.Documents, openRealms bool) {
 		fmt.Fprintln(out, "note: there is no WampRealm among the documents, so everyone may join and do everything")
 	}
 	warn(out, warningsOf(docs))
+	for _, ignored := range docs.Ignored {
+		if strings.Contains(ignored, " is skipped: ") { // the others are about the WampCluster, or are warnings
+			fmt.Fprintln(out, "note:", ignored)
+		}
+	}
 	if ignored := ignoredSettings(docs.Cluster); len(ignored) > 0 {
 		fmt.Fprintf(out, "note: dev ignores these settings of WampCluster %s: %s\n", docs.Cluster.Name, strings.Join(ignored, ", "))
 	}

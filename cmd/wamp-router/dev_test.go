@@ -62,6 +62,9 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 		t.Errorf("dev printed\n%s", text)
 	}
 	first := regexp.MustCompile(`dev-0 +(\S+) +\S+ +http://(\S+)`).FindStringSubmatch(out.String())
+	if hint := regexp.MustCompile(`POST http://(\S+)/restart/dev-0`).FindStringSubmatch(out.String()); hint == nil || strings.Contains(out.String(), "  http://"+first[2]+"/\n") {
+		t.Errorf("the hint stops the router that serves the page:\n%s", out.String())
+	}
 	before := stateOf(t, first[2], "").Member
 	response, err := oneShot.Post("http://"+first[2]+"/restart/dev-0?down=10ms", "", nil)
 	if err != nil || response.StatusCode != http.StatusOK {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -36,10 +37,11 @@ func command() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "wamp-router",
 		Short:         "WAMP router that forms a cluster, in which all routers act as one",
+		Version:       versionText(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.CompletionOptions.DisableDefaultCmd = true
+	root.SetVersionTemplate("{{.Version}}\n")
 	var logging logFlags
 	logging.add(root)
 	root.AddCommand(serveCommand(&logging), devCommand(&logging), checkCommand(), credentialCommand(), convertCommand(), benchCommand(), versionCommand())
@@ -76,6 +78,8 @@ type logFlags struct{ level, format string }
 func (f *logFlags) add(cmd *cobra.Command) {
 	cmd.PersistentFlags().StringVar(&f.level, "log-level", "", "minimum log level: debug, info, warn or error (default $WAMP_LOG_LEVEL, else info; for dev: warn)")
 	cmd.PersistentFlags().StringVar(&f.format, "log-format", "", "text or json (default $WAMP_LOG_FORMAT, else text)")
+	verbs.CompleteFlag(cmd, "log-level", "debug", "info", "warn", "error")
+	verbs.CompleteFlag(cmd, "log-format", "text", "json")
 }
 
 func (f *logFlags) logger(otherwise slog.Level) (*slog.Logger, error) {

@@ -64,7 +64,7 @@ func TestMistakes(t *testing.T) {
 		want string
 	}{
 		{[]string{"serve"}, "serve needs --config FILE"},
-		{[]string{"serve", "--config", config}, `router.yaml:3: listen: "8080" is not a text: write it in quotes`},
+		{[]string{"serve", "--config", config}, `router.yaml:3: listen: "8080" is not an address: write ":8080"`},
 		{[]string{"serve", "--config", "/none"}, "/none: cannot be read"},
 		{[]string{"check"}, "check needs -f FILE"},
 		{[]string{"check", "-f", bad}, "bad.yaml:6: spec.relm: unknown field; did you mean realm?"},

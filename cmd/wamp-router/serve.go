@@ -10,6 +10,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -49,12 +50,30 @@ within drainTimeout. With drainDelay it continues to admit clients for that long
 				return err
 			}
 			log.Info("serving", "version", versionText(), "clients", r.Address(), "admin", r.AdminAddress())
+			logWarnings(log, file, cfg)
 			return r.Run(cmd.Context())
 		},
 	}
 	cmd.Flags().StringVarP(&file, "config", "c", "", "RouterConfiguration to serve with")
 	cmd.Flags().BoolVar(&pprof, "pprof", false, "serve /debug/pprof on the administration port")
 	return cmd
+}
+
+// logWarnings logs what check --config warns of in a configuration. The router logs errors in the files by itself.
+func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguration) {
+	docs, err := config.LoadDocuments(cfg.Documents)
+	if err != nil {
+		docs = &config.Documents{}
+	}
+	warnings := exposureWarnings(cfg, docs)
+	peers, err := config.LoadPeers(config.PeersFile(file), func(string) {})
+	// The operator sets namePrefix. It changes the two numbers one after the other when it scales.
+	if err == nil && peers.NamePrefix == "" {
+		warnings = append(warnings, countWarnings(peers, docs)...)
+	}
+	for _, warning := range warnings {
+		log.Warn(warning)
+	}
 }
 
 // limitEvery is how often the memory limit is read: that of a pod may change while it runs.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v3"
@@ -169,6 +170,9 @@ func (d *decoder) scalar(n *yaml.Node, t reflect.Type, path string) any {
 	case reflect.String:
 		if n.Kind != yaml.ScalarNode {
 			return wrong("a text")
+		}
+		if n.Tag == "!!int" && slices.Contains([]string{"listen", "admin.listen", "cluster.gossip", "cluster.links"}, path) {
+			return wrong(fmt.Sprintf("an address: write %q", ":"+n.Value))
 		}
 		if n.Tag == "!!int" || n.Tag == "!!float" || n.Tag == "!!bool" {
 			return wrong(fmt.Sprintf("a text: write it in quotes, %q", n.Value))

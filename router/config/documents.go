@@ -7,6 +7,7 @@ import (
 	"io"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -144,8 +145,11 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		problem(doc.Line, "a document without kind: write kind: %s or kind: %s", v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure)
 		return
 	default:
-		problem(line, "kind %s is not served by a router; %s", kind,
-			suggest(kind, []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}))
+		if isForeign(version, kind) {
+			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: this %s is skipped: routers do not read that kind", path, doc.Line, kind))
+			return
+		}
+		problem(line, "kind %s is not served by a router; %s", kind, suggest(kind, servedKinds))
 		return
 	}
 	defer p.checkSchema(f, kind, doc)
@@ -183,6 +187,17 @@ func (p *parser) document(f file, doc *yaml.Node) {
 				path, doc.Line, kind, cluster.Name))
 		}
 	}
+}
+
+// servedKinds are those that an unknown kind is compared with.
+var servedKinds = []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}
+
+// isForeign reports whether a document belongs to Kubernetes or to another project, as a Deployment does. A misspelled
+// kind of ours does not, and neither does a List, which may contain ours.
+func isForeign(version, kind string) bool {
+	group, _, _ := strings.Cut(version, "/")
+	similar := func(served string) bool { return editDistance(strings.ToLower(served), strings.ToLower(kind)) <= 2 }
+	return version != "" && group != v1alpha1.GroupVersion.Group && kind != "List" && !slices.ContainsFunc(servedKinds, similar)
 }
 
 // Quorum returns the number of replicas of which a router must reach more than half, including

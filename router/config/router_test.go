@@ -36,7 +36,7 @@ func TestRouterProblems(t *testing.T) {
 	for _, c := range []struct{ content, want string }{
 		{"", "the file is empty"},
 		{"kind: Router\n", `r.yaml:1: kind: "Router" is not the configuration of a router: write kind: RouterConfiguration`},
-		{header + "listen: 8080\n", `r.yaml:3: listen: "8080" is not a text: write it in quotes`},
+		{header + "listen: 8080\n", `r.yaml:3: listen: "8080" is not an address: write ":8080"`},
 		{header + "listen: \"8080\"\n", "r.yaml:3: listen: \"8080\" is not valid: missing port in address: write host:port or :port"},
 		{header + "tls: {certFile: a}\n", "r.yaml:3: tls: \"\" is not valid: both certFile and keyFile"},
 		{header + "drainTimeout: soon\n", "r.yaml:3: drainTimeout: \"soon\" cannot be read"},

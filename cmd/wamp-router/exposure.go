@@ -1,0 +1,58 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// adminWarnings returns a warning if other machines can read the administration port without a token. A router logs
+// that by itself when it starts.
+func adminWarnings(cfg *v1alpha1.RouterConfiguration) []string {
+	if cfg.Admin.TokenFile != "" || isLoopback(cfg.Admin.Listen) {
+		return nil
+	}
+	return []string{"the administration port requires no token and shows all procedures and callees: set admin.tokenFile, or admin.listen to 127.0.0.1:9090"}
+}
+
+// exposureWarnings returns the protections of the ports for routers and clients that a configuration lacks.
+func exposureWarnings(cfg *v1alpha1.RouterConfiguration, docs *config.Documents) []string {
+	var warnings []string
+	if c := cfg.Cluster; c != nil && c.KeyFile == "" && (!isLoopback(c.Gossip) || !isLoopback(c.Links)) {
+		warnings = append(warnings, "the cluster has no key, so any host that reaches its ports can join as a router and read all calls: set cluster.keyFile")
+	}
+	if cfg.TLS != nil || isLoopback(cfg.Listen) {
+		return warnings
+	}
+	for _, realm := range docs.Realms {
+		if acceptsTickets(&realm.Spec) {
+			warnings = append(warnings, fmt.Sprintf("clients of realm %s send tickets or tokens, and the port for clients has no TLS: "+
+				"set tls, unless a proxy terminates TLS and the network behind it is trusted", realm.Spec.Realm))
+		}
+	}
+	return warnings
+}
+
+func acceptsTickets(realm *v1alpha1.WampRealmSpec) bool {
+	return len(realm.Tokens) > 0 ||
+		slices.ContainsFunc(realm.Principals, func(p v1alpha1.Principal) bool { return p.Ticket != nil }) ||
+		slices.ContainsFunc(realm.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, "ticket") })
+}
+
+// countWarnings returns a warning if the peers file and the WampCluster have different numbers of routers.
+func countWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
+	if peers.Replicas == 0 || docs.Cluster == nil || *docs.Cluster.Spec.Replicas == peers.Replicas {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has %s and WampCluster %s has %d, so routers disagree on what a majority is: set replicas to the same number in both",
+		v1alpha1.RouterPeersFile, count(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
+}
+
+// isLoopback reports whether only this machine can reach an address to listen on.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}

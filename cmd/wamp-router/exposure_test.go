@@ -1,0 +1,92 @@
+package main
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+func TestCheckAndServeWarnOfAnOpenCluster(t *testing.T) {
+	protected := map[string]string{
+		"router.yaml": `apiVersion: wamp-operator.io/v1alpha1
+kind: RouterConfiguration
+listen: 127.0.0.1:8080
+admin: {listen: ":9090", tokenFile: token}
+documents: [wamp.yaml]
+cluster: {name: shop, keyFile: key}
+`,
+		"peers.yaml": "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3}",
+		"wamp.yaml":  deployed,
+		"token":      "0123456789abcdef0123456789abcdef",
+		"key":        strings.Repeat("A", 43) + "=",
+	}
+	for _, c := range []struct {
+		right, wrong, want string
+		logged             bool
+	}{
+		{},
+		{", keyFile: key", ", gossip: '127.0.0.1:7946', links: '[::1]:7947'", "", false},
+		{", keyFile: key", "", "the cluster has no key", true},
+		{", tokenFile: token", "", "the administration port requires no token", false}, // the router logs that
+		{"127.0.0.1:8080", ":8080", "clients of realm realm1 send tickets", true},
+		{"replicas: 3", "replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3", true},
+	} {
+		folder := t.TempDir()
+		for name, content := range protected {
+			if err := os.WriteFile(filepath.Join(folder, name), []byte(strings.Replace(content, c.right, c.wrong, 1)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		path := filepath.Join(folder, "router.yaml")
+		var out, log strings.Builder
+		err := run(t.Context(), &out, "check", "--strict", "--config", path)
+		if (err != nil) != (c.want != "") || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%q in place of %q: %v\n%s", c.wrong, c.right, err, &out)
+		}
+		cfg, err := config.LoadRouter(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
+		if c.logged && !strings.Contains(log.String(), c.want) || !c.logged && log.Len() > 0 {
+			t.Errorf("%q in place of %q: serve logs %q", c.wrong, c.right, &log)
+		}
+	}
+}
+
+func TestCheckTakesDeployedManifests(t *testing.T) {
+	deployment := file(t, "deployment.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {name: greeter}}\n---\n{apiVersion: v1, kind: Service}")
+	arguments := []string{"check", "--strict", "-f", "../../examples/production.yaml", "-f", deployment}
+	if run(t.Context(), io.Discard, arguments...) == nil {
+		t.Error("--strict passes without the Secrets")
+	}
+	var out strings.Builder
+	err := run(t.Context(), &out, append(arguments, "--external-secrets")...)
+	if err != nil || !strings.Contains(out.String(), "deployment.yaml:1: this Deployment is skipped") || !strings.Contains(out.String(), "must come from elsewhere") {
+		t.Errorf("%v\n%s", err, &out)
+	}
+	for name, content := range map[string]string{
+		"a Secret that lacks a key": strings.Replace(deployed, "key: web", "key: wbe", 1),
+		"a misspelled Secret":       strings.Replace(deployed, "kind: Secret", "kind: Secrets", 1),
+		"an unknown kind of ours":   deployed + "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampTopic}",
+		"a List":                    deployed + "---\n{apiVersion: v1, kind: List, items: []}",
+	} {
+		if run(t.Context(), io.Discard, "check", "--strict", "--external-secrets", "-f", file(t, "bad.yaml", content)) == nil {
+			t.Errorf("%s passes", name)
+		}
+	}
+}
+
+func TestVersionFlagAndCompletion(t *testing.T) {
+	for line, want := range map[string]string{"--version": versionText(), "completion bash": "wamp-router", "__complete serve --log-level d": "debug"} {
+		var out strings.Builder
+		if err := run(t.Context(), &out, strings.Fields(line)...); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: %v, no %q in\n%s", line, err, want, &out)
+		}
+	}
+}

@@ -30,6 +30,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
 )
 
 var now = time.Date(2026, 11, 23, 3, 14, 0, 0, time.UTC)
@@ -49,6 +50,8 @@ func answers(w http.ResponseWriter, r *http.Request) {
 		answer = v1alpha1.RouterState{Complete: true, Procedures: []v1alpha1.RouterProcedureState{procedure}, Router: &v1alpha1.RouterReplicaState{
 			Replica: "demo-0", Version: "v0.5.0", Ready: true, Members: []string{"demo-0"}, ListHash: "1", Sessions: 3,
 		}}
+	case r.URL.Path == "/v1/history":
+		answer = incidents.History{Changes: []incidents.Change{{At: now.Add(-5 * time.Minute), Kind: incidents.RouterLost, Router: "demo-1"}}}
 	case r.URL.Path == "/v1/links":
 		answer = v1alpha1.RouterLinks{Replica: "demo-0"}
 	case r.URL.Path == "/v1/callees" && r.URL.Query().Get("realm") == "realm1":
@@ -106,6 +109,7 @@ func TestCommands(t *testing.T) {
 	for line, wanted := range map[string][]string{
 		"status":                           {"WampCluster shop/demo is Ready: 1 router acts", "demo-0"},
 		"status demo":                      {"the same on all ready routers", "Registered:    1 procedure with callees, 1 of them not declared."},
+		"events demo":                      {"5m", "failure", "demo-1 lost"},
 		"status -A":                        {"NAMESPACE", "shop        demo"},
 		"procedures demo":                  {"com.example.add", "not declared", "com.example.subtract", "no callee"},
 		"procedures demo --match subtract": {"shop/subtract"},

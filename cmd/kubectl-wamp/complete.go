@@ -2,10 +2,6 @@ package main
 
 import (
 	"context"
-	"slices"
-	"strings"
-	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/types"
@@ -13,10 +9,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
-
-// completionPatience is how long somebody waits who has pressed the tabulator.
-const completionPatience = 3 * time.Second
 
 // names completes with what find gives; with nothing when that fails.
 func (p *plugin) names(cmd *cobra.Command, find func(context.Context, *session) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -24,11 +18,9 @@ func (p *plugin) names(cmd *cobra.Command, find func(context.Context, *session) 
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), completionPatience)
+	ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
 	defer cancel()
-	found := find(ctx, s)
-	slices.Sort(found)
-	return slices.Compact(found), cobra.ShellCompDirectiveNoFileComp
+	return verbs.Completions(find(ctx, s))
 }
 
 func (p *plugin) completeClusters(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -63,23 +55,59 @@ func (p *plugin) completeProcedures(cmd *cobra.Command, args []string, _ string)
 	})
 }
 
+// completeInstances offers a WampService or WampProcedure, and then the instances in its status.
+func (p *plugin) completeInstances(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) != 1 {
+		return p.completeProcedures(cmd, args, word)
+	}
+	return p.names(cmd, func(ctx context.Context, s *session) (names []string) {
+		found, _ := s.declarations(ctx, args[0])
+		for _, d := range found {
+			if d.service != nil {
+				for _, instance := range d.service.Status.InstanceList {
+					names = append(names, instance.Instance)
+				}
+				continue
+			}
+			for _, callee := range d.procedure.Status.CalleeList {
+				names = append(names, callee.Instance)
+			}
+		}
+		return names
+	})
+}
+
 // completeURIs offers a cluster, and then the procedures that its routers have.
 func (p *plugin) completeURIs(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) != 1 {
 		return p.completeClusters(cmd, args, word)
 	}
-	return p.names(cmd, func(ctx context.Context, s *session) (uris []string) {
-		c, err := s.Look(ctx, types.NamespacedName{Namespace: s.namespace, Name: args[0]})
+	return p.namesInCluster(cmd, args[0], func(procedures, _ []string) []string { return procedures })
+}
+
+// completeURIsAndServices is completeURIs with the names of the services too.
+func (p *plugin) completeURIsAndServices(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) != 1 {
+		return p.completeClusters(cmd, args, word)
+	}
+	return p.namesInCluster(cmd, args[0], func(procedures, services []string) []string { return append(procedures, services...) })
+}
+
+// completeServices offers the services of the cluster that the first argument names.
+func (p *plugin) completeServices(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) == 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return p.namesInCluster(cmd, args[0], func(_, services []string) []string { return services })
+}
+
+func (p *plugin) namesInCluster(cmd *cobra.Command, cluster string, choose func(procedures, services []string) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return p.names(cmd, func(ctx context.Context, s *session) []string {
+		c, err := s.Look(ctx, types.NamespacedName{Namespace: s.namespace, Name: cluster})
 		if err != nil {
 			return nil
 		}
-		for _, item := range report.NewProcedures(c, report.Filter{}).Items {
-			uris = append(uris, item.URI)
-		}
-		// Clients choose them, and they go to the terminal as they are.
-		return slices.DeleteFunc(uris, func(uri string) bool {
-			return strings.ContainsFunc(uri, func(r rune) bool { return !unicode.IsPrint(r) })
-		})
+		return choose(report.Names(c))
 	})
 }
 

@@ -30,7 +30,7 @@ pattern in which * matches any text. A tool that applies the manifest may undo t
 		Example: `  kubectl wamp drain billing billing-7d9f8-x2k4q
   kubectl wamp drain wampprocedure/resize 'resize-canary-*'`,
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: p.completeProcedures,
+		ValidArgsFunction: p.completeInstances,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
 				return drain(d, args[1], force)
@@ -48,7 +48,7 @@ func undrainCommand(p *plugin) *cobra.Command {
 		Long:              `Removes the entry with percent 0 that kubectl wamp drain has added to spec.traffic.`,
 		Example:           `  kubectl wamp undrain billing billing-7d9f8-x2k4q`,
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: p.completeProcedures,
+		ValidArgsFunction: p.completeInstances,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
 				return undrain(d, args[1])

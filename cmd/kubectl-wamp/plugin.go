@@ -33,6 +33,7 @@ type plugin struct {
 	kubeconfig string
 	overrides  clientcmd.ConfigOverrides
 	output     inspect.Output
+	check      inspect.Check
 
 	// connect makes a session from the flags.
 	connect func(*plugin) (*session, error)

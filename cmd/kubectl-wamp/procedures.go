@@ -49,13 +49,13 @@ func calleesCommand(p *plugin) *cobra.Command {
 	var realm string
 	var pattern inspect.Pattern
 	cmd := &cobra.Command{
-		Use:   "callees CLUSTER URI",
+		Use:   "callees CLUSTER URI|SERVICE",
 		Short: "List the callees of a procedure and show which of them receive calls",
 		Long:  inspect.CalleesHelp,
 		Example: `  kubectl wamp callees demo com.example.add
   kubectl wamp callees demo com.example. --realm realm1 --pattern prefix`,
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: p.completeURIs,
+		ValidArgsFunction: p.completeURIsAndServices,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			match, err := pattern.Match()
 			if err != nil {
@@ -65,16 +65,16 @@ func calleesCommand(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			key, err := report.Choose(c, realm, args[1], match)
-			if err != nil {
-				return err
-			}
 			readers, err := s.Readers(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
 			defer readers.Close()
-			return p.print(cmd.OutOrStdout(), inspect.Callees(cmd.Context(), c, readers, key, p.now()))
+			callees, err := inspect.Callees(cmd.Context(), c, readers, realm, args[1], match, p.now())
+			if err != nil {
+				return err
+			}
+			return p.print(cmd.OutOrStdout(), callees)
 		},
 	}
 	p.realmFlag(cmd, &realm, "realm of the procedure")

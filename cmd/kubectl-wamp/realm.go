@@ -40,8 +40,11 @@ func realmCommands(p *plugin) []*cobra.Command {
 It connects to a router through the API server. Without --authid it joins anonymously. With
 --authid it reads the secret from the Secret that the WampRealm refers to, or prompts for it.`
 		switch cmd.Name() {
-		case "call", "switchover":
+		case "call":
 			cmd.ValidArgsFunction = p.completeURIs
+		case "switchover":
+			cmd.ValidArgsFunction = p.completeURIs
+			verbs.CompleteFlagWith(cmd, "service", p.completeServices)
 		case "bench":
 			cmd.ValidArgsFunction = p.completeURIs
 			addJob(cmd, e)

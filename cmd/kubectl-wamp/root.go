@@ -47,7 +47,7 @@ CLUSTER-admin.`,
 	root.AddGroup(&cobra.Group{ID: clusterGroup, Title: "Cluster Commands:"}, &cobra.Group{ID: realmGroup, Title: "Realm Commands:"})
 	root.AddCommand(realmCommands(p)...)
 	for _, cmd := range []*cobra.Command{
-		statusCommand(p), uiCommand(p), proceduresCommand(p), calleesCommand(p), callsCommand(p), topCommand(p), explainCommand(p), reportCommand(p), rotateCommand(p), versionCommand(p),
+		statusCommand(p), eventsCommand(p), uiCommand(p), proceduresCommand(p), calleesCommand(p), callsCommand(p), topCommand(p), explainCommand(p), reportCommand(p), rotateCommand(p), versionCommand(p),
 		drainCommand(p), undrainCommand(p),
 	} {
 		cmd.GroupID = clusterGroup

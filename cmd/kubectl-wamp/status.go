@@ -34,7 +34,7 @@ the routers are the same.
 
 Without a name it shows the only WampCluster of the namespace, or a line for each.`,
 		Example: `  kubectl wamp status demo -n shop
-  kubectl wamp status -A
+  kubectl wamp status -A --check
   kubectl wamp status demo -o json | jq '.routers[] | select(.state != "ready")'`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: p.completeClusters,
@@ -51,6 +51,7 @@ Without a name it shows the only WampCluster of the namespace, or a line for eac
 	}
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "list the WampClusters of all namespaces")
 	p.outputFlag(cmd)
+	p.check.Flag(cmd)
 	return cmd
 }
 
@@ -59,7 +60,11 @@ func (p *plugin) status(cmd *cobra.Command, s *session, name types.NamespacedNam
 	if err != nil {
 		return err
 	}
-	return p.print(cmd.OutOrStdout(), report.NewStatus(c, p.now()))
+	status := report.NewStatus(c, p.now())
+	if err := p.print(cmd.OutOrStdout(), status); err != nil {
+		return err
+	}
+	return p.check.Verdict(status)
 }
 
 func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error {
@@ -81,7 +86,26 @@ func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error
 			unattended[list[i].Namespace] = s.Unattended(cmd.Context(), list[i].Namespace)
 		}
 	}
-	return p.print(cmd.OutOrStdout(), report.NewClusters(list, unattended, p.now()))
+	if err := p.print(cmd.OutOrStdout(), report.NewClusters(list, unattended, p.now())); err != nil {
+		return err
+	}
+	return p.checkAll(cmd.Context(), s, list)
+}
+
+// checkAll asks the routers of each cluster if --check is set: the conditions lack the problems of services.
+func (p *plugin) checkAll(ctx context.Context, s *session, list []v1alpha1.WampCluster) error {
+	if !p.check {
+		return nil
+	}
+	var all []*report.Status
+	for i := range list {
+		c, err := s.Look(ctx, client.ObjectKeyFromObject(&list[i]))
+		if err != nil {
+			return err
+		}
+		all = append(all, report.NewStatus(c, p.now()))
+	}
+	return p.check.Verdict(all...)
 }
 
 // clusters are sorted by namespace and name.

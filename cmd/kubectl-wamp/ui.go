@@ -25,8 +25,8 @@ func uiCommand(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui [CLUSTER]",
 		Short: "Show a WampCluster live in the browser",
-		Long: `Serves a page on this machine that shows the routers, the procedures with their callees, and
-take-overs as they happen. The command opens the page in the browser.
+		Long: `Serves a page on this machine that shows the services, what needs attention, recent incidents,
+the routers and all procedures. The command opens the page in the browser.
 
 It reads through the API server, with your permissions, and only while the page is open. The
 address has a secret: whoever has it sees what you see. Ctrl-C ends it.
@@ -45,7 +45,7 @@ The name can be omitted if the namespace has only one WampCluster.`,
 			if err != nil {
 				return err
 			}
-			source := &pageSource{session: s, name: name, now: p.now}
+			source := &pageSource{session: s, name: name, now: p.now, flags: inspect.GivenFlags(cmd, "kubeconfig", "context")}
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return err
 			}
@@ -86,6 +86,8 @@ type pageSource struct {
 	*session
 	name types.NamespacedName
 	now  func() time.Time
+	// flags choose the Kubernetes cluster.
+	flags []string
 
 	mu       sync.Mutex
 	attached time.Time
@@ -135,4 +137,16 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 		out.Routers = append(out.Routers, r)
 	}
 	return out, nil
+}
+
+// CommandLine returns the beginning of a command for this cluster, which the page shows for copying.
+func (s *pageSource) CommandLine(verb string) []string {
+	words := []string{"kubectl", "wamp", verb, s.name.Name, "-n", s.name.Namespace}
+	switch verb {
+	case "describe":
+		words = []string{"kubectl", "describe", "pod", "-n", s.name.Namespace}
+	case "drain", "undrain", "explain":
+		words = []string{"kubectl", "wamp", verb}
+	}
+	return append(words, s.flags...)
 }

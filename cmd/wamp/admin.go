@@ -47,6 +47,7 @@ func (p *chooser) look(cmd *cobra.Command) (*routers.Cluster, routers.Readers, e
 
 func statusCommand(p *chooser) *cobra.Command {
 	var output inspect.Output
+	var check inspect.Check
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the routers of a cluster, and what needs attention",
@@ -59,6 +60,7 @@ service, and whether the callee lists of the routers are the same. It reads the 
   LINKS          other routers that it can send calls to
   LISTS          hash of all callee lists; the same on all routers when nothing changes`,
 		Example: `  wamp status
+  wamp status --check > /dev/null || echo "look at the cluster"
   wamp status --admin router-0:9090,router-1:9090,router-2:9090 --admin-token-file admin-token`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -67,10 +69,38 @@ service, and whether the callee lists of the routers are the same. It reads the 
 				return err
 			}
 			defer readers.Close()
-			return output.Print(cmd.OutOrStdout(), report.NewStatus(c, time.Now()))
+			status := report.NewStatus(c, time.Now())
+			if err := output.Print(cmd.OutOrStdout(), status); err != nil {
+				return err
+			}
+			return check.Verdict(status)
 		},
 	}
 	output.Flag(cmd)
+	check.Flag(cmd)
+	return cmd
+}
+
+func eventsCommand(p *chooser) *cobra.Command {
+	var events inspect.Events
+	cmd := &cobra.Command{
+		Use:     "events [NAME]",
+		Example: "  wamp events\n  wamp events billing --since 1h --details",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			all, err := p.routers(cmd)
+			if err != nil {
+				return err
+			}
+			defer all.Close()
+			_, readers, err := all.Outline(cmd.Context())
+			if err != nil {
+				return &verbs.UnreachableError{Err: err}
+			}
+			return events.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""), time.Now())
+		},
+	}
+	events.Describe(cmd)
 	return cmd
 }
 
@@ -78,12 +108,11 @@ func calleesCommand(p *chooser) *cobra.Command {
 	var output inspect.Output
 	var pattern inspect.Pattern
 	cmd := &cobra.Command{
-		Use:               "callees PROCEDURE",
-		Short:             "List the callees of a procedure and show which of them receive calls",
-		Long:              inspect.CalleesHelp,
-		Example:           `  wamp callees com.example.add`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		Use:     "callees PROCEDURE|SERVICE",
+		Short:   "List the callees of a procedure and show which of them receive calls",
+		Long:    inspect.CalleesHelp,
+		Example: `  wamp callees com.example.add`,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			match, err := pattern.Match()
 			if err != nil {
@@ -94,11 +123,11 @@ func calleesCommand(p *chooser) *cobra.Command {
 				return err
 			}
 			defer readers.Close()
-			key, err := report.Choose(c, p.flagged.Realm, args[0], match)
+			callees, err := inspect.Callees(cmd.Context(), c, readers, p.flagged.Realm, args[0], match, time.Now())
 			if err != nil {
 				return err
 			}
-			return output.Print(cmd.OutOrStdout(), inspect.Callees(cmd.Context(), c, readers, key, time.Now()))
+			return output.Print(cmd.OutOrStdout(), callees)
 		},
 	}
 	pattern.Flag(cmd)
@@ -109,10 +138,9 @@ func calleesCommand(p *chooser) *cobra.Command {
 func callsCommand(p *chooser) *cobra.Command {
 	var calls inspect.Calls
 	cmd := &cobra.Command{
-		Use:               "calls [TEXT]",
-		Example:           "  wamp calls\n  wamp calls com.billing. --realm shop",
-		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		Use:     "calls [TEXT]",
+		Example: "  wamp calls\n  wamp calls com.billing. --realm shop",
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all, err := p.routers(cmd)
 			if err != nil {

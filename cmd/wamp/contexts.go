@@ -140,15 +140,12 @@ you may read.`,
 				return err
 			}
 			before := saved.Contexts[name]
-			at := p.flagged.Over(before)
+			at := p.flagged.Over(withFilesFound(before))
 			if at.SecretFile, err = secretFile(cmd, name, p.flagged, before, at); err != nil {
 				return err
 			}
-			if at.AdminTokenFile != "" {
-				at.AdminTokenFile, err = filepath.Abs(at.AdminTokenFile)
-				if err != nil {
-					return err
-				}
+			if err := makeAbsolute(&at); err != nil {
+				return err
 			}
 			if _, err := at.Login(p.ask(cmd, at.AuthID)); err != nil {
 				return err
@@ -160,6 +157,40 @@ you may read.`,
 			return saved.save()
 		},
 	}
+}
+
+// makeAbsolute changes the files of a place so that they are found from any folder.
+func makeAbsolute(at *place.Place) error {
+	for _, path := range at.Files() {
+		if *path == "" {
+			continue
+		}
+		absolute, err := filepath.Abs(*path)
+		if err != nil {
+			return err
+		}
+		*path = absolute
+	}
+	return nil
+}
+
+// withFilesFound resolves the relative paths of a saved context from the folder of the contexts file. A file that is
+// not there is left to the working folder.
+func withFilesFound(at place.Place) place.Place {
+	contexts, err := file()
+	if err != nil {
+		return at
+	}
+	for _, path := range at.Files() {
+		if *path == "" || filepath.IsAbs(*path) {
+			continue
+		}
+		beside := filepath.Join(filepath.Dir(contexts), *path)
+		if _, err := os.Stat(beside); err == nil {
+			*path = beside
+		}
+	}
+	return at
 }
 
 // secretFile returns the file with the secret of a log-in. It makes one where the log-in is new and names none.

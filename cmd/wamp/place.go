@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +25,7 @@ func (p *chooser) flags(root *cobra.Command) {
 	}
 	p.flagged.Flags(root)
 	f := root.PersistentFlags()
-	f.StringSliceVar(&p.flagged.Admin, "admin", nil, "administration addresses of the routers, for status, callees, calls, top and ui; if unset, those of wamp-router dev")
+	f.StringSliceVar(&p.flagged.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
 	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
@@ -42,12 +41,18 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 		name = saved.Current
 	}
 	out := p.flagged
+	ownLogin := false // the environment has a whole log-in
 	if !cmd.Flags().Changed("context") {
-		addresses := strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " "))
-		out = out.Over(place.Place{
-			Addresses: addresses, Realm: os.Getenv("WAMP_REALM"),
-			Admin: strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADMIN"), ",", " ")), AdminTokenFile: os.Getenv("WAMP_ADMIN_TOKEN_FILE"),
-		})
+		variables, err := place.FromEnvironment()
+		if err != nil {
+			return place.Place{}, err
+		}
+		if out.Method != "" && out.Method != variables.Method || out.AuthID != "" && variables.Method == "anonymous" {
+			variables.Method = "" // the flags choose another log-in
+			variables.SecretFile = ""
+		}
+		out = out.Over(variables)
+		ownLogin = variables.Method != ""
 	}
 	if name != "" {
 		below, ok := saved.Contexts[name]
@@ -57,7 +62,10 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 		if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
 			below.SecretFile = "" // it is that of another log-in
 		}
-		out = out.Over(below)
+		if ownLogin {
+			below.AuthID = ""
+		}
+		out = out.Over(withFilesFound(below))
 	}
 	return out.Over(place.Place{Addresses: []string{place.DefaultAddress}, Realm: place.DefaultRealm}), nil
 }

@@ -24,12 +24,13 @@ measures how fast it answers. It works with any WAMP router.
 
 By default it connects to ws://localhost:8080/ws and joins realm1 anonymously. WAMP_ADDRESS and
 WAMP_REALM change that, and "wamp context set" saves an address and a log-in under a name.
-WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
+The log-in and TLS come from the variables that services read too, such as WAMP_TICKET_FILE and
+WAMP_CA_FILE. WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
 
-status, callees, calls and ui read the administration ports of wamp-router: see --admin.
+status, events, callees, calls and ui read the administration ports of wamp-router: see --admin.
 
-Exit codes: 1 a callee or the router answered with an error, 2 invalid command or another error,
-3 the router is unreachable or refuses the client, 4 timeout.`,
+Exit codes: 1 a callee or the router answered with an error, or status --check found a problem,
+2 invalid command or another error, 3 the router is unreachable or refuses the client, 4 timeout.`,
 		Example: `  wamp register com.example.add -- jq '.args | add'
   wamp call com.example.add 2 3
   wamp context set shop --address wss://shop.example/ws --realm shop --method ticket --authid alice`,
@@ -41,7 +42,8 @@ Exit codes: 1 a callee or the router answered with an error, 2 invalid command o
 	p := &chooser{}
 	p.flags(root)
 	verbs.Add(root, "wamp", p.connect, p.watchCalls)
-	root.AddCommand(statusCommand(p), calleesCommand(p), callsCommand(p), uiCommand(p))
+	root.AddCommand(statusCommand(p), eventsCommand(p), calleesCommand(p), callsCommand(p), uiCommand(p))
+	p.addCompletions(root)
 	root.AddCommand(contextCommand(p), &cobra.Command{
 		Use: "version", Short: "Print the version of this program", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -20,8 +20,8 @@ func uiCommand(p *chooser) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui",
 		Short: "Show a cluster of routers live in the browser",
-		Long: `Serves a page on this machine that shows the routers, the procedures with their callees, who gets
-the next call, and take-overs as they happen; and opens it in the browser.
+		Long: `Serves a page on this machine that shows the services, what needs attention, recent incidents,
+the routers and all procedures; and opens it in the browser.
 
 It reads the administration ports while the page is open. The address has a secret: whoever has it
 sees what you see. Ctrl-C ends it.`,
@@ -33,7 +33,7 @@ sees what you see. Ctrl-C ends it.`,
 				return err
 			}
 			defer all.Close()
-			source := &pageSource{routers: all}
+			source := &pageSource{routers: all, cmd: cmd}
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return &verbs.UnreachableError{Err: err}
 			}
@@ -50,6 +50,7 @@ const attachEvery = 10 * time.Second
 // pageSource is routers without Kubernetes as their page reads them. It implements ui.Source.
 type pageSource struct {
 	routers *routers.Standalone
+	cmd     *cobra.Command
 
 	mu       sync.Mutex
 	attached time.Time
@@ -87,4 +88,15 @@ func (s *pageSource) attach(ctx context.Context, c *routers.Cluster, readers rou
 	answering.Attach(ctx, c)
 	s.attached = time.Now()
 	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: report.Declarations(c), Known: c.Partial == ""}
+}
+
+// CommandLine returns the beginning of a command for these routers, which the page shows for copying.
+func (s *pageSource) CommandLine(verb string) []string {
+	switch verb {
+	case "switchover", "rebalance":
+		return append([]string{"wamp", verb}, inspect.GivenFlags(s.cmd, "context", "address")...)
+	case "events", "top":
+		return append([]string{"wamp", verb}, inspect.GivenFlags(s.cmd, "context", "admin", "admin-token-file")...)
+	}
+	return nil
 }

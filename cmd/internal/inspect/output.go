@@ -1,10 +1,9 @@
-// Package inspect has the parts of status, callees, calls and ui that wamp and kubectl wamp share. How a
+// Package inspect has the parts of status, events, callees, calls and ui that wamp and kubectl wamp share. How a
 // program finds the routers is its own concern.
 package inspect
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -19,15 +18,14 @@ type Output string
 
 // Flag adds -o to a command that prints a report.
 func (o *Output) Flag(cmd *cobra.Command) {
-	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", "table, json or yaml")
-	verbs.CompleteFlag(cmd, "output", "table", "json", "yaml")
+	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", verbs.FormatUsage)
+	verbs.CompleteFormat(cmd)
 	check := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		switch *o {
-		case "table", "json", "yaml":
-			return check(cmd, args)
+		if err := verbs.CheckFormat(string(*o)); err != nil {
+			return err
 		}
-		return fmt.Errorf("-o %q: write table, json or yaml", *o)
+		return check(cmd, args)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -76,4 +77,21 @@ func openBrowser(address string) error {
 	}
 	go func() { _ = started.Wait() }()
 	return nil
+}
+
+// GivenFlags returns those of the named flags that the user has set, as arguments for another command.
+func GivenFlags(cmd *cobra.Command, names ...string) []string {
+	var arguments []string
+	for _, name := range names {
+		flag := cmd.Flag(name)
+		if flag == nil || !flag.Changed {
+			continue
+		}
+		value := flag.Value.String()
+		if list, ok := flag.Value.(interface{ GetSlice() []string }); ok {
+			value = strings.Join(list.GetSlice(), ",")
+		}
+		arguments = append(arguments, "--"+name, value)
+	}
+	return arguments
 }

@@ -18,13 +18,13 @@ import (
 
 // CalleesHelp describes the command callees.
 const CalleesHelp = `Lists the callees of a procedure in the order in which the routers use them, and the problems
-of the procedure.
+of the procedure. With the name of a WampService it lists the instances.
 
   AUTHID      the authid of the callee
   REGISTERED  the approximate time since the registration
   CALLS       active (receives all calls), standby (takes over), next (receives the next
-              call of the rotation), in turn, any (random), drained, ejected, unreachable
-              (its host is silent), or away (its place is kept while it reconnects)
+              call of a rotation without traffic), in turn, any (random), drained, ejected,
+              unreachable (its host is silent), or away (its place is kept while it reconnects)
   INSTANCE    the instance of the callee, else its address
 
 With traffic, a second table has the calls, errors and latency of each entry since it was declared.
@@ -50,8 +50,21 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 	return "", fmt.Errorf("--pattern %q: write exact, prefix or wildcard", string(*p))
 }
 
-// Callees asks the routers about one procedure.
-func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *report.Callees {
+// Callees asks the routers about the procedure with a URI, or else about the WampService with that name. Realm and match
+// may be empty.
+func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*report.Callees, error) {
+	key, notFound := report.Choose(c, realm, name, match)
+	if notFound == nil {
+		return calleesOf(ctx, c, readers, key, now), nil
+	}
+	instances, err := report.NewInstances(c, realm, name, now)
+	if instances == nil && err == nil {
+		return nil, notFound
+	}
+	return instances, err
+}
+
+func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *report.Callees {
 	callees := report.NewCallees(c, key, readers.Callees(ctx, c, key), now)
 	if shares := report.TrafficOf(c, key); len(shares) > 0 {
 		figures, trouble := readers.Figures(ctx, &key)

@@ -51,7 +51,7 @@ var Methods = []string{"anonymous", "ticket", "wampcra", "scram", "cryptosign", 
 // Flags adds those that choose a place to cmd and the commands below it.
 func (p *Place) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; may be repeated (default "+DefaultAddress+")")
+	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
 	f.StringVar(&p.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
 	f.StringVar(&p.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
 	f.StringVar(&p.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
@@ -96,8 +96,10 @@ func (p Place) Over(below Place) Place {
 // Config returns how a client connects to the place. ask returns the secret where no file is named.
 func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error) {
 	cfg = client.Config{Realm: p.Realm}
-	for _, address := range p.Addresses {
-		cfg.Addresses = append(cfg.Addresses, withScheme(address))
+	for address := range strings.SplitSeq(strings.Join(p.Addresses, ","), ",") {
+		if address = strings.TrimSpace(address); address != "" {
+			cfg.Addresses = append(cfg.Addresses, withScheme(address))
+		}
 	}
 	if p.Serialization != "" {
 		if cfg.Serialization, err = wamp.ParseFormat(p.Serialization); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
-// Callees is the list of one procedure.
+// Callees is the list of one procedure or, without URI and Match, of the instances of a service.
 type Callees struct {
 	Realm        string                    `json:"realm"`
 	URI          string                    `json:"uri"`
@@ -135,6 +135,7 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 	}
 	selection := selectionOf(declared)
 	ownRotation := declared != nil && declared.Spec.Rotation == v1alpha1.RotationReplica || selection != ""
+	divided := len(TrafficOf(c, key)) > 0 // each group has a rotation of its own
 	next, active := nextTurn(live.Callees, lastTurn), live.Active()
 	for i, callee := range live.Callees {
 		who := sessions[callee.Session]
@@ -162,7 +163,7 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 			item.Calls = "when least busy"
 		case selection == v1alpha1.SelectLocalFirst:
 			item.Calls = "callers at " + callee.Replica
-		case live.Invoke == v1alpha1.InvokeRoundRobin && out.Dealer != "" && i == next && !ownRotation:
+		case live.Invoke == v1alpha1.InvokeRoundRobin && out.Dealer != "" && i == next && !ownRotation && !divided:
 			item.Calls = "next"
 		case live.Invoke == v1alpha1.InvokeRoundRobin:
 			item.Calls = "in turn"
@@ -206,18 +207,7 @@ func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
 
 // Write prints them for people.
 func (c *Callees) Write(w io.Writer) error {
-	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", clean(c.URI), c.Match, clean(c.Realm), c.Policy, plural(len(c.Items), "callee"))
-	if c.Service != "" {
-		fmt.Fprintf(w, ", declared by WampService %s", c.Declared)
-	} else if c.Declared != "" {
-		fmt.Fprintf(w, ", declared by WampProcedure %s", c.Declared)
-	} else {
-		fmt.Fprint(w, ", not declared")
-	}
-	if c.Dealer != "" {
-		fmt.Fprintf(w, "; %s owns the rotation", c.Dealer)
-	}
-	fmt.Fprintln(w)
+	c.writeTitle(w)
 	if len(c.Items) > 0 {
 		fmt.Fprintln(w)
 		var rows [][]string
@@ -241,4 +231,24 @@ func (c *Callees) Write(w io.Writer) error {
 		fmt.Fprint(w, wrapped("", note))
 	}
 	return nil
+}
+
+func (c *Callees) writeTitle(w io.Writer) {
+	if c.Match == "" {
+		fmt.Fprintf(w, "WampService %s in realm %s: %s, %s\n", c.Declared, clean(c.Realm), c.Policy, plural(len(c.Items), "instance"))
+		return
+	}
+	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", clean(c.URI), c.Match, clean(c.Realm), c.Policy, plural(len(c.Items), "callee"))
+	switch {
+	case c.Service != "":
+		fmt.Fprintf(w, ", declared by WampService %s", c.Declared)
+	case c.Declared != "":
+		fmt.Fprintf(w, ", declared by WampProcedure %s", c.Declared)
+	default:
+		fmt.Fprint(w, ", not declared")
+	}
+	if c.Dealer != "" {
+		fmt.Fprintf(w, "; %s owns the rotation", c.Dealer)
+	}
+	fmt.Fprintln(w)
 }

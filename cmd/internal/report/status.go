@@ -10,7 +10,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
@@ -20,6 +22,8 @@ type Status struct {
 	Name      string `json:"name"`
 	// Ready is that of the condition, and false when the status speaks of an older generation.
 	Ready bool `json:"ready"`
+	// NeedsAttention is what --check reports.
+	NeedsAttention bool `json:"needsAttention"`
 	// OperatorSeen is when an operator last worked in the namespace, if none does: Ready and the conditions are as
 	// old.
 	OperatorSeen *time.Time `json:"operatorSeen,omitempty"`
@@ -31,7 +35,9 @@ type Status struct {
 	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
 	Problems     []problems.Problem `json:"problems,omitempty"`
 	MoreProblems int                `json:"moreProblems,omitempty"`
-	Routers      []Router           `json:"routers,omitempty"`
+	// Risks are the services and clients that depend on one router. They need no attention by themselves.
+	Risks   []problems.Problem `json:"risks,omitempty"`
+	Routers []Router           `json:"routers,omitempty"`
 	// Lists is same, differ, or unknown when no router was heard.
 	Lists      string `json:"lists"`
 	Realms     Count  `json:"realms"`
@@ -111,7 +117,28 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+
 			"See %s callees.", some(ejected, 4), program(c)))
 	}
+	s.Risks = risks(c)
+	s.NeedsAttention = s.needsAttention(c)
 	return s
+}
+
+func (s *Status) needsAttention(c *routers.Cluster) bool {
+	// Partial describes the permissions of the reader, and not the cluster.
+	finding := slices.ContainsFunc(s.Findings, func(text string) bool { return text != c.Partial+"." })
+	return !s.Ready || finding || len(s.Conditions) > 0 || len(s.Problems) > 0 || len(s.Realms.NotReady) > 0 || len(s.Procedures.NotReady) > 0
+}
+
+func risks(c *routers.Cluster) []problems.Problem {
+	states := map[string]*v1alpha1.RouterReplicaState{}
+	for name, state := range c.States {
+		states[name] = state.Router
+	}
+	live := merged.AllServices(c.States)
+	var services []v1alpha1.RouterServiceState
+	for _, id := range slices.Sorted(maps.Keys(live)) {
+		services = append(services, v1alpha1.RouterServiceState{Service: id, Realm: live[id].Realm, Instances: live[id].Instances, Omitted: live[id].Omitted})
+	}
+	return problems.Concentrations(services, states)
 }
 
 func (s *Status) countReady(c *routers.Cluster) {
@@ -239,7 +266,8 @@ func (s *Status) Write(w io.Writer) error {
 			fmt.Fprint(w, wrapped("  ", f))
 		}
 	}
-	s.writeProblems(w)
+	writeProblems(w, "Problems of procedures and services:", s.Problems, s.MoreProblems)
+	writeProblems(w, "Risks:", s.Risks, 0)
 	fmt.Fprintln(w)
 	if err := s.writeRouters(w); err != nil {
 		return err
@@ -251,16 +279,16 @@ func (s *Status) Write(w io.Writer) error {
 // shownProblems is how many problems fit on the screen beside the routers.
 const shownProblems = 10
 
-func (s *Status) writeProblems(w io.Writer) {
-	if len(s.Problems) == 0 {
+func writeProblems(w io.Writer, heading string, all []problems.Problem, omitted int) {
+	if len(all) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nProblems of procedures and services:")
-	shown := s.Problems[:min(len(s.Problems), shownProblems)]
+	fmt.Fprintln(w, "\n"+heading)
+	shown := all[:min(len(all), shownProblems)]
 	for i := range shown {
 		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", shown[i].Text))
 	}
-	if more := len(s.Problems) - len(shown) + s.MoreProblems; more > 0 {
+	if more := len(all) - len(shown) + omitted; more > 0 {
 		fmt.Fprintf(w, "  and %d more; -o json lists up to %d.\n", more, problems.MaxListed)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
@@ -62,6 +63,15 @@ func (all Readers) Callees(ctx context.Context, c *Cluster, key merged.Procedure
 // result has the routers that did not answer, with the reason.
 func (all Readers) Figures(ctx context.Context, of *merged.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
 	return ask(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
+}
+
+// Histories returns what the routers have recorded, by router. The second result has the routers that did not
+// answer, with the reason.
+func (all Readers) Histories(ctx context.Context) (map[string]*incidents.History, map[string]string) {
+	return ask(all, func(r *Reader) (*incidents.History, error) {
+		history := &incidents.History{}
+		return history, r.get(ctx, "/v1/history", nil, history)
+	})
 }
 
 // heard returns the readers of the routers whose state c has.

@@ -28,6 +28,10 @@ type Standalone struct {
 // NewStandalone returns the routers at these addresses, each HOST:PORT or an HTTP URL. Close it.
 func NewStandalone(addresses []string, token string) (*Standalone, error) {
 	s := &Standalone{byAddress: Readers{}, names: map[string]string{}}
+	rejected := "the router requires the token of its admin.tokenFile: pass it with --admin-token-file"
+	if token != "" {
+		rejected = "the router refused the token: it differs from that in the router's admin.tokenFile"
+	}
 	for _, address := range addresses {
 		base := strings.TrimSuffix(address, "/")
 		if !strings.Contains(base, "://") {
@@ -37,10 +41,7 @@ func NewStandalone(addresses []string, token string) (*Standalone, error) {
 		if err != nil || parsed.Host == "" || parsed.Scheme != "http" && parsed.Scheme != "https" {
 			return nil, fmt.Errorf("%q is not the address of an administration port: write HOST:PORT, such as router-0:9090", address)
 		}
-		s.byAddress[address] = NewReader(Port{
-			URL: base, Token: token,
-			Rejected: "the router requires the token of its admin.tokenFile: pass it with --admin-token-file",
-		})
+		s.byAddress[address] = NewReader(Port{URL: base, Token: token, Rejected: rejected})
 	}
 	return s, nil
 }

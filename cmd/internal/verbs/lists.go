@@ -163,7 +163,7 @@ permission to call wamp.registration.`,
 		Example: `  ` + name + ` procedures
   ` + name + ` procedures billing -o json | jq '.[] | select(.callees < 2)'`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: t.completeProcedures,
 	})
 }
 
@@ -227,26 +227,4 @@ func (s *session) peer() string {
 	details, _ := s.Transport.(map[string]any)
 	text, _ := details["peer"].(string)
 	return text
-}
-
-// completeProcedures offers the URIs that can be called.
-func (t *tool) completeProcedures(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	c, err := t.quiet(cmd)
-	if err != nil {
-		return nil, cobra.ShellCompDirectiveError
-	}
-	defer c.Close()
-	ctx, cancel := context.WithTimeout(cmd.Context(), 3*time.Second) // somebody waits who has pressed the tabulator
-	defer cancel()
-	all, _ := procedures(ctx, c)
-	var names []string
-	for _, p := range all {
-		if p.Match == "exact" {
-			names = append(names, clean(p.URI))
-		}
-	}
-	return names, cobra.ShellCompDirectiveNoFileComp
 }

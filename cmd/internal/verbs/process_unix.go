@@ -11,5 +11,6 @@ import (
 // canceling it also ends its children.
 func isolate(program *exec.Cmd) {
 	program.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	endWithParent(program.SysProcAttr)
 	program.Cancel = func() error { return syscall.Kill(-program.Process.Pid, syscall.SIGKILL) }
 }

@@ -28,7 +28,7 @@ value on each line is one event for each line.
   ` + name + ` publish com.example.news '{"id": 7}' --option retain=true
   tail -f app.log | ` + name + ` publish com.example.log --lines`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: t.completeTopics,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := with.parse(cmd, args[1:])
 			if err != nil {
@@ -89,7 +89,7 @@ and otherwise reports a gap on standard error.`,
   ` + name + ` subscribe com.example. --match prefix
   ` + name + ` subscribe com.example.news -o json | jq .args`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: t.completeTopics,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			asked, err := with.bindingOptions(cmd, args[0], match)
 			if err != nil {

@@ -47,10 +47,12 @@ type answering struct {
 	seen  int
 	most  int
 	done  chan struct{}
+	// unwritable gets the first error of the standard output.
+	unwritable chan error
 }
 
 func registerCommand(t *tool, name string) *cobra.Command {
-	a := &answering{t: t, done: make(chan struct{})}
+	a := &answering{t: t, done: make(chan struct{}), unwritable: make(chan error, 1)}
 	var with arguments
 	var values []string
 	match, invoke, parallel := "", "", 0
@@ -82,7 +84,7 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 			}
 			return nil
 		},
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: t.completeProcedures,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.cmd, a.program, a.parallel = cmd, args[1:], make(chan struct{}, max(parallel, 1))
 			for _, v := range values {
@@ -124,6 +126,8 @@ func (a *answering) run(procedure string, options client.Options) error {
 	if err != nil {
 		return err
 	}
+	deliverSignal := deferFatalSignals(c.Close) // which cancels the calls, and so kills their programs
+	defer deliverSignal()
 	defer a.awaitPrograms()
 	defer c.Close()
 	ctx, cancel := a.t.within(a.cmd)
@@ -139,6 +143,8 @@ func (a *answering) run(procedure string, options client.Options) error {
 	select {
 	case <-r.Done():
 		return fmt.Errorf("the registration ended: %w", r.Err())
+	case err := <-a.unwritable:
+		return fmt.Errorf("printing a call: %w", err)
 	case <-a.done:
 	case <-a.cmd.Context().Done():
 	}
@@ -206,14 +212,18 @@ func (a *answering) answer(ctx context.Context, i *client.Invocation) (any, erro
 func (a *answering) note(c *call) {
 	a.print.Lock()
 	defer a.print.Unlock()
+	var err error
 	if !a.quiet && a.t.output == "json" {
-		_ = printJSON(a.cmd.OutOrStdout(), c)
+		err = printJSON(a.cmd.OutOrStdout(), c)
 	} else if !a.quiet {
 		line := append([]string{time.Now().Format(time.TimeOnly), c.Procedure}, c.inLine()...)
 		if c.Error != "" {
 			line = append(line, "failed: "+c.Error)
 		}
-		fmt.Fprintln(a.cmd.OutOrStdout(), clean(strings.Join(line, "  ")))
+		_, err = fmt.Fprintln(a.cmd.OutOrStdout(), clean(strings.Join(line, "  ")))
+	}
+	if errors.Is(err, syscall.EPIPE) && len(a.unwritable) == 0 {
+		a.unwritable <- err
 	}
 	if a.seen++; a.seen == a.most {
 		close(a.done)

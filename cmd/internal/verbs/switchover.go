@@ -95,6 +95,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 	f := cmd.Flags()
 	f.StringVar(&service, "service", "", "NAME or NAMESPACE/NAME of a WampService, in place of a procedure")
 	f.StringVar(&to, "to", "", "instance, AUTHID@ADDRESS or session id of the standby; if unset, the next one")
+	CompleteFlagWith(cmd, "to", t.fromRealm(instanceNames))
 	f.DurationVar(&timeout, "timeout", 0, "how long the active callee may take to finish; if unset, failover.finishWithin of the declaration")
 	f.BoolVar(&force, "force", false, "switch after the timeout even if calls are still running, and to a standby that lacks procedures")
 	return cmd

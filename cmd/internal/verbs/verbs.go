@@ -86,12 +86,12 @@ func (t *tool) commands(name string) []*cobra.Command {
 		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
 	}
 	for _, cmd := range all {
-		cmd.Flags().StringVarP(&t.output, "output", "o", "text", "text or json")
-		CompleteFlag(cmd, "output", "text", "json")
+		cmd.Flags().StringVarP(&t.output, "output", "o", "text", FormatUsage)
+		CompleteFormat(cmd)
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if t.output != "text" && t.output != "json" {
-				return fmt.Errorf("-o %q: must be text or json", t.output)
+			if err := t.chooseFormat(cmd); err != nil {
+				return err
 			}
 			return check(cmd, args)
 		}
@@ -131,13 +131,6 @@ func (t *tool) printFailures(cmd *cobra.Command) {
 	}
 }
 
-// CompleteFlag offers words as values of a flag.
-func CompleteFlag(cmd *cobra.Command, flag string, words ...cobra.Completion) {
-	if err := cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)); err != nil {
-		panic(err) // the flag is not there, or has completions already
-	}
-}
-
 // timeoutFlag adds --timeout, for what a command waits for.
 func (t *tool) timeoutFlag(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the answer")
@@ -173,7 +166,7 @@ func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 
 // Exit codes, for scripts.
 const (
-	// Refused is the answer of a callee or a router that is an error.
+	// Refused is the answer of a callee or a router that is an error, or a cluster that needs attention.
 	Refused = 1
 	// Usage is a command that makes no sense, and anything that is not told apart.
 	Usage = 2
@@ -182,6 +175,9 @@ const (
 	// Late is an answer that did not come in time.
 	Late = 4
 )
+
+// ErrNeedsAttention is the end of status --check for a cluster with a problem.
+var ErrNeedsAttention = errors.New("the cluster needs attention")
 
 // UnreachableError is what Connect returns when the client cannot connect.
 type UnreachableError struct{ Err error }
@@ -204,7 +200,7 @@ func ExitCode(err error) int {
 		return 0
 	case errors.As(err, &unreachable), errors.Is(err, client.ErrLost):
 		return Unreachable
-	case errors.As(err, &refused), errors.As(err, &failed):
+	case errors.As(err, &refused), errors.As(err, &failed), errors.Is(err, ErrNeedsAttention):
 		return Refused
 	case errors.Is(err, context.DeadlineExceeded):
 		return Late
@@ -214,6 +210,21 @@ func ExitCode(err error) int {
 
 // Explained returns the text of an error for people. Only the program's own errors may have several lines.
 func Explained(err error) string {
+	var joined interface {
+		error
+		Unwrap() []error
+	}
+	// errors.Join has a line for each address that was tried.
+	if errors.As(err, &joined) && ExitCode(err) != Late && joined.Error() == errors.Join(joined.Unwrap()...).Error() {
+		var lines []string
+		for _, one := range joined.Unwrap() {
+			lines = append(lines, Explained(one))
+		}
+		before, after, found := strings.Cut(err.Error(), joined.Error())
+		if found {
+			return clean(before) + strings.Join(lines, "\n") + clean(after)
+		}
+	}
 	if errors.As(err, new(*client.Error)) {
 		return clean(errorMessage(err))
 	}

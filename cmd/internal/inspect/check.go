@@ -1,0 +1,36 @@
+package inspect
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+)
+
+// Check is the flag --check of a command status.
+type Check bool
+
+// Flag adds --check to cmd.
+func (c *Check) Flag(cmd *cobra.Command) {
+	cmd.Flags().BoolVar((*bool)(c), "check", false, "exit with code 1 if something needs attention")
+}
+
+// Verdict returns an error if the flag is set and one of the clusters needs attention.
+func (c *Check) Verdict(all ...*report.Status) error {
+	var names []string
+	for _, status := range all {
+		if bool(*c) && status.NeedsAttention {
+			names = append(names, strings.TrimPrefix(status.Namespace+"/"+status.Name, "/"))
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return nil
+	case len(all) == 1:
+		return verbs.ErrNeedsAttention
+	}
+	return fmt.Errorf("%s: %w", strings.Join(names, ", "), verbs.ErrNeedsAttention)
+}

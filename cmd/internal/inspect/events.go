@@ -1,0 +1,48 @@
+package inspect
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+)
+
+// Events is what the flags of a command events choose.
+type Events struct {
+	output Output
+	filter report.EventFilter
+}
+
+// Describe adds the help and the flags to cmd.
+func (e *Events) Describe(cmd *cobra.Command) {
+	cmd.Short = "List what has happened to routers and services, a line for each incident"
+	cmd.Long = `Lists lost and restarted routers, take-overs, outages, and instances that came and went, the oldest
+first. Changes that belong together are one line, with what callers noticed. NAME selects the
+incidents of a service, a declared procedure, an instance or a router.
+
+Each router keeps the latest changes of the whole cluster in memory, so an incident is listed as
+long as one router that saw it is running. Procedures that are not declared are not recorded.`
+	cmd.Flags().DurationVar(&e.filter.Within, "since", 0, "list only incidents of this last period, such as 15m")
+	cmd.Flags().BoolVar(&e.filter.Details, "details", false, "list the single changes of each incident")
+	e.output.Flag(cmd)
+}
+
+// Print asks the routers and prints their history. An empty realm or name selects all.
+func (e *Events) Print(cmd *cobra.Command, readers routers.Readers, realm, name string, now time.Time) error {
+	if e.filter.Within < 0 {
+		return fmt.Errorf("--since %v: write a duration above 0", e.filter.Within)
+	}
+	answers, trouble := readers.Histories(cmd.Context())
+	if len(answers) == 0 && len(trouble) > 0 {
+		first := slices.MinFunc(slices.Collect(maps.Keys(trouble)), routers.CompareNames)
+		return fmt.Errorf("no router reports its history; %s: %s", first, trouble[first])
+	}
+	e.filter.Realm = realm
+	e.filter.Name = name
+	return e.output.Print(cmd.OutOrStdout(), report.NewEvents(answers, trouble, e.filter, now))
+}

@@ -1,0 +1,52 @@
+package place
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// FromEnvironment returns what the variables choose. Those for log-in and TLS are the ones that the packages for
+// services read.
+func FromEnvironment() (Place, error) {
+	p := Place{
+		Addresses:      listIn("WAMP_ADDRESS"),
+		Realm:          os.Getenv("WAMP_REALM"),
+		Method:         os.Getenv("WAMP_AUTHMETHOD"),
+		AuthID:         os.Getenv("WAMP_AUTHID"),
+		SecretFile:     os.Getenv("WAMP_SECRET_FILE"),
+		CAFile:         os.Getenv("WAMP_CA_FILE"),
+		ServerName:     os.Getenv("WAMP_SERVER_NAME"),
+		CertFile:       os.Getenv("WAMP_CERT_FILE"),
+		KeyFile:        os.Getenv("WAMP_KEY_FILE"),
+		Admin:          listIn("WAMP_ADMIN"),
+		AdminTokenFile: os.Getenv("WAMP_ADMIN_TOKEN_FILE"),
+	}
+	if p.Method == "wamp-scram" {
+		p.Method = "scram"
+	}
+	if ticketFile := os.Getenv("WAMP_TICKET_FILE"); ticketFile != "" && cmp.Or(p.Method, "ticket") == "ticket" {
+		p.Method = "ticket"
+		p.SecretFile = ticketFile
+	}
+	switch {
+	case p.Method != "" && !slices.Contains(Methods, p.Method):
+		return p, fmt.Errorf("WAMP_AUTHMETHOD %q: write %s", p.Method, strings.Join(Methods, ", "))
+	case p.Method == "" && p.SecretFile != "":
+		return p, fmt.Errorf("WAMP_SECRET_FILE needs WAMP_AUTHMETHOD: %s", strings.Join(Methods[1:], ", "))
+	case p.Method == "" && p.AuthID != "":
+		p.Method = "anonymous"
+	}
+	return p, nil
+}
+
+func listIn(variable string) []string {
+	return strings.Fields(strings.ReplaceAll(os.Getenv(variable), ",", " "))
+}
+
+// Files returns the fields that name files.
+func (p *Place) Files() []*string {
+	return []*string{&p.SecretFile, &p.CAFile, &p.CertFile, &p.KeyFile, &p.AdminTokenFile}
+}

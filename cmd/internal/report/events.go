@@ -1,0 +1,104 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+// Events is what has happened in a cluster.
+type Events struct {
+	// Since is when the router that has run longest began to record.
+	Since time.Time `json:"since,omitzero"`
+	// Items are the incidents, the oldest first.
+	Items []incidents.Incident `json:"items"`
+	Notes []string             `json:"notes,omitempty"`
+
+	details bool
+	now     time.Time
+}
+
+// EventFilter chooses what Events has and prints.
+type EventFilter struct {
+	// Name is a service, a procedure, an instance or a router. Empty selects all, and so does an empty Realm.
+	Name, Realm string
+	// Within is how long ago an incident may have ended; 0 for any time.
+	Within time.Duration
+	// Details prints the events of each incident.
+	Details bool
+}
+
+func (f *EventFilter) selects(incident *incidents.Incident, now time.Time) bool {
+	if f.Within > 0 && now.Sub(incident.Ended) > f.Within {
+		return false
+	}
+	inRealm := func(s problems.Subject) bool { return s.Realm == f.Realm }
+	if f.Realm != "" && len(incident.Subjects) > 0 && !slices.ContainsFunc(incident.Subjects, inRealm) {
+		return false
+	}
+	named := func(s problems.Subject) bool { return s.URI == f.Name || namesService(s.Service, f.Name) }
+	involved := func(e incidents.Event) bool { return e.Router == f.Name || e.Instance == f.Name || e.From == f.Name }
+	return f.Name == "" || slices.ContainsFunc(incident.Subjects, named) || slices.ContainsFunc(incident.Events, involved)
+}
+
+// NewEvents merges the histories of the routers. Trouble has the routers that did not answer, with the reason.
+func NewEvents(answers map[string]*incidents.History, trouble map[string]string, filter EventFilter, now time.Time) *Events {
+	histories := slices.Collect(maps.Values(answers))
+	out := &Events{Since: incidents.Since(histories), Items: []incidents.Incident{}, details: filter.Details, now: now}
+	for _, incident := range slices.Backward(incidents.Merge(histories)) {
+		if filter.selects(&incident, now) {
+			out.Items = append(out.Items, incident)
+		}
+	}
+	for _, router := range slices.SortedFunc(maps.Keys(trouble), routers.CompareNames) {
+		out.Notes = append(out.Notes, fmt.Sprintf("What the callers at %s noticed is missing: %s.", router, trouble[router]))
+	}
+	return out
+}
+
+// Write prints them for people.
+func (e *Events) Write(w io.Writer) error {
+	var rows [][]string
+	for i := range e.Items {
+		incident := &e.Items[i]
+		rows = append(rows, []string{incident.Began.Local().Format(time.DateTime), ago(e.now, incident.Began), string(incident.Severity), incident.Summary})
+		if e.details {
+			rows = append(rows, detailRows(incident)...)
+		}
+	}
+	switch {
+	case len(rows) > 0:
+		if err := table(w, []string{"TIME", "AGE", "SEVERITY", "INCIDENT"}, rows); err != nil {
+			return err
+		}
+	case e.Since.IsZero():
+		fmt.Fprintln(w, "No router has begun to record.")
+	default:
+		fmt.Fprintf(w, "No events. The routers have recorded for %s.\n", ago(e.now, e.Since))
+	}
+	for i, note := range e.Notes {
+		if i == 0 {
+			fmt.Fprintln(w)
+		}
+		fmt.Fprint(w, wrapped("", note))
+	}
+	return nil
+}
+
+func detailRows(incident *incidents.Incident) [][]string {
+	var rows [][]string
+	for i := range incident.Events {
+		if incident.Omitted > 0 && i == len(incident.Events)/2 {
+			rows = append(rows, []string{" ", " ", " ", fmt.Sprintf("  (%s left out)", plural(incident.Omitted, "event"))})
+		}
+		event := &incident.Events[i]
+		rows = append(rows, []string{event.At.Local().Format("           15:04:05"), " ", " ", "  " + event.Text})
+	}
+	return rows
+}

@@ -1,0 +1,65 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+// namesService reports whether name is the WampService.ID of a service, or its name without the namespace.
+func namesService(id, name string) bool { return id == name || strings.HasSuffix(id, "/"+name) }
+
+// NewInstances lists the instances of the WampService with a name, in the way that NewCallees lists callees. It returns
+// nil if there is no such service. An empty realm selects any.
+func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Callees, error) {
+	var ids []string
+	var declared *v1alpha1.WampService
+	for i := range c.Services {
+		service := &c.Services[i]
+		if namesService(service.ID(), name) && (realm == "" || service.Spec.Realm == realm) {
+			ids = append(ids, service.ID())
+			declared = service
+		}
+	}
+	if len(ids) > 1 {
+		return nil, fmt.Errorf("several WampServices have the name %s: write %s", name, strings.Join(ids, " or "))
+	}
+	if declared == nil {
+		return nil, nil
+	}
+	live := merged.AllServices(c.States)[declared.ID()]
+	out := &Callees{
+		Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke, Declared: declared.ID(), Service: declared.Name,
+		Term: live.Term, Items: []Callee{}, now: now,
+	}
+	for i := range live.Instances {
+		instance := &live.Instances[i]
+		out.Items = append(out.Items, Callee{
+			Place: i + 1, Replica: instance.Replica, Session: instance.Session, AuthID: instance.AuthID, Instance: instance.Instance,
+			Address: instance.Address, Registered: time.UnixMicro(int64(instance.Stamp)),
+			Calls: problems.RoleOf(instance, live.Invoke, live.ActiveStamp),
+		})
+	}
+	for _, problem := range problems.Merge(c.Problems).Problems {
+		if problem.Service == declared.ID() {
+			out.Notes = append(out.Notes, "Problem: "+problem.Summary+". "+problem.Text)
+		}
+	}
+	return out, nil
+}
+
+// Names returns the URIs of the procedures of a cluster, and the names of its services.
+func Names(c *routers.Cluster) (procedures, services []string) {
+	for _, item := range NewProcedures(c, Filter{}).Items {
+		procedures = append(procedures, item.URI)
+	}
+	for i := range c.Services {
+		services = append(services, c.Services[i].Name)
+	}
+	return procedures, services
+}

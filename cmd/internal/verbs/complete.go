@@ -1,0 +1,104 @@
+package verbs
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// CompletionTimeout is how long somebody waits who has pressed the tabulator.
+const CompletionTimeout = 3 * time.Second
+
+// Completions returns names as a shell gets them: sorted, and without those that a terminal would not print.
+func Completions(names []string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return name == "" || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
+	})
+	slices.Sort(names)
+	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
+}
+
+// FirstArgument returns a completion that applies only to the first argument of a command.
+func FirstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return complete(cmd, args, word)
+	}
+}
+
+// CompleteFlagWith sets the completion of a flag.
+func CompleteFlagWith(cmd *cobra.Command, flag string, complete cobra.CompletionFunc) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, complete); err != nil {
+		panic(err) // the flag is not there, or has completions already
+	}
+}
+
+// CompleteFlag offers words as values of a flag.
+func CompleteFlag(cmd *cobra.Command, flag string, words ...cobra.Completion) {
+	CompleteFlagWith(cmd, flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// fromRealm returns a completion with the names that find reads from the realm.
+func (t *tool) fromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		c, err := t.quiet(cmd)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveError
+		}
+		defer c.Close()
+		ctx, cancel := context.WithTimeout(cmd.Context(), CompletionTimeout)
+		defer cancel()
+		return Completions(find(ctx, c))
+	}
+}
+
+// completeProcedures offers the URIs that can be called.
+func (t *tool) completeProcedures(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(t.fromRealm(procedureNames))(cmd, args, word)
+}
+
+// completeTopics offers the topics that have subscribers.
+func (t *tool) completeTopics(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(t.fromRealm(topicNames))(cmd, args, word)
+}
+
+func procedureNames(ctx context.Context, c *client.Client) (names []string) {
+	all, _ := procedures(ctx, c)
+	for _, p := range all {
+		if p.Match == "exact" {
+			names = append(names, p.URI)
+		}
+	}
+	return names
+}
+
+func topicNames(ctx context.Context, c *client.Client) []string {
+	var lists map[string][]uint64
+	if ask(ctx, c, &lists, "wamp.subscription.list") != nil {
+		return nil
+	}
+	names, _ := each(lists["exact"], func(id uint64) (string, error) {
+		var subscription struct{ URI string }
+		err := ask(ctx, c, &subscription, "wamp.subscription.get", id)
+		return subscription.URI, err
+	})
+	return names
+}
+
+func instanceNames(ctx context.Context, c *client.Client) (names []string) {
+	all, _ := sessions(ctx, c, nil)
+	for _, s := range all {
+		if s.ID != c.Session().ID {
+			names = append(names, s.Instance)
+		}
+	}
+	return names
+}

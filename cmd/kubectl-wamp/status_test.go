@@ -1,0 +1,21 @@
+package main
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+)
+
+// The WampProcedure subtract is not Ready.
+func TestStatusCheck(t *testing.T) {
+	for _, line := range []string{"status --check", "status demo --check -o json", "status -A --check"} {
+		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Fields(line)...)
+		if !errors.Is(err, verbs.ErrNeedsAttention) || !strings.Contains(out, "demo") {
+			t.Errorf("%s: %v\n%s", line, err, out)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+)
+
+// addCompletions adds those for names that only the administration ports have.
+func (p *chooser) addCompletions(root *cobra.Command) {
+	verbs.CompleteFlagWith(root, "realm", p.fromRouters(realmNames))
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "callees", "events":
+			cmd.ValidArgsFunction = verbs.FirstArgument(p.fromRouters(procedureNames, serviceNames))
+		case "calls", "top":
+			cmd.ValidArgsFunction = verbs.FirstArgument(p.fromRouters(procedureNames))
+		case "switchover":
+			verbs.CompleteFlagWith(cmd, "service", p.fromRouters(serviceNames))
+		}
+	}
+}
+
+// fromRouters returns a completion with the names that the functions find in the state of the routers.
+func (p *chooser) fromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
+		defer cancel()
+		cmd.SetContext(ctx)
+		c, readers, err := p.look(cmd)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		defer readers.Close()
+		var names []string
+		for _, find := range finders {
+			names = append(names, find(c)...)
+		}
+		return verbs.Completions(names)
+	}
+}
+
+func procedureNames(c *routers.Cluster) []string {
+	procedures, _ := report.Names(c)
+	return procedures
+}
+
+func serviceNames(c *routers.Cluster) []string {
+	_, services := report.Names(c)
+	return services
+}
+
+func realmNames(c *routers.Cluster) (names []string) {
+	for i := range c.Realms {
+		names = append(names, c.Realms[i].Spec.Realm)
+	}
+	return names
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const orders = `apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: orders}
+spec: {clusterRef: {name: dev}, realm: realm1, procedures: [{uri: com.orders., match: prefix}]}
+`
+
+func answerNothing(context.Context, *client.Invocation) (any, error) { return nil, nil }
+
+func exits(t *testing.T, want int, line string) {
+	t.Helper()
+	if code, out, stderr := execute(t, "", strings.Fields(line)...); code != want {
+		t.Errorf("wamp %s: exit code %d, want %d\n%s%s", line, code, want, out, stderr)
+	}
+}
+
+func TestLookAfterAnIncident(t *testing.T) {
+	c := startServing(t, orders)
+	shows(t, "status --check", "no callee", "the cluster needs attention")
+	exits(t, 1, "status --check")
+	exits(t, 0, "status")
+
+	c.join(0, "one", "com.orders.place", answerNothing)
+	c.join(0, "two", "com.orders.place", answerNothing)
+	shows(t, "status -o json", `"needsAttention": false`)
+	shows(t, "status", "Risks: All clients depend on dev-0", "Service orders in realm1: all instances depend on dev-0")
+	exits(t, 0, "status --check")
+	c.join(1, "three", "com.orders.place", answerNothing)
+	shows(t, "callees orders", "WampService orders in realm realm1: first, 3 instances", `active one\n`, `standby three\n`)
+	shows(t, "events", "routine orders gained one, two and three")
+
+	c.Routers[0].Close()
+	shows(t, "events", `failure dev-0 lost; orders moved .*to three`, "What the callers at .* noticed is missing")
+	shows(t, "events orders --details", "three took over orders from", "one left orders at dev-0")
+	shows(t, "events orders -o json", `"kind": "RouterLost"`)
+	shows(t, "events another", "No events")
+	shows(t, "events --since 1ns", "No events")
+	exits(t, 1, "status --check")
+	exits(t, 0, "call com.orders.place --address "+c.Routers[0].Address()+","+c.Routers[1].Address())
+}
+
+func TestCompletionsAndMistakes(t *testing.T) {
+	c := startOperated(t)
+	callee := c.join(0, "canary-1", "com.billing.pay", answerNothing)
+	c.join(1, "stable-1", "com.billing.pay", answerNothing)
+	if _, err := callee.Subscribe(t.Context(), "com.news", nil); err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"callees com.":           "com.billing.pay",
+		"callees b":              "billing\n",
+		"events b":               "billing\n",
+		"calls com.":             "com.slow",
+		"top com.":               "com.slow",
+		"register com.":          "com.billing.pay",
+		"subscribe com.":         "com.news",
+		"switchover --service b": "billing\n",
+		"switchover --to s":      "stable-1",
+		"call --realm r":         "realm1",
+	} {
+		shows(t, "__complete "+line, want)
+	}
+	for _, command := range []string{"status", "sessions"} {
+		for _, format := range []string{"text", "table", "json", "yaml"} {
+			exits(t, 0, command+" -o "+format)
+		}
+	}
+	shows(t, "sessions -o yaml", "instance: stable-1")
+	shows(t, "callees com.billing.pay", `in turn canary-1\n`, `in turn stable-1\n`)
+	shows(t, "call x --realm typo --address "+c.Routers[0].Address()+","+c.Routers[1].Address(), `typo.*\n.*typo`)
+
+	other := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(other, []byte("another"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	shows(t, "status --admin-token-file "+other, "the router refused the token")
+}

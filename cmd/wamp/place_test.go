@@ -1,0 +1,52 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestLoginFromTheEnvironment(t *testing.T) {
+	t.Setenv("WAMP_ADDRESS", start(t))
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte("open sesame\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ variables, flags, want string }{
+		{"WAMP_AUTHID=alice WAMP_TICKET_FILE=FILE", "--realm closed", "alice all ticket"},
+		{"WAMP_AUTHID=alice WAMP_AUTHMETHOD=wampcra WAMP_SECRET_FILE=FILE", "--realm closed", "alice all wampcra"},
+		{"WAMP_AUTHID=alice WAMP_TICKET_FILE=FILE", "--method anonymous", "all anonymous"},
+		{"WAMP_AUTHID=alice", "", "all anonymous"},
+		{"WAMP_AUTHMETHOD=password", "", `WAMP_AUTHMETHOD "password"`},
+		{"WAMP_SECRET_FILE=FILE", "", "WAMP_SECRET_FILE needs WAMP_AUTHMETHOD"},
+		{"WAMP_CA_FILE=FILE", "", "has no certificate"},
+	} {
+		t.Run(c.variables+" "+c.flags, func(t *testing.T) {
+			for variable := range strings.FieldsSeq(c.variables) {
+				name, value, _ := strings.Cut(variable, "=")
+				t.Setenv(name, strings.Replace(value, "FILE", secret, 1))
+			}
+			shows(t, "sessions "+c.flags, c.want)
+		})
+	}
+}
+
+func TestFilesOfAContextAreFoundFromAnyFolder(t *testing.T) {
+	start(t)
+	folder := t.TempDir()
+	if err := os.WriteFile(filepath.Join(folder, "ca.pem"), []byte("no PEM"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(folder)
+	exits(t, 0, "context set here --ca-file ca.pem")
+	t.Chdir(t.TempDir())
+	shows(t, "sessions", "ca.pem has no certificate")
+
+	contexts := filepath.Join(folder, "contexts.yaml")
+	if err := os.WriteFile(contexts, []byte("{current: here, contexts: {here: {caFile: ca.pem}}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("WAMP_CONFIG", contexts)
+	shows(t, "sessions", "ca.pem has no certificate")
+}

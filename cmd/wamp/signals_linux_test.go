@@ -1,0 +1,51 @@
+package main
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// A standby may run the same call by the time the command has ended.
+func TestNoProgramOutlivesRegister(t *testing.T) {
+	address := start(t)
+	caller := connect(t, address)
+	for signal, sleep := range map[syscall.Signal]string{
+		syscall.SIGHUP:  "sleep 600; true", // a child of the program
+		syscall.SIGQUIT: "sleep 600; true",
+		syscall.SIGKILL: "exec sleep 600",
+	} {
+		t.Run(signal.String(), func(t *testing.T) {
+			// The program holds the pipe open for as long as it runs.
+			pipe := filepath.Join(t.TempDir(), "pipe")
+			must(t, syscall.Mkfifo(pipe, 0o600))
+			uri := "work." + strings.Fields(signal.String())[0]
+			var stderr output
+			register := exec.CommandContext(t.Context(), os.Args[0], "register", uri, "--address", address, "--", "sh", "-c", `exec 3> "$0"; `+sleep, pipe)
+			register.Env = append(os.Environ(), "TEST_RUN_MAIN=1")
+			register.Stderr = &stderr
+			must(t, register.Start())
+			stderr.until(t, "registered")
+			caller.Go(t.Context(), func(*client.Result, error) {}, uri)
+			running, err := os.Open(pipe)
+			must(t, err)
+			defer running.Close()
+
+			must(t, register.Process.Signal(signal))
+			must(t, running.SetReadDeadline(time.Now().Add(patience)))
+			if _, err := io.ReadAll(running); err != nil {
+				t.Errorf("the program still runs: %v", err)
+			}
+			if register.Wait() == nil {
+				t.Error("the command has exited with code 0")
+			}
+		})
+	}
+}

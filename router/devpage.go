@@ -3,6 +3,8 @@ package router
 import (
 	"context"
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/ui"
@@ -64,6 +66,30 @@ func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 		out.Declared, out.Known = s.routers[0].declarations(), true
 	}
 	return out, nil
+}
+
+// CommandLine returns the beginning of a command of wamp for this cluster, which the page shows for copying.
+func (s *devSource) CommandLine(verb string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var clients, admin []string
+	for _, r := range s.routers {
+		clients = append(clients, r.Address())
+		admin = append(admin, r.AdminAddress())
+	}
+	var flags []string
+	switch verb {
+	case "switchover", "rebalance":
+		flags = []string{"--address", strings.Join(clients, ",")}
+	case "events", "top":
+		flags = []string{"--admin", strings.Join(admin, ",")}
+	default:
+		return nil
+	}
+	if slices.Equal(clients, []string{"127.0.0.1:8080", "127.0.0.1:8090", "127.0.0.1:8100"}) {
+		flags = nil // the defaults of wamp
+	}
+	return append([]string{"wamp", verb}, flags...)
 }
 
 // declarations returns the procedures of the documents that the replica serves.

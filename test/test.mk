@@ -130,7 +130,8 @@ test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API serv
 	@$(WITH_KUBERNETES) cd test/gateway && $(GO_TEST) -count=1 ./...
 
 .PHONY: test-ui
-test-ui: chromium $(INTEROP)/wampy/node_modules/.package-lock.json ## Test the page of wamp-router dev and kubectl wamp ui in Chromium
+test-ui: chromium $(INTEROP)/wampy/node_modules/.package-lock.json $(TEST_SRC)/ui/typecheck/node_modules/.package-lock.json ## Check the types of the web UI, and test it in Chromium
+	@cd $(TEST_SRC)/ui/typecheck && node_modules/.bin/tsc
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui
 
 ##@ Generated files

@@ -2,8 +2,6 @@ package ui
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,17 +53,19 @@ func (m *meter) add(now time.Time, count uint64) {
 	}
 }
 
-// poll reads counters, rotations, links and problems while a page is visible.
+// poll reads counters, rotations, links, problems and the history while a page is visible.
 func (p *peer) poll(ctx context.Context) {
 	var linked time.Time
 	for {
 		pause, registrations := p.hub.wanted(p)
 		if pause > 0 {
+			p.readServed(ctx)
 			p.askActivity(ctx, registrations)
 			if time.Since(linked) >= linksEvery {
 				linked = time.Now()
 				p.readLinks(ctx)
 				p.readProblems(ctx)
+				p.readHistory(ctx)
 			}
 		} else {
 			pause = countersEvery
@@ -124,8 +124,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 	h, now := p.hub, time.Now()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var refused *refusedError
-	p.activity.unsupported = errors.As(err, &refused) && refused.code == http.StatusNotFound
+	p.activity.unsupported = isUnknownPath(err)
 	if err != nil || ctx.Err() != nil || !p.connected {
 		return
 	}

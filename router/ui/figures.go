@@ -127,30 +127,76 @@ func (h *hub) counted(p *peer) (procedures, single []string) {
 		if page.Hidden {
 			continue
 		}
-		for _, key := range page.Procedures {
-			match, err := registry.ParseMatch(string(key.Match))
-			if err != nil {
-				continue
-			}
-			if id := strconv.FormatUint(uint64(registry.RegistrationID(key.Realm, match, key.URI)), 10); page.Callees {
-				single = append(single, id)
-			} else {
-				procedures = append(procedures, id)
-			}
+		if page.Callees {
+			single = appendIDs(single, page.Procedures)
+		} else {
+			procedures = appendIDs(procedures, page.Procedures)
 		}
+		procedures = appendIDs(procedures, h.ranked(&page.screen))
 	}
 	slices.Sort(single)
 	single = slices.Compact(single)
 	slices.Sort(procedures)
-	procedures = slices.DeleteFunc(slices.Compact(procedures), func(id string) bool { return slices.Contains(single, id) })
-	return procedures[:min(len(procedures), v1alpha1.MaxRouterActivity)], single[:min(len(single), v1alpha1.MaxRouterActivity)]
+	procedures = slices.DeleteFunc(slices.Compact(procedures), func(id string) bool {
+		_, found := slices.BinarySearch(single, id)
+		return found
+	})
+	return procedures, single
+}
+
+// appendIDs appends the ids by which routers are asked for procedures.
+func appendIDs(ids []string, keys []Key) []string {
+	for _, key := range keys {
+		match, err := registry.ParseMatch(string(key.Match))
+		if err == nil {
+			ids = append(ids, strconv.FormatUint(uint64(registry.RegistrationID(key.Realm, match, key.URI)), 10))
+		}
+	}
+	return ids
+}
+
+// ranked returns the declared procedures that a screen sorts by their figures and does not show.
+func (h *hub) ranked(s *screen) []Key {
+	if !s.Ranked {
+		return nil
+	}
+	visible := make(map[Key]bool, len(s.Procedures))
+	for _, key := range s.Procedures {
+		visible[key] = true
+	}
+	var keys []Key
+	add := func(key Key, service string) {
+		if !visible[key] && (s.Service == "" || s.Service == service) {
+			keys = append(keys, key)
+		}
+	}
+	for key := range h.declared {
+		add(key, h.serviceOf(key))
+	}
+	for key, state := range h.registered {
+		if _, declared := h.declared[key]; state.Service != "" && !declared {
+			add(key, state.Service)
+		}
+	}
+	return keys
+}
+
+// rankedFigures returns the figures of those among the ranked procedures that have calls.
+func (h *hub) rankedFigures(s *screen) []procedureFigures {
+	return slices.DeleteFunc(h.figures(h.ranked(s), false), func(f procedureFigures) bool { return f.Calls == 0 && f.Waiting == 0 })
 }
 
 // readFigures asks for the figures of these registrations. It returns an error if the router refuses.
 func (p *peer) readFigures(ctx context.Context, registrations []string, callees bool) error {
-	if len(registrations) == 0 {
-		return nil
+	for some := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
+		if err := p.readSomeFigures(ctx, some, callees); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+func (p *peer) readSomeFigures(ctx context.Context, registrations []string, callees bool) error {
 	path := "/v1/figures?registrations=" + strings.Join(registrations, ",")
 	if callees {
 		path += "&callees=true"

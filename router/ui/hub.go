@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
@@ -46,15 +47,18 @@ type hub struct {
 	listed       chan struct{}  // closed with complete
 	callees      map[string]int // by replica
 	rotations    map[uint64]*rotation
-	reported     problems.List     // the problems of procedures and services, from all routers
-	notes        map[Key]string    // the summary of the most severe problem of each procedure
-	serviceNotes map[string]string // the same for each service
+	reported     problems.List // the problems of procedures and services, from all routers
+	notes        map[Key]note
+	serviceNotes map[string]note // by WampService.ID
+	served       served
+	histories    map[string]*incidents.History // by member
+	merged       *historyView                  // of histories; nil after they have changed
 	journal      journal
 	pages        map[string]*page
 }
 
 func newHub(source Source) *hub {
-	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}}
+	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
 	h.journal = journal{departures: map[departure]time.Time{}}
 	h.journal.announce = func(e *Event) { h.each(func(p *page) { p.event(e) }) }
 	h.reset()
@@ -69,6 +73,7 @@ func (h *hub) reset() {
 	h.reported = problems.List{}
 	h.notes = nil
 	h.serviceNotes = nil
+	h.served = served{}
 }
 
 // join adds a page and follows the routers from then on.
@@ -284,6 +289,8 @@ func (h *hub) choose() {
 			continue
 		}
 		h.speaker = p
+		h.servicesChanged()
+		wake(p.hurry) // for readServed
 		for key := range h.registered {
 			if _, still := p.procedures[key]; !still {
 				h.apply(key, v1alpha1.RouterProcedureState{})

@@ -21,6 +21,7 @@ type page struct {
 	ended chan struct{}
 
 	everything, cluster, activity bool
+	services, history             bool
 	procedures                    map[Key]struct{}
 	events                        []*Event
 	// figures reports that there are new figures. They are sent at most once in figuresInterval.
@@ -37,11 +38,18 @@ type screen struct {
 	Procedures    []Key    `json:"procedures"`
 	// Callees reports that the figures of the callees are wanted, too.
 	Callees bool `json:"callees"`
+	// Service is the WampService.ID of the service that the page shows alone, if any.
+	Service string `json:"service"`
+	// Ranked reports that procedures are sorted by their figures. Those of all procedures are wanted then, or of all
+	// that belong to Service.
+	Ranked bool `json:"ranked"`
 }
 
 func newPage(id string) *page {
 	p := &page{id: id, woken: make(chan struct{}, 1), ended: make(chan struct{}), procedures: map[Key]struct{}{}}
 	p.everything, p.cluster, p.activity = true, true, true
+	p.services = true
+	p.history = true
 	p.wake()
 	return p
 }
@@ -70,6 +78,9 @@ type message struct {
 	// Page identifies the page in POST watch. It is in the first message.
 	Page    string       `json:"page,omitempty"`
 	Cluster *clusterView `json:"cluster,omitempty"`
+	// Services and History replace those that the page has.
+	Services []serviceView `json:"services,omitzero"`
+	History  *historyView  `json:"history,omitempty"`
 	// All reports that procedures which are not listed do not exist.
 	All        bool            `json:"all,omitempty"`
 	Procedures []procedureView `json:"procedures,omitempty"`
@@ -87,7 +98,9 @@ type procedureView struct {
 	Callees      []v1alpha1.RouterCalleeState `json:"callees,omitempty"`
 	Declared     string                       `json:"declared,omitempty"`
 	Note         string                       `json:"note,omitempty"`
-	Rule         string                       `json:"rule,omitempty"`
+	// Severity is that of Note.
+	Severity severity `json:"severity,omitempty"`
+	Rule     string   `json:"rule,omitempty"`
 	// Service is the WampService.ID of the service that the procedure belongs to.
 	Service string `json:"service,omitempty"`
 	// Active is the stamp of the callee that gets all calls, or 0.
@@ -122,6 +135,15 @@ func (h *hub) take(p *page) *message {
 	if p.cluster && (h.cluster != nil || h.trouble != "") {
 		m.Cluster = h.view()
 	}
+	// Without a speaker, pages keep the services that they have.
+	if p.services && (h.speaker != nil && h.served.index != nil || h.blind()) {
+		m.Services = h.services(p.Service)
+		p.services = false
+	}
+	if p.history {
+		m.History = h.history()
+		p.history = false
+	}
 	switch {
 	case p.everything && (h.complete || h.blind()):
 		m.All, p.everything = true, false
@@ -144,7 +166,7 @@ func (h *hub) take(p *page) *message {
 		m.Activity = h.activity(&p.screen)
 	}
 	if now := time.Now(); p.figures && now.Sub(p.figuresSent) >= figuresInterval {
-		m.Figures = h.figures(p.Procedures, p.Callees)
+		m.Figures = append(h.figures(p.Procedures, p.Callees), h.rankedFigures(&p.screen)...)
 		p.figures, p.figuresSent = false, now
 	}
 	for _, e := range p.events {
@@ -152,7 +174,7 @@ func (h *hub) take(p *page) *message {
 	}
 	p.cluster, p.activity, p.events = false, false, nil
 	clear(p.procedures)
-	if m.Cluster == nil && m.Activity == nil && m.Figures == nil && !m.All && len(m.Procedures) == 0 && len(m.Events) == 0 {
+	if m.Cluster == nil && m.Services == nil && m.History == nil && m.Activity == nil && m.Figures == nil && !m.All && len(m.Procedures) == 0 && len(m.Events) == 0 {
 		return nil
 	}
 	return m
@@ -162,21 +184,26 @@ func (h *hub) procedure(key Key) procedureView {
 	state, declared := h.registered[key], h.declared[key]
 	out := procedureView{
 		Key: key, Invoke: state.Invoke, Registration: state.Registration, Callees: state.Callees,
-		Declared: declared.Name, Note: cmp.Or(h.notes[key], declared.Note), Rule: declared.Rule,
+		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key),
 	}
 	if c := active(state); c != nil {
 		out.Active = c.Stamp
 	}
-	switch {
-	case state.Service != "":
-		out.Service = state.Service
-		out.Declared = "service " + state.Service
-		out.Note = cmp.Or(h.notes[key], h.serviceNotes[state.Service], out.Note)
-	case len(state.Callees) == 0:
+	if len(state.Callees) == 0 {
 		out.Invoke = declared.Invoke
-	case declared.Name != "" && declared.Invoke != state.Invoke:
-		out.Note = "declared with policy " + string(declared.Invoke)
 	}
+	worst := cmp.Or(h.notes[key], h.serviceNotes[out.Service])
+	switch {
+	case out.Service != "" && (len(state.Callees) > 0 || declared.Name != ""):
+		out.Declared = "service " + out.Service
+	case declared.Name != "" && declared.Invoke != out.Invoke && worst.severity != failing:
+		worst = note{"declared with policy " + string(declared.Invoke), degraded}
+	}
+	if worst.summary == "" && declared.Note != "" {
+		worst = note{declared.Note, degraded}
+	}
+	out.Note = worst.summary
+	out.Severity = worst.severity
 	return out
 }
 
@@ -202,6 +229,10 @@ func (h *hub) watch(id string, s screen) bool {
 	p := h.pages[id]
 	if p == nil {
 		return false
+	}
+	if p.Service != s.Service {
+		p.services = true
+		p.wake()
 	}
 	p.screen, p.activity, p.figures, p.figuresSent = s, true, true, time.Time{}
 	for _, peer := range h.peers {

@@ -38,7 +38,7 @@ type peer struct {
 	full       bool // it reports all procedures
 	state      *v1alpha1.RouterReplicaState
 	procedures map[Key]v1alpha1.RouterProcedureState
-	services   map[string]serviceView // by WampService.ID
+	services   map[string]v1alpha1.RouterServiceState // by WampService.ID
 	links      []v1alpha1.RouterLinkState
 	reported   *problems.List // nil until the router has answered
 	activity   activity
@@ -143,6 +143,7 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 	if !p.connected {
 		p.connected, p.trouble = true, ""
 		wake(p.recount)
+		wake(p.hurry)
 		if h.complete && p.state != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
@@ -213,6 +214,12 @@ type refusedError struct {
 
 func (e *refusedError) Error() string {
 	return fmt.Sprintf("the router answered %d %s: %s", e.code, http.StatusText(e.code), e.text)
+}
+
+// isUnknownPath reports whether a router is of a version that does not serve a path.
+func isUnknownPath(err error) bool {
+	refused, ok := errors.AsType[*refusedError](err)
+	return ok && refused.code == http.StatusNotFound
 }
 
 // ask requests a path once.

@@ -1,10 +1,12 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -33,15 +35,15 @@ func (h *hub) mergeProblems() {
 		}
 	}
 	h.reported = *problems.Merge(answers)
-	notes := map[Key]string{}
-	serviceNotes := map[string]string{}
+	notes := map[Key]note{}
+	serviceNotes := map[string]note{}
 	for _, problem := range h.reported.Problems {
 		key := Key{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}
-		if problem.IsProcedure() && notes[key] == "" {
-			notes[key] = problem.Summary
+		if _, noted := notes[key]; problem.IsProcedure() && !noted {
+			notes[key] = note{problem.Summary, severityOf(problem.Reason)}
 		}
-		if problem.Service != "" && serviceNotes[problem.Service] == "" {
-			serviceNotes[problem.Service] = problem.Summary
+		if _, noted := serviceNotes[problem.Service]; problem.Service != "" && problem.Match != v1alpha1.MatchExact && !noted {
+			serviceNotes[problem.Service] = note{problem.Summary, severityOf(problem.Reason)}
 		}
 	}
 	if !maps.Equal(serviceNotes, h.serviceNotes) {
@@ -52,53 +54,121 @@ func (h *hub) mergeProblems() {
 		}
 	}
 	h.serviceNotes = serviceNotes
-	for key, note := range h.notes {
-		if notes[key] != note {
+	for key, before := range h.notes {
+		if notes[key] != before {
 			h.changed(key)
 		}
 	}
 	for key := range notes {
-		if h.notes[key] == "" {
+		if h.notes[key] == (note{}) {
 			h.changed(key)
 		}
 	}
 	h.notes = notes
-	h.each(func(p *page) { p.cluster = true })
+	h.servicesChanged()
 }
 
-// problems returns those of the routers, and then those of procedures and services.
-func (h *hub) problems() []Problem {
+// note is the most severe problem of a procedure or service.
+type note struct {
+	summary  string
+	severity severity
+}
+
+// severity is how much a problem matters. It is empty for no problem.
+type severity string
+
+const (
+	// failing means that calls fail, or that nothing is known about them.
+	failing severity = "error"
+	// degraded means that calls are served, and something needs attention.
+	degraded severity = "warning"
+	// atRisk is a result of problems.Concentrations.
+	atRisk severity = "risk"
+)
+
+func severityOf(reason problems.Reason) severity {
+	if reason.AffectsCalls() {
+		return failing
+	}
+	return degraded
+}
+
+// problemView is a problem with what can be done about it.
+type problemView struct {
+	Problem
+	Severity severity  `json:"severity"`
+	Commands []command `json:"commands,omitempty"`
+}
+
+// routerStates returns those of the connected routers, by name.
+func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, p := range h.peers {
 		if p.connected {
 			states[name] = p.state
 		}
 	}
-	var out []Problem
+	return states
+}
+
+// problems returns what needs attention. What makes calls fail comes first, and routers come before procedures.
+func (h *hub) problems() []problemView {
+	out := []problemView{}
+	if h.trouble != "" {
+		out = append(out, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.trouble}, Severity: failing})
+	}
+	if h.cluster != nil {
+		for _, problem := range h.cluster.Problems {
+			out = append(out, problemView{Problem: problem, Severity: degraded})
+		}
+	}
+	states := h.routerStates()
 	for _, p := range h.sorted() {
 		switch {
 		case p.connected:
-			out = append(out, shown(problems.OfRouter(p.Name, p.links, states))...)
+			for _, problem := range problems.OfRouter(p.Name, p.links, states) {
+				out = append(out, shown(&problem))
+			}
 		case p.State == "" && p.trouble != "":
-			out = append(out, Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.trouble, ".") + ".", Since: p.lostAt})
+			out = append(out, problemView{
+				Problem:  Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.trouble, ".") + ".", Since: p.lostAt},
+				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
+			})
 		}
 	}
-	out = append(out, shown(h.reported.Problems)...)
+	for i := range h.reported.Problems {
+		view := shown(&h.reported.Problems[i])
+		view.Commands = h.remedies(&h.reported.Problems[i])
+		out = append(out, view)
+	}
 	if h.reported.Omitted > 0 {
-		out = append(out, Problem{Title: fmt.Sprintf("%d more problems", h.reported.Omitted), Text: "The metric wamp_router_problem has all of them."})
+		more := Problem{Title: fmt.Sprintf("%d more problems", h.reported.Omitted), Text: "The metric wamp_router_problem has all of them."}
+		out = append(out, problemView{Problem: more, Severity: degraded})
+	}
+	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" sorts first
+	return out
+}
+
+// risks returns the services and clients that depend on one router.
+func (h *hub) risks() []problemView {
+	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
+	out := []problemView{}
+	for _, problem := range problems.NewList(problems.Concentrations(live, h.routerStates())).Problems {
+		view := shown(&problem)
+		view.Severity = atRisk
+		if problem.Service == "" {
+			view.Commands = h.rebalance()
+		}
+		out = append(out, view)
 	}
 	return out
 }
 
-func shown(all []problems.Problem) []Problem {
-	out := make([]Problem, 0, len(all))
-	for _, p := range all {
-		one := Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}
-		// The pattern of a service is no registered procedure, so its problem is shown with the service.
-		if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
-			one.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}
-		}
-		out = append(out, one)
+func shown(p *problems.Problem) problemView {
+	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
+	// The pattern of a service is no registered procedure, so its problem is shown with the service.
+	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
+		out.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}
 	}
 	return out
 }

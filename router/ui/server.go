@@ -51,10 +51,8 @@ func New(source Source) *Server {
 	mux.HandleFunc("GET /realms", func(w http.ResponseWriter, r *http.Request) {
 		forward[v1alpha1.RouterRealms](s, w, r, "/v1/realms")
 	})
-	mux.HandleFunc("GET /realm", func(w http.ResponseWriter, r *http.Request) {
-		query := url.Values{"realm": {r.URL.Query().Get("realm")}, "match": {r.URL.Query().Get("match")}}
-		forward[v1alpha1.RouterRealm](s, w, r, "/v1/realm?"+query.Encode())
-	})
+	mux.HandleFunc("GET /realm", s.realm)
+	mux.HandleFunc("GET /series", s.series)
 	s.handler = guard(http.NewCrossOriginProtection().Handler(mux))
 	return s
 }

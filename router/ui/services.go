@@ -1,53 +1,214 @@
 package ui
 
 import (
+	"cmp"
+	"context"
 	"maps"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/services"
 )
 
-// serviceView is a WampService that has instances.
+// served is what the speaker has loaded, as far as its state stream does not report it.
+type served struct {
+	// hash is that of the documents that the rest was read from.
+	hash     string
+	realms   []string
+	services map[string]*v1alpha1.WampService // by WampService.ID
+	index    *services.Index                  // nil until the services were read
+}
+
+// serviceView is a WampService, with or without instances.
 type serviceView struct {
-	Service    string                    `json:"service"`
-	Invoke     v1alpha1.InvocationPolicy `json:"invoke"`
-	Procedures int                       `json:"procedures"`
-	Instances  int                       `json:"instances"`
-	// Active is the name of the active instance; empty if there is none, or the policy shares the calls.
-	Active string `json:"active,omitempty"`
+	Service string                    `json:"service"`
+	Realm   string                    `json:"realm"`
+	Invoke  v1alpha1.InvocationPolicy `json:"invoke"`
+	// Severity and State are those of its worst problem. Without one, Severity is empty.
+	Severity   severity `json:"severity,omitempty"`
+	State      string   `json:"state"`
+	Procedures int      `json:"procedures"`
+	Instances  int      `json:"instances"`
+	// Holder is the active instance or, where instances share the calls, the one that may have the lease.
+	Holder string              `json:"holder,omitempty"`
+	Term   uint64              `json:"term,omitempty"`
+	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
+	// Detail is only there for the service that a page shows alone.
+	Detail *serviceDetail `json:"detail,omitempty"`
+}
+
+type serviceDetail struct {
+	Exclusive bool           `json:"exclusive"`
+	Instances []instanceView `json:"instances"`
+	// Entries are those of spec.procedures. Routers count calls by them.
+	Entries      []Key                   `json:"entries"`
+	Missing      []string                `json:"missing,omitempty"`
+	MissingCount int                     `json:"missingCount"`
+	Traffic      []v1alpha1.TrafficShare `json:"traffic,omitempty"`
+	Commands     []command               `json:"commands,omitempty"`
+}
+
+type instanceView struct {
+	v1alpha1.RouterInstanceState
+	// Role is the result of problems.RoleOf.
+	Role   string `json:"role"`
+	Holder bool   `json:"holder,omitempty"`
 }
 
 // takeServices applies the services in a line of the state stream.
 func (p *peer) takeServices(line *v1alpha1.RouterState) {
 	if line.Complete {
-		p.services = map[string]serviceView{}
+		p.services = map[string]v1alpha1.RouterServiceState{}
 	}
 	for _, state := range line.Services {
 		if len(state.Instances) == 0 {
 			delete(p.services, state.Service)
-			continue
+		} else {
+			p.services[state.Service] = state
 		}
-		view := serviceView{Service: state.Service, Invoke: state.Invoke, Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted}
-		for _, instance := range state.Instances {
-			if state.Active != 0 && instance.Stamp == state.Active {
-				view.Active = instance.Name()
-			}
-		}
-		p.services[state.Service] = view
 	}
-	if len(line.Services) > 0 {
-		p.hub.each(func(page *page) { page.cluster = true })
+	if p.hub.speaker == p && len(line.Services) > 0 {
+		p.hub.servicesChanged()
 	}
 }
 
-// services returns those of the router whose lists the pages show, sorted.
-func (h *hub) services() []serviceView {
+func (h *hub) servicesChanged() {
+	h.each(func(p *page) {
+		p.services = true
+		p.cluster = true // its risks depend on the instances
+	})
+}
+
+// staleDocuments returns the hash of the documents that a router serves, and reports whether pages need them.
+func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
+	if h.speaker != p {
+		return "", false
+	}
+	hash = p.state.Documents.Hash
+	return hash, hash != h.served.hash
+}
+
+// readServed reads the declared services if the router is the speaker and its documents have changed.
+func (p *peer) readServed(ctx context.Context) {
+	h := p.hub
+	h.mu.Lock()
+	hash, stale := h.staleDocuments(p)
+	h.mu.Unlock()
+	if !stale {
+		return
+	}
+	got, err := ask[inspection.Declarations](ctx, p, "/v1/declarations")
+	if isUnknownPath(err) {
+		got = &inspection.Declarations{} // routers before 0.4.0 have no services
+	} else if err != nil {
+		return
+	}
+	next := served{hash: hash, realms: got.Realms, services: map[string]*v1alpha1.WampService{}}
+	for i := range got.Services {
+		service := &got.Services[i]
+		service.Default()
+		next.services[service.ID()] = service
+	}
+	next.index = services.NewIndex(slices.Collect(maps.Values(next.services)), nil, "")
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if ctx.Err() != nil {
+		return
+	}
+	h.served = next
+	for key := range h.declared {
+		h.changed(key)
+	}
+	h.servicesChanged()
+}
+
+// serviceOf returns the WampService.ID of the service that a procedure belongs to, or "".
+func (h *hub) serviceOf(key Key) string {
+	if state, registered := h.registered[key]; registered || h.served.index == nil {
+		return state.Service
+	}
+	service, _ := h.served.index.Lookup(key.Realm, key.Match, key.URI)
+	if service == nil {
+		return ""
+	}
+	return service.ID()
+}
+
+// liveServices returns the services with instances, by WampService.ID.
+func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 	if h.speaker == nil {
 		return nil
 	}
-	var out []serviceView
-	for _, id := range slices.Sorted(maps.Keys(h.speaker.services)) {
-		out = append(out, h.speaker.services[id])
+	return h.speaker.services
+}
+
+// services returns the declared services, sorted by name. The one with the id detailed has its details.
+func (h *hub) services(detailed string) []serviceView {
+	ofCalls := map[string][]problems.Problem{}
+	for _, problem := range h.reported.Problems {
+		if problem.Calls != nil {
+			ofCalls[problem.Service] = append(ofCalls[problem.Service], problem)
+		}
 	}
+	out := []serviceView{}
+	for _, id := range slices.Sorted(maps.Keys(h.served.services)) {
+		declared := h.served.services[id]
+		state := h.liveServices()[id]
+		view := serviceView{
+			Service: id, Realm: declared.Spec.Realm, Invoke: declared.Spec.Invoke, State: "healthy",
+			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
+		}
+		// The stream is ahead of the problems that routers report, so the instances are judged here.
+		found := problems.NewList(append(problems.OfService(declared, &state), ofCalls[id]...)).Problems
+		switch {
+		case len(found) > 0:
+			view.Severity = severityOf(found[0].Reason)
+			view.State = found[0].Summary
+		case view.Instances == 0:
+			view.State = "scaled to zero"
+		}
+		for i := range state.Instances {
+			if state.Instances[i].Stamp == state.Active {
+				view.Holder = state.Instances[i].Name()
+			}
+		}
+		if id == detailed {
+			view.Detail = h.serviceDetail(declared, &state)
+		}
+		out = append(out, view)
+	}
+	return out
+}
+
+func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.RouterServiceState) *serviceDetail {
+	out := &serviceDetail{
+		Exclusive: state.Exclusive, Instances: []instanceView{}, Entries: []Key{},
+		Missing: state.Missing, MissingCount: state.MissingCount, Traffic: declared.Spec.Traffic,
+	}
+	for i := range state.Instances {
+		instance := &state.Instances[i]
+		out.Instances = append(out.Instances, instanceView{
+			RouterInstanceState: *instance,
+			Role:                problems.RoleOf(instance, declared.Spec.Invoke, state.Active),
+			Holder:              instance.Stamp == state.Active,
+		})
+	}
+	var required []string
+	for _, entry := range declared.Spec.Procedures {
+		match := cmp.Or(entry.Match, v1alpha1.MatchExact)
+		out.Entries = append(out.Entries, Key{Realm: declared.Spec.Realm, Match: match, URI: entry.URI})
+		if match == v1alpha1.MatchExact && !entry.Optional {
+			required = append(required, entry.URI)
+		}
+	}
+	if len(state.Instances) == 0 { // the stream has nothing about such a service
+		slices.Sort(required)
+		out.MissingCount = len(required)
+		out.Missing = required[:min(len(required), v1alpha1.MaxMissingProcedures)]
+	}
+	out.Commands = h.serviceCommands(declared, out.Instances)
 	return out
 }

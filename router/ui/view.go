@@ -4,13 +4,13 @@ import (
 	"slices"
 )
 
-// clusterView is the cluster without its procedures.
+// clusterView is the cluster without its services and procedures.
 type clusterView struct {
 	Name     string        `json:"name"`
 	Replicas int           `json:"replicas"`
-	Problems []Problem     `json:"problems"`
+	Problems []problemView `json:"problems"`
+	Risks    []problemView `json:"risks"`
 	Routers  []routerView  `json:"routers"`
-	Services []serviceView `json:"services,omitempty"`
 	// Known reports whether the declared procedures are known.
 	Known bool `json:"known"`
 	// Loaded reports whether a router has reported its procedures.
@@ -38,18 +38,13 @@ type linkView struct {
 
 // view returns what pages show of the cluster.
 func (h *hub) view() *clusterView {
-	out := &clusterView{Problems: []Problem{}, Routers: []routerView{}, Services: h.services(), Loaded: h.complete}
-	if h.trouble != "" {
-		out.Problems = append(out.Problems, Problem{Title: "The cluster cannot be read", Text: h.trouble})
-	}
+	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.complete}
 	if h.cluster != nil {
 		out.Name, out.Replicas, out.Known = h.cluster.Name, h.cluster.Replicas, h.cluster.Known
-		out.Problems = append(out.Problems, h.cluster.Problems...)
 	}
 	for _, p := range h.sorted() {
 		out.Routers = append(out.Routers, p.view())
 	}
-	out.Problems = append(out.Problems, h.problems()...)
 	return out
 }
 

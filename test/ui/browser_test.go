@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"sync"
@@ -105,4 +106,23 @@ func (b *browser) await(began time.Time, what, expression string) time.Duration 
 	}
 	b.Logf("%s: visible after %d ms", what, took.Milliseconds())
 	return took
+}
+
+// show opens a view of the page.
+func (b *browser) show(hash string) {
+	b.Helper()
+	b.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf("location.hash = %q", hash)))
+}
+
+// click clicks the first element that fits the selector and contains a text, as soon as there is one.
+func (b *browser) click(selector, content string) {
+	b.Helper()
+	find := fmt.Sprintf("[...document.querySelectorAll(%q)].find(e => e.textContent.includes(%q))", selector, content)
+	b.await(time.Now(), content, "(e => (e?.click(), !!e))("+find+")")
+}
+
+// filter enters a text into the search field that fits the selector.
+func (b *browser) filter(selector, content string) {
+	b.Helper()
+	b.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`(e => { e.value = %q; e.dispatchEvent(new Event("input")) })(document.querySelector(%q))`, content, selector)))
 }

@@ -98,7 +98,7 @@ func TestCost(t *testing.T) {
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/realm1/exact/com.shop.article-00001"`))
 	measure("one procedure", process)
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
-	measure("cluster", process)
+	measure("services", process)
 	b.do(chromedp.Navigate("about:blank"))
 	measure("no page", process)
 }

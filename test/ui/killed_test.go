@@ -107,6 +107,21 @@ func (all replicas) Look(context.Context) (*ui.Cluster, error) {
 	return out, nil
 }
 
+// anotherPage serves a page of the cluster that knows nothing but what the routers report from now on.
+func (s *site) anotherPage() string {
+	var all replicas
+	for i, r := range s.dev.Routers {
+		all = append(all, &replica{Name: fmt.Sprint("dev-", i), Admin: r.AdminAddress()})
+	}
+	page := ui.New(all)
+	server := httptest.NewServer(page)
+	s.Cleanup(func() {
+		page.Close()
+		server.Close()
+	})
+	return server.URL + "/"
+}
+
 // The process of a replica is killed, with no time to say goodbye.
 func TestReplicaIsKilled(t *testing.T) {
 	all := startReplicas(t, 3)

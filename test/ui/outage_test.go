@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 // joinAs connects a callee with an instance name.
 func (s *site) joinAs(at int, instance string) *client.Client {
 	s.Helper()
-	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Instance: instance})
+	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: s.realm, Instance: instance})
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -47,17 +46,13 @@ func TestOutage(t *testing.T) {
 
 	for _, width := range []int64{1280, 390} {
 		b := open(t, width, 844)
-		picture := func(view string) {
-			if *pictures != "" {
-				b.picture(filepath.Join(*pictures, fmt.Sprintf("outage-%s-%d.png", view, width)))
-			}
-		}
+		picture := func(view string) { b.keep(fmt.Sprintf("outage-%s-%d", view, width)) }
 		b.do(chromedp.Navigate(s.page()))
 		for _, title := range []string{"com.shop.mail in shop: no callee", "com.shop.orders in shop: calls fail", "com.shop.prices in shop: no standby"} {
 			b.await(time.Now(), title, text(".problem h2", title))
 		}
 		b.await(time.Now(), "the problems in the header", text(".pill.bad", "3 problems"))
-		b.await(time.Now(), "states and figures of the routers", onScreen(".replicas .state, .replicas td.number"))
+		b.await(time.Now(), "states and figures of the routers", onScreen(".replicas .badge, .replicas td.number:not(:empty)"))
 		picture("cluster")
 
 		b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedures"`))
@@ -95,13 +90,17 @@ spec:
 	for _, width := range []int64{1280, 390} {
 		b := open(t, width, 844)
 		b.do(chromedp.Navigate(s.page()))
-		b.await(time.Now(), "the service", text(".services th", "billing")+" && "+onScreen(".services td"))
-		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".services a").click()`))
-		b.await(time.Now(), "its procedures", text(".tools", "1 of 4 procedures")+" && "+text(".row .note", "calls fail"))
+		b.await(time.Now(), "the service", text(".services th", "billing")+" && "+onScreen(".services td:not(:empty)"))
+		b.click(".services a", "billing")
+		b.await(time.Now(), "its procedures", text(".tools", "1 procedure")+" && "+text(".row .note", "calls fail"))
+		b.await(time.Now(), "the shares of its traffic", text(".traffic tbody tr:first-child", "billing-canary-*1 instance20%")+" && "+
+			text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+text(`.traffic tr:last-child [data-label=errors]`, "0%")+" && "+onScreen(".traffic td"))
+		b.keep(fmt.Sprint("canary-service-", width))
 		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".rows .row").click()`))
 		b.await(time.Now(), "the errors of the canary", text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+onScreen(".traffic td"))
-		if *pictures != "" {
-			b.picture(filepath.Join(*pictures, fmt.Sprintf("canary-%d.png", width)))
+		if value[bool](b, `document.querySelector(".next") !== null`) {
+			t.Error("a callee is marked as next, although traffic divides the calls")
 		}
+		b.keep(fmt.Sprint("canary-procedure-", width))
 	}
 }

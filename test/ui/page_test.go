@@ -63,13 +63,14 @@ func TestPageIsLive(t *testing.T) {
 	b.await(began, "the lost replica", text(".pill", "2 of 3 routers ready"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
 	b.await(time.Now(), "what needs attention", text(".problem", "dev-0 is out of reach"))
-	b.await(time.Now(), "the event", text(".events .takeover", "com.shop.orders"))
+	b.await(time.Now(), "the event", text(".incident.failure .what", "dev-0 lost; com.shop.orders moved from alice"))
 }
 
 // Names that clients choose are text, wherever they are shown.
 func TestNamesAreText(t *testing.T) {
 	s := start(t)
 	const name = `com.shop.<img/src=x/onerror=document.title='broken'><b>bold</b>`
+	const markup = "<b>instance</b>"
 	c := s.join(0, "alice")
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page()+"#/procedures"), chromedp.WaitVisible(chromedp.CSS(".rows")))
@@ -82,12 +83,20 @@ func TestNamesAreText(t *testing.T) {
 	b.await(time.Now(), "the name on its page", text("h2.uri", name))
 	s.register(s.join(1, "bob"), name, "first")
 	b.await(time.Now(), "its second callee", text(".callees td", "bob"))
-	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
-	b.await(time.Now(), "the name in an event", text(".events", name))
+	b.await(time.Now(), "the callee in an event", text(".events", "bob"))
+	s.register(s.joinAs(2, markup), "com.shop.mail", "single")
+	b.show("#/")
+	b.await(time.Now(), "the instance in the table and in an incident", text(".services td", markup)+" && "+text(".incident", markup))
+	b.noMarkup()
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/realm"`))
-	b.await(time.Now(), "the name as a topic", text("td", name))
+	b.await(time.Now(), "the name as a topic", text(".topics th", name)+" && "+text(".sessions td", markup))
+	b.noMarkup()
+}
+
+func (b *browser) noMarkup() {
+	b.Helper()
 	if value[bool](b, `document.querySelector("main img, main b") !== null || document.title.includes("broken")`) {
-		t.Error("the page has made elements of a name")
+		b.Error("the page has made elements of a name")
 	}
 }
 

@@ -26,6 +26,8 @@ var patience = time.Minute
 type site struct {
 	*testing.T
 	dev *router.Dev
+	// realm is the one that clients join.
+	realm string
 }
 
 // start starts a cluster that also serves these documents.
@@ -58,12 +60,18 @@ spec:
 			"spec: {clusterRef: {name: demo}, realm: shop, uri: com.shop.%s, invoke: %s}\n", name, name, invoke)
 	}
 	text.WriteString(strings.Join(documents, "\n"))
+	return startServing(t, text.String())
+}
+
+// startServing starts a cluster that serves only these documents.
+func startServing(t *testing.T, documents string) *site {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "shop.yaml")
-	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(documents), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, Version: "v1", Logger: slog.New(slog.DiscardHandler),
+		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, OpenRealms: true, Version: "v0.5.0", Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +82,7 @@ spec:
 	if err := dev.Ready(ready); err != nil {
 		t.Fatal(err)
 	}
-	return &site{T: t, dev: dev}
+	return &site{T: t, dev: dev, realm: "shop"}
 }
 
 // page returns the address of the page. The last replica serves it, since the tests stop the first ones.

@@ -78,7 +78,7 @@ func TestPageShowsSwitchover(t *testing.T) {
 	b.await(time.Now(), "a time in one line", oneLine(".events time"))
 	b.await(time.Now(), "a callee's name in one line", oneLine("tr.active .who strong"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/realm"`))
-	b.await(time.Now(), "an authid in one line", oneLine("td.uri"))
+	b.await(time.Now(), "an authid in one line", oneLine("tbody th.uri"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedures"`))
 	b.await(time.Now(), "why errors are missing", text(".errors", "n/a")+" && "+text(".uncounted:not([hidden])", "WampProcedure"))
 }

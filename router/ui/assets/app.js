@@ -2,7 +2,9 @@
 import { plural, setText } from "./dom.js";
 import { connect, stale, store, watch } from "./store.js";
 import { sentence } from "./events.js";
-import { clusterView } from "./cluster.js";
+import { eventsView } from "./incidents.js";
+import { overview } from "./overview.js";
+import { serviceView } from "./service.js";
 import { proceduresView } from "./procedures.js";
 import { procedureView } from "./procedure.js";
 import { realmView } from "./realm.js";
@@ -11,38 +13,43 @@ const main = document.getElementById("main");
 const name = document.getElementById("name");
 const state = document.getElementById("state");
 const announce = document.getElementById("announce");
-const titles = { cluster: "Cluster", procedures: "Procedures", procedure: "Procedure", realm: "Sessions & topics" };
+// views has for each the title, the function that makes it, and its entry in the navigation.
+const views = {
+  services: { title: "Services", make: overview, tab: "services" },
+  service: { title: "Service", make: serviceView, tab: "services" },
+  events: { title: "Events", make: eventsView, tab: "events" },
+  procedures: { title: "Procedures", make: proceduresView, tab: "procedures" },
+  procedure: { title: "Procedure", make: procedureView, tab: "procedures" },
+  realm: { title: "Sessions & topics", make: realmView, tab: "realm" },
+};
 
 let view = null;
 let opened = null; // its hash
 
-// A view has a node, update(changed), and perhaps shown() and close().
 function open() {
   if (location.hash === opened) return;
   opened = location.hash;
   const [path] = location.hash.replace(/^#\/?/, "").split("?");
   const parts = path.split("/").map(decodeURIComponent);
-  const kind = parts[0] || "cluster";
-  const make = { cluster: clusterView, procedures: proceduresView, procedure: procedureView, realm: realmView }[kind] ?? clusterView;
+  const kind = Object.hasOwn(views, parts[0]) ? parts[0] : "services";
   view?.close?.();
-  view = make(parts.slice(1));
+  view = views[kind].make(parts.slice(1));
   view.kind = kind;
   main.replaceChildren(view.node);
-  view.update({ cluster: true, set: true, procedures: new Set(store.procedures.keys()), activity: true, events: store.events });
+  view.update({ cluster: true, services: true, history: true, set: true, procedures: new Set(store.procedures.keys()), activity: true, events: store.events });
   for (const a of document.querySelectorAll("#nav a")) {
-    const here = a.dataset.view === kind || (kind === "procedure" && a.dataset.view === "procedures");
-    if (here) a.setAttribute("aria-current", "page");
+    if (a.dataset.view === views[kind].tab) a.setAttribute("aria-current", "page");
     else a.removeAttribute("aria-current");
   }
   title();
-  watch(view.shown?.() ?? [], kind === "procedure");
+  watch(view.wanted?.());
   scrollTo(0, 0);
 }
 
 function title() {
   const shown = store.cluster?.name ?? "wamp";
   setText(name, shown);
-  document.title = `${titles[view?.kind] ?? "wamp"} – ${shown}`;
+  document.title = `${views[view?.kind]?.title ?? "wamp"} – ${shown}`;
 }
 
 function summary() {
@@ -52,7 +59,7 @@ function summary() {
   else if (store.live && c) {
     const ready = c.routers.filter((r) => r.state === "ready").length;
     const good = ready >= c.replicas && !c.problems.length;
-    kind = good ? "good" : "bad";
+    kind = good ? "good" : !ready || c.problems.some((p) => p.severity === "error") ? "bad" : "warning";
     text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "router")} ready`;
     if (c.problems.length) text += `, ${plural(c.problems.length, "problem")}`;
   }
@@ -71,21 +78,22 @@ connect((changed) => {
     if (e.kind === "takeover" && Date.now() - e.at < 2000) announce.replaceChildren(...sentence(e, true));
   }
   view?.update(changed);
-  if (view?.shown && (changed.set || changed.procedures)) watch(view.shown(), view.kind === "procedure");
+  if (view?.wanted && (changed.set || changed.procedures || changed.services)) watch(view.wanted());
 });
 
 addEventListener("hashchange", open);
 addEventListener("keydown", (e) => {
   if (e.ctrlKey || e.metaKey || e.altKey || /^(INPUT|SELECT)$/.test(e.target.tagName)) return;
-  const to = { 1: "#/", 2: "#/procedures", 3: "#/realm" }[e.key];
+  const to = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events" }[e.key];
   if (to) location.hash = to;
   else if (e.key === "/") {
-    if (view.kind === "cluster" || view.kind === "procedure") {
+    if (view.kind === "services" || view.kind === "procedure") {
       location.hash = "#/procedures";
       open();
     }
-    document.querySelector("input[type=search]")?.focus();
+    document.querySelector("input[type=search]:not([hidden])")?.focus();
   } else if (e.key === "Escape" && view.kind === "procedure") location.hash = "#/procedures";
+  else if (e.key === "Escape" && view.kind === "service") location.hash = "#/";
   else return;
   e.preventDefault();
 });

@@ -1,52 +1,122 @@
+// @ts-check
 // Elements and formats. All text becomes text nodes: nothing that a client chose is ever parsed as HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
 
+/** @typedef {Record<string, string | number | boolean | undefined | ((event: any) => unknown)> | null} Props */
+
+/**
+ * @template {Element} E
+ * @param {E} node
+ * @param {Props | undefined} props
+ * @param {(Child | Child[])[]} children
+ */
 function fill(node, props, children) {
   for (const [name, value] of Object.entries(props ?? {})) {
-    if (name.startsWith("on")) node.addEventListener(name.slice(2), value);
+    if (typeof value === "function") node.addEventListener(name.slice("on".length), value);
     else if (value === true) node.setAttribute(name, "");
-    else if (value !== false && value != null) node.setAttribute(name, value);
+    else if (value !== false && value != null) node.setAttribute(name, String(value));
   }
-  node.append(...children.flat().filter((c) => c != null && c !== false));
+  node.append(...children.flat().filter((c) => c != null && c !== false).filter((c) => c !== ""));
   return node;
 }
 
+/** @type {<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, props?: Props, ...children: (Child | Child[])[]) => HTMLElementTagNameMap[Tag]} */
 export const el = (tag, props, ...children) => fill(document.createElement(tag), props, children);
+/** @type {<Tag extends keyof SVGElementTagNameMap>(tag: Tag, props?: Props, ...children: (Child | Child[])[]) => SVGElementTagNameMap[Tag]} */
 export const svg = (tag, props, ...children) => fill(document.createElementNS(SVG, tag), props, children);
 
-// setText changes a text only when it differs, so that nothing is drawn for nothing.
-export function setText(node, text) {
-  text = String(text);
+/**
+ * setText changes a text only when it differs, so that nothing is drawn for nothing.
+ * @param {Node} node
+ * @param {string | number} value
+ */
+export function setText(node, value) {
+  const text = String(value);
   if (node.textContent !== text) node.textContent = text;
 }
 
+/**
+ * patch sets the children of a node. It keeps those that are equal to the new ones, with their focus and selection.
+ * @param {Element} parent
+ * @param {(Node | string)[]} children
+ */
+export function patch(parent, children) {
+  const next = children.filter(Boolean).map((child) => (typeof child === "string" ? new Text(child) : child));
+  for (const [i, child] of next.entries()) {
+    const present = parent.childNodes[i];
+    if (!present) parent.append(child);
+    else if (!present.isEqualNode(child)) present.replaceWith(child);
+  }
+  while (parent.childNodes.length > next.length) parent.lastChild?.remove();
+}
+
+/**
+ * throttled returns a function that calls draw at once, and then at most once in a period.
+ * @param {() => void} draw
+ * @param {number} [period] is in milliseconds
+ */
+export function throttled(draw, period = 200) {
+  let pausing = false;
+  let wanted = false;
+  return function request() {
+    wanted = pausing;
+    if (pausing) return;
+    pausing = true;
+    draw();
+    setTimeout(() => {
+      pausing = false;
+      if (wanted) request();
+    }, period);
+  };
+}
+
 const numbers = new Intl.NumberFormat("en");
+/** @type {(n: number) => string} */
 export const count = (n) => numbers.format(n);
+/** @type {(n: number, one: string) => string} */
 export const plural = (n, one) => `${count(n)} ${one}${n === 1 ? "" : "s"}`;
 
-// rate writes calls a second: 0, 0.4, 12, 1,040.
+/**
+ * rate writes calls a second: 0, 0.4, 12, 1,040.
+ * @param {number} r
+ */
 export const rate = (r) => (r > 0 && r < 9.95 ? r.toFixed(1).replace(/\.0$/, "") : count(Math.round(r)));
 
-export const millis = (ms) => (ms < 10 ? ms.toFixed(1) : count(Math.round(ms))) + " ms";
+/**
+ * duration writes milliseconds: <0.1 ms, 2.5 ms, 120 ms, 1.2 s.
+ * @param {number} ms
+ */
+export function duration(ms) {
+  if (ms < 0.1) return "<0.1 ms";
+  if (ms >= 1000) return rate(ms / 1000) + " s";
+  return (ms < 10 ? ms.toFixed(1) : count(Math.round(ms))) + " ms";
+}
 
-// callCells writes what became of calls: how many a second, the share of errors, the p99 and the waiting ones. Nothing
-// is written of what is not known.
+/**
+ * callCells writes what became of calls: how many a second, the share of errors, the p99 and the waiting ones. Nothing
+ * is written of what is not known.
+ * @param {CallFigures | undefined} f
+ */
 export function callCells(f) {
   if (!f) return ["", "", "", ""];
   const share = (100 * f.errors) / f.calls;
   return [
     f.known === false ? "" : rate(f.calls),
     f.calls > 0 ? (share > 0 && share < 0.1 ? "<0.1" : share.toFixed(share < 9.95 ? 1 : 0).replace(/\.0$/, "")) + "%" : "",
-    f.p99 == null ? "" : f.p99 < 0.1 ? "<0.1 ms" : f.p99 < 1000 ? millis(f.p99) : rate(f.p99 / 1000) + " s",
+    f.p99 == null ? "" : duration(f.p99),
     f.waiting ? count(f.waiting) : "",
   ];
 }
 
 const clocks = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });
+/** @param {number} at */
 export const clock = (at) => clocks.format(at);
 
-// ago writes how long something has been so: 12s, 5m, 3h, 8d.
+/**
+ * ago writes how long something has been so: 12s, 5m, 3h, 8d.
+ * @param {number} at is in milliseconds since 1970
+ */
 export function ago(at) {
   const s = Math.max(0, Math.round((Date.now() - at) / 1000));
   if (s < 120) return s + "s";

@@ -1,10 +1,9 @@
-// What has happened, in words.
+// What has happened to one procedure while the page was open, in words.
 import { clock, el } from "./dom.js";
+import { procedureAddress } from "./addresses.js";
 import { briefNameOf, nameOf } from "./store.js";
 
-const link = (p) => el("a", { href: address(p), class: "uri" }, p.uri || "(all)");
-
-export const address = (p) => `#/procedure/${encodeURIComponent(p.realm)}/${p.match}/${encodeURIComponent(p.uri)}`;
+const link = (p) => el("a", { href: procedureAddress(p), class: "uri" }, p.uri || "(all)");
 
 const signs = { lost: "✕", back: "✓", joined: "+", left: "−", takeover: "⇄" };
 
@@ -47,8 +46,8 @@ export function sentence(e, of) {
 }
 
 // list returns events as a list, the newest first.
-export function list(events, of) {
+export function list(events) {
   if (!events.length) return el("p", { class: "quiet" }, "None since the page was opened.");
   return el("ol", { class: "events" }, events.map((e) =>
-    el("li", { class: e.kind }, el("time", null, clock(e.at)), el("span", { class: "sign", "aria-hidden": "true" }, signs[e.kind]), el("span", null, sentence(e, of)))));
+    el("li", { class: e.kind }, el("time", null, clock(e.at)), el("span", { class: "sign", "aria-hidden": "true" }, signs[e.kind]), el("span", null, sentence(e)))));
 }

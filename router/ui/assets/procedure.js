@@ -1,7 +1,10 @@
 // One procedure: who gets the calls, live, and what has happened to it.
-import { ago, callCells, el, plural, rate, setText } from "./dom.js";
+import { ago, callCells, el, patch, plural, rate, setText } from "./dom.js";
+import { serviceAddress } from "./addresses.js";
+import { charts, followSeries, measures } from "./charts.js";
+import { incidentsOf, latestIncidents } from "./incidents.js";
 import { list, sentence } from "./events.js";
-import { activeOf, ask, briefNameOf, keyOf, nameOf, nextOf, store } from "./store.js";
+import { activeOf, ask, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store } from "./store.js";
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
@@ -17,6 +20,7 @@ const rules = {
   last: "Every call goes to the active callee, by default the last to register. When it is gone, the one before it takes over.",
   roundrobin: "Each call goes to the next callee in the circle. All routers share this one rotation.",
   random: "Each call goes to any one of the callees.",
+  traffic: "The field traffic divides the calls between groups of callees. Each group has a rotation of its own.",
   Key: "Calls with the same key go to the same callee.",
   LocalFirst: "Calls go to a callee at the caller's own router if there is one.",
   LeastBusy: "Each call goes to the callee with the fewest open calls.",
@@ -37,11 +41,14 @@ export function procedureView([realm, match, uri]) {
   const entryRows = el("tbody");
   const entryHeads = [el("th", null, "Entry of traffic"), ...["Share", "Calls/s", "Errors", "p99"].map((t) => el("th", { class: "number" }, t))];
   const traffic = el("div", { class: "scroll traffic", hidden: true }, el("table", { class: "stacked" }, el("thead", null, el("tr", null, entryHeads)), entryRows));
+  const graphs = charts([measures.calls, measures.errors, measures.latency]);
+  const incidents = latestIncidents(4);
+  let stopSeries;
   const node = el("div", { class: "procedure" },
     el("p", { class: "back" }, el("a", { href: "#/procedures" }, "← Procedures")),
     el("h2", { class: "uri" }, uri || "(all URIs)"), about, problems,
     el("div", { class: "split" }, el("div", { class: "stage" }, circle.node, figures), el("div", null, explained, banner, traffic, table)),
-    el("section", null, el("h2", null, "Events"), events));
+    graphs.node, incidents.node, el("section", null, el("div", { class: "heading" }, el("h2", null, "Changes of callees")), events));
 
   let p = { realm, match, uri, callees: [] };
   let who = new Map(), past = [], asked = "", gone = [], leaving = 0, calls = [], quiet = 0;
@@ -52,12 +59,16 @@ export function procedureView([realm, match, uri]) {
   // concerns reports whether a problem is one of this procedure, or of its service as a whole.
   const concerns = (problem) => (problem.procedure ? keyOf(problem.procedure) === key : !!p.service && problem.service === p.service);
 
+  const divided = () => p.invoke === "roundrobin" && p.callees.length > 0 && !p.rule && !hasOneRotation(p);
+
   function show() {
     p = store.procedures.get(key) ?? { realm, match, uri, callees: [] };
     const known = p.callees.length || p.declared;
-    about.replaceChildren(...[p.invoke, match === "exact" ? "" : match + " match", `realm ${realm}`, p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
+    about.replaceChildren(...[p.invoke, match === "exact" ? "" : match + " match", `realm ${realm}`, p.service ? el("a", { href: serviceAddress(p.service) }, `service ${p.service}`) : p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
       .flatMap((t, i) => [i ? " · " : "", i ? t : el("strong", null, t)]));
-    const text = !store.loaded ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule] ?? rules[p.invoke] ?? "");
+    incidents.node.hidden = !p.declared;
+    if (p.declared && !p.service) stopSeries ??= followSeries({ realm, match, uri }, (series) => graphs.show(series, incidentsOf(p)));
+    const text = !store.loaded ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule] ?? (divided() ? rules.traffic : rules[p.invoke]) ?? "");
     setText(explained, !p.callees.length && known ? text + " No callee has registered it yet." : text);
     draw();
     details();
@@ -67,7 +78,7 @@ export function procedureView([realm, match, uri]) {
     const all = visible(), active = activeOf(p);
     circle.node.hidden = all.length > ringSize || !all.length;
     const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.away ? "away" : c.drained && c !== p.callees[active] ? "drained" : c.unreachable ? "unreachable" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
-    if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule ? "" : p.invoke);
+    if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || divided() ? "random" : p.invoke);
     calls = [];
     counted.clear();
     for (const head of figureHeads) head.hidden = !p.declared;
@@ -181,12 +192,14 @@ export function procedureView([realm, match, uri]) {
           }, farewell);
         }
       }
-      if (changed.cluster || changed.procedures?.has(key)) problems.replaceChildren(...cards((store.cluster?.problems ?? []).filter(concerns)));
+      if (changed.cluster || changed.procedures?.has(key)) patch(problems, cards((store.cluster?.problems ?? []).filter(concerns)));
+      if (changed.history || changed.cluster || changed.procedures?.has(key)) incidents.show(incidentsOf(p));
       if (changed.events) happened(changed.events);
       if (changed.activity) turn();
     },
-    shown: () => [p],
+    wanted: () => ({ procedures: [p], callees: true }),
     close() {
+      stopSeries?.();
       clearTimeout(leaving);
       clearTimeout(quiet);
     },

@@ -1,7 +1,7 @@
 // The list of procedures. Only the rows in the window exist.
 import { callCells, count, el, plural, rate, setText } from "./dom.js";
-import { address } from "./events.js";
-import { activeOf, briefNameOf, keyOf, nameOf, nextOf, store, watch } from "./store.js";
+import { procedureAddress } from "./addresses.js";
+import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, watch } from "./store.js";
 
 const shownCallees = 6;
 const chipRoom = 44; // characters that fit into the column of callees
@@ -9,11 +9,36 @@ const chipFrame = 5; // the border and the mark of a chip, in characters
 const longestName = 14;
 const spare = 4; // rows above and below the window
 
-// What was chosen last is there again when the view is opened again.
-const chosen = { text: "", realm: "", problems: false, at: 0 };
+const rerankEvery = 2000; // rows must stay long enough to be clicked
 
-export function proceduresView([service]) {
-  if (service) chosen.text = service;
+// rankings are the orders by figures: the column, the name of its button, and the value of which the largest comes first.
+const rankings = {
+  calls: { column: "Calls/s", name: "Busiest", of: (f) => f.calls },
+  errors: { column: "Errors", name: "Most failing", of: (f) => f.errors },
+  p99: { column: "p99", name: "Slowest", of: (f) => f.p99 ?? 0 },
+  waiting: { column: "Waiting", of: (f) => f.waiting },
+};
+
+// What was chosen last in the list of all procedures is there again when that is opened again.
+const remembered = { text: "", realm: "", problems: false, ranking: "", at: 0 };
+
+/**
+ * @param {string[]} path
+ * @returns {View}
+ */
+export function proceduresView([text]) {
+  if (text) remembered.text = text;
+  return procedureList("");
+}
+
+/**
+ * procedureList lists the procedures of a service, or all.
+ * @param {string} service
+ * @param {() => Wanted} [wantedByView] is that of a view that shows more than the list
+ * @returns {Required<View>}
+ */
+export function procedureList(service, wantedByView) {
+  const chosen = service ? { text: "", realm: "", problems: false, ranking: "", at: 0 } : remembered;
   const search = el("input", { type: "search", placeholder: "Search procedures", "aria-label": "Search procedures", autocomplete: "off", spellcheck: "false", oninput: filter });
   const realm = el("select", { "aria-label": "Realm", onchange: filter });
   const problems = el("input", { type: "checkbox", onchange: filter });
@@ -22,20 +47,26 @@ export function proceduresView([service]) {
   const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: key }, space);
   const uncounted = el("p", { class: "quiet uncounted" }, "n/a: errors and latency are counted only for procedures that have a WampProcedure.");
   const empty = el("div", { class: "empty" });
-  const head = el("div", { class: "row head", "aria-hidden": "true" }, ["Procedure", "Policy", "Callees in their order", "", "Calls/s", "Errors", "p99", "Waiting"].map((t) => el("span", null, t)));
+  const rankButton = (ranking, text) => el("button", { type: "button", "data-ranking": ranking, onclick: () => rankBy(ranking) }, text);
+  const orders = el("div", { class: "orders", role: "group", "aria-label": "Order" },
+    rankButton("", "A–Z"), ["calls", "p99", "errors"].map((ranking) => rankButton(ranking, rankings[ranking].name)));
+  const head = el("div", { class: "row head" },
+    el("span", null, rankButton("", "Procedure")), ["Policy", "Callees in their order", ""].map((t) => el("span", null, t)),
+    Object.entries(rankings).map(([ranking, { column }]) => el("span", null, rankButton(ranking, column))));
   const node = el("div", { class: "procedures" },
-    el("div", { class: "tools" }, search, realm, el("label", null, problems, " needs attention"), total), head, box, uncounted, empty);
+    el("div", { class: "tools" }, search, orders, realm, el("label", null, problems, " needs attention"), total), head, box, uncounted, empty);
   search.value = chosen.text;
   problems.checked = chosen.problems;
 
   let all = [], found = [], late = 0;
+  let rankedAt = 0; // when the order was last computed from new figures
   const rows = new Map(); // by key: those in the window
   const place = new ResizeObserver(() => draw());
   place.observe(box);
   addEventListener("scroll", draw, { passive: true });
 
   function collect() {
-    all = [...store.procedures.values()].sort((a, b) => (a.realm < b.realm ? -1 : a.realm > b.realm ? 1 : a.uri < b.uri ? -1 : a.uri > b.uri ? 1 : a.match < b.match ? -1 : 1));
+    all = [...store.procedures.values()].filter((p) => !service || p.service === service).sort((a, b) => (a.realm < b.realm ? -1 : a.realm > b.realm ? 1 : a.uri < b.uri ? -1 : a.uri > b.uri ? 1 : a.match < b.match ? -1 : 1));
     const realms = [...new Set(all.map((p) => p.realm))];
     if (realms.join() !== [...realm.options].slice(1).map((o) => o.value).join()) {
       realm.replaceChildren(el("option", { value: "" }, "All realms"), ...realms.map((r) => el("option", { value: r }, r)));
@@ -48,12 +79,31 @@ export function proceduresView([service]) {
     Object.assign(chosen, { text: search.value, realm: realm.value, problems: problems.checked });
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);
     found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => `${p.uri} ${p.service ?? ""}`.toLowerCase().includes(w)));
+    rank();
     chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
     uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;
     setText(total, found.length === all.length ? plural(all.length, "procedure") : `${count(found.length)} of ${plural(all.length, "procedure")}`);
-    empty.replaceChildren(...(found.length || !store.loaded ? [] : nothing(all.length)));
+    empty.replaceChildren(...(found.length || !store.loaded ? [] : nothing(all.length, service)));
     draw();
+  }
+
+  function rankBy(ranking) {
+    chosen.ranking = ranking;
+    chosen.at = 0;
+    filter();
+  }
+
+  // rank moves the procedures with figures to the front of found.
+  function rank() {
+    for (const button of node.querySelectorAll("[data-ranking]")) button.ariaPressed = String(button.dataset.ranking === chosen.ranking);
+    if (!chosen.ranking) return;
+    const { of } = rankings[chosen.ranking];
+    const valued = found.map((p) => {
+      const figures = store.figures.get(keyOf(p));
+      return { p, value: figures ? of(figures) : 0 };
+    });
+    found = valued.sort((a, b) => b.value - a.value).map(({ p }) => p);
   }
 
   const height = () => (innerWidth < 700 ? 84 : 46);
@@ -94,12 +144,12 @@ export function proceduresView([service]) {
   // dispatch reports the procedures in the window, a little later during scrolling.
   function dispatch() {
     clearTimeout(late);
-    late = setTimeout(() => node.isConnected && watch(view.shown()), 120);
+    late = setTimeout(() => node.isConnected && watch((wantedByView ?? view.wanted)()), 120);
   }
 
   function key(e) {
     const step = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -Infinity, End: Infinity }[e.key];
-    if (e.key === "Enter" && found[chosen.at]) location.hash = address(found[chosen.at]);
+    if (e.key === "Enter" && found[chosen.at]) location.hash = procedureAddress(found[chosen.at]);
     if (!step) return;
     e.preventDefault();
     chosen.at = Math.max(0, Math.min(found.length - 1, chosen.at + step));
@@ -125,9 +175,13 @@ export function proceduresView([service]) {
       } else if (changed.procedures) {
         for (const k of changed.procedures) rows.get(k)?.show(store.procedures.get(k));
       }
+      if (changed.figures && chosen.ranking && Date.now() - rankedAt >= rerankEvery) {
+        rankedAt = Date.now();
+        filter();
+      }
       if (changed.activity) for (const r of rows.values()) r.turn();
     },
-    shown: () => [...rows.values()].map((r) => r.p),
+    wanted: () => ({ procedures: [...rows.values()].map((r) => r.p), service, ranked: !!chosen.ranking }),
     close() {
       removeEventListener("scroll", draw);
       place.disconnect();
@@ -148,12 +202,12 @@ function row() {
     show(p) {
       if (r.p === p) return;
       r.p = p;
-      r.node.href = address(p);
+      r.node.href = procedureAddress(p);
       uri.replaceChildren(p.uri || "(all URIs)", p.match === "exact" ? "" : el("small", null, p.match));
       uri.title = `${p.uri} in realm ${p.realm}`;
       setText(policy, p.rule ? `${p.invoke}, ${p.rule}` : p.invoke);
       const active = activeOf(p);
-      const turns = p.invoke === "roundrobin" && !p.rule ? " turn" : "";
+      const turns = hasOneRotation(p) ? " turn" : "";
       r.chips = [];
       const shown = fitting(p.callees, active);
       for (const i of shown) {
@@ -180,6 +234,7 @@ function row() {
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
       figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));
       setText(said, note(r.p));
+      said.classList.toggle("warning", r.p.severity === "warning" && r.p.callees.length > 0);
     },
   };
   return r;
@@ -209,8 +264,9 @@ function note(p) {
   return p.note ?? "";
 }
 
-function nothing(all) {
+function nothing(all, service) {
   if (all) return [el("p", null, "No procedure fits.")];
+  if (service) return [el("p", { class: "quiet" }, "No instance has registered a procedure.")];
   return [
     el("p", null, "No procedure has a callee yet. Start two callees in two terminals, and a caller in a third one:"),
     el("pre", null, "wamp register com.example.hello --value hello --invoke roundrobin\nwamp bench com.example.hello"),

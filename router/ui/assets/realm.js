@@ -1,34 +1,45 @@
+// @ts-check
 // The sessions and topics of a realm. They are read every few seconds while they are on the screen.
-import { count, el, setText } from "./dom.js";
+import { ago, count, el, setText } from "./dom.js";
 import { ask } from "./store.js";
+import { table } from "./table.js";
 
 const every = 2000;
 let last = ""; // the realm that was chosen last
 
+/**
+ * @param {string[]} path
+ * @returns {View}
+ */
 export function realmView([named]) {
-  const select = el("select", { "aria-label": "Realm", onchange: () => (location.hash = "#/realm/" + encodeURIComponent(select.value)) });
-  const search = el("input", { type: "search", placeholder: "Search authid, role or topic", "aria-label": "Search sessions and topics", autocomplete: "off", spellcheck: "false", oninput: () => read() });
+  const select = el("select", { "aria-label": "Realm", onchange: () => { location.hash = "#/realm/" + encodeURIComponent(select.value); } });
+  const search = el("input", { type: "search", placeholder: "Search principal, instance, address or topic", "aria-label": "Search sessions and topics", autocomplete: "off", spellcheck: "false", oninput: () => read() });
   const trouble = el("p", { class: "quiet", role: "status" });
-  const sessions = table("Sessions", ["Authid", "Role", "Replica", "Session"]);
-  const topics = table("Topics", ["Topic", "Match", "Subscribers"]);
-  const both = el("div", { class: "two", hidden: true }, sessions.node, topics.node);
+  const sessions = sessionsTable();
+  const topics = topicsTable();
+  const both = el("div", { hidden: true }, sessions.node, topics.node);
   const node = el("div", { class: "realm" }, el("div", { class: "tools" }, select, search), trouble, both);
-  let realm = named || last, timer = 0, turn = 0;
+  let realm = named || last;
+  let timer = 0;
+  let turn = 0;
 
   async function read() {
     clearTimeout(timer);
     const mine = ++turn;
     try {
       if (!document.hidden) await refresh(mine);
-    } catch (e) {
+    } catch (thrown) {
       if (mine !== turn) return;
+      const error = /** @type {Error & {code?: number}} */ (thrown);
       both.hidden = true;
-      setText(trouble, e.code === 404 && !select.options.length ? "The routers are of a version that does not report sessions and topics." : e.message);
+      setText(trouble, error.code === 404 && !select.options.length ? "The routers are of a version that does not report sessions and topics." : error.message);
     }
     if (mine === turn) timer = setTimeout(read, every);
   }
 
+  /** @param {number} mine */
   async function refresh(mine) {
+    /** @type {{realms: string[]}} */
     const { realms } = await ask("realms", {});
     if (mine !== turn) return;
     if (realms.join("\n") !== [...select.options].map((o) => o.value).join("\n")) {
@@ -37,12 +48,13 @@ export function realmView([named]) {
     if (!realm) realm = realms[0] ?? "";
     select.value = last = realm;
     if (!realm) return setText(trouble, "No realm is served.");
+    /** @type {Realm} */
     const got = await ask("realm", { realm, match: search.value.trim() });
     if (mine !== turn) return;
     both.hidden = false;
     setText(trouble, "");
-    sessions.show(got.sessionCount, (got.sessions ?? []).map((s) => [s.authid ?? "", s.authrole ?? "", s.replica, s.session]));
-    topics.show(got.topicCount, (got.topics ?? []).map((t) => [t.topic || "(all topics)", t.match, count(t.subscribers)]));
+    sessions.show(got.sessions ?? [], got.sessionCount);
+    topics.show(got.topics ?? [], got.topicCount);
   }
 
   read();
@@ -56,19 +68,34 @@ export function realmView([named]) {
   };
 }
 
-function table(title, columns) {
-  const total = el("span", { class: "total" }), rows = el("tbody"), more = el("p", { class: "quiet" });
-  let shown = "";
-  return {
-    node: el("section", null, el("h2", null, title, " ", total), el("div", { class: "scroll" },
-      el("table", null, el("thead", null, el("tr", null, columns.map((c) => el("th", null, c)))), rows)), more),
-    show(n, all) {
-      setText(total, count(n));
-      setText(more, n > all.length ? `The first ${count(all.length)} are shown. Search for others.` : n ? "" : "None.");
-      const now = JSON.stringify(all);
-      if (now === shown) return;
-      shown = now;
-      rows.replaceChildren(...all.map((cells) => el("tr", null, cells.map((c, i) => el("td", i ? null : { class: "uri" }, c)))));
-    },
-  };
+function sessionsTable() {
+  return table({
+    title: "Sessions",
+    class: "sessions",
+    folded: 15,
+    key: (/** @type {Session} */ session) => String(session.session),
+    columns: [
+      { title: "Principal", class: "uri", order: (session) => session.authid ?? "", cell: (session) => session.authid },
+      { title: "Role", order: (session) => session.authrole ?? "", cell: (session) => session.authrole },
+      { title: "Instance", class: "instance", order: (session) => session.instance ?? "", cell: (session) => session.instance },
+      { title: "Address", class: "address", order: (session) => session.address ?? "", cell: (session) => session.address },
+      { title: "Router", class: "where", order: (session) => session.replica, cell: (session) => session.replica },
+      { title: "Age", label: "old", class: "number", order: (session) => -(session.joined ?? 0), cell: (session) => (session.joined ? ago(session.joined * 1000) : "") },
+      { title: "Session", class: "number wide", cell: (session) => String(session.session) },
+    ],
+  });
+}
+
+function topicsTable() {
+  return table({
+    title: "Topics",
+    class: "topics",
+    folded: 15,
+    key: (/** @type {Topic} */ topic) => `${topic.match}\n${topic.topic}`,
+    columns: [
+      { title: "Topic", class: "uri", order: (topic) => topic.topic, cell: (topic) => topic.topic || "(all topics)" },
+      { title: "Match", order: (topic) => topic.match, cell: (topic) => topic.match },
+      { title: "Subscribers", label: "subscribers", class: "number", order: (topic) => topic.subscribers, cell: (topic) => count(topic.subscribers) },
+    ],
+  });
 }

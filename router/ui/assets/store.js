@@ -1,24 +1,32 @@
 // The state of the cluster as the server reports it, kept current by its stream of events.
 
+/** @param {Key} p */
 export const keyOf = (p) => `${p.realm}\n${p.match}\n${p.uri}`;
 
 export const store = {
+  /** @type {ClusterView | null} */
   cluster: null,
-  procedures: new Map(), // by keyOf
+  /** @type {ServiceView[] | null} null until they are known */
+  services: null,
+  /** @type {HistoryView | null} */
+  history: null,
+  /** @type {Map<string, ProcedureView>} by keyOf */
+  procedures: new Map(),
   loaded: false,
-  replicas: {}, // counters by name
+  /** @type {Record<string, {calls: number, errors: number} | undefined>} counters by name */
+  replicas: {},
   rotations: {}, // turns by registration
-  figures: new Map(), // calls of declared procedures by keyOf: a second, over the last seconds
+  /** @type {Map<string, ProcedureFigures>} calls of declared procedures by keyOf: a second, over the last seconds */
+  figures: new Map(),
   events: [], // the newest last
-  history: new Map(), // calls a second of the last minute, by replica
   live: false,
 };
 
 const keptEvents = 1000;
 let page = "";
 let screen = "";
-let shown = [];
-let single = false; // the screen shows one procedure, with its callees
+/** @type {Wanted} */
+let wanted = { procedures: [] };
 let listener = () => {};
 
 // connect calls changed with what a message has changed.
@@ -51,6 +59,14 @@ function take(m) {
     store.cluster = m.cluster;
     changed.cluster = true;
   }
+  if (m.services) {
+    store.services = m.services;
+    changed.services = true;
+  }
+  if (m.history) {
+    store.history = m.history;
+    changed.history = true;
+  }
   if (m.all) {
     store.procedures.clear();
     store.loaded = changed.set = true;
@@ -77,6 +93,7 @@ function take(m) {
   if (m.figures) {
     store.figures = new Map(m.figures.map((f) => [keyOf(f), f]));
     changed.activity = true;
+    changed.figures = true;
   }
   if (m.events) {
     changed.events = [];
@@ -91,21 +108,25 @@ function take(m) {
   listener(changed);
 }
 
-// watch names the procedures on the screen: the server asks the routers for no others.
-export function watch(procedures, alone = false) {
-  shown = procedures.slice(0, 200);
-  single = alone;
+/**
+ * watch reports what is on the screen: the server asks the routers for nothing else.
+ * @param {Wanted} [next]
+ */
+export function watch(next = { procedures: [] }) {
+  wanted = next;
   report();
 }
 
 async function report() {
-  const visible = document.hidden ? [] : shown;
+  const visible = document.hidden ? [] : wanted.procedures.slice(0, 200);
   const next = JSON.stringify({
     page,
     hidden: document.hidden,
-    registrations: visible.filter((p) => p.invoke === "roundrobin" && !p.rule && p.callees.length).map((p) => p.registration),
+    registrations: visible.filter((p) => hasOneRotation(p)).map((p) => p.registration),
     procedures: visible.filter((p) => p.declared).map(({ realm, match, uri }) => ({ realm, match, uri })),
-    callees: single,
+    callees: wanted.callees,
+    service: wanted.service,
+    ranked: wanted.ranked,
   });
   if (!page || next === screen) return;
   screen = next;
@@ -123,10 +144,19 @@ export async function ask(path, query) {
   return answer.json();
 }
 
+/** @param {string} invoke */
+export const sharesCalls = (invoke) => invoke === "roundrobin" || invoke === "random";
+
+/**
+ * hasOneRotation reports whether all calls go through the callees in one order. With traffic, each group has its own.
+ * @param {ProcedureView} p
+ */
+export const hasOneRotation = (p) => p.invoke === "roundrobin" && !p.rule && p.callees.length > 0 && !p.callees.some((c) => c.traffic);
+
 // nextOf returns the index of the callee that gets the next turn of a rotation, or -1 when that is not known.
 export function nextOf(p) {
   const turns = store.rotations[p.registration];
-  if (!turns || p.invoke !== "roundrobin" || p.rule || !p.callees.length) return -1;
+  if (!turns || !hasOneRotation(p)) return -1;
   const at = p.callees.findIndex((c) => c.stamp > turns.last);
   return at < 0 ? 0 : at;
 }
@@ -142,6 +172,7 @@ export function nameOf(c) {
 }
 
 // briefNameOf is nameOf without the address, if the callee has a name of its own.
+/** @type {(c: Callee) => string} */
 export const briefNameOf = (c) => c.instance || (!c.authid?.startsWith("anonymous-") && c.authid) || nameOf(c);
 
 // stale reports whether the lists are from the past: the server or all routers are out of reach.

@@ -1,0 +1,145 @@
+// @ts-check
+// The calls of the last 15 minutes. Routers keep them, so a page has them from its start.
+import { duration, el, rate, setText, svg } from "./dom.js";
+import { ask } from "./store.js";
+
+const width = 360;
+const height = 60;
+const readEvery = 5000;
+const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
+
+/**
+ * @typedef {object} Measure
+ * @property {string} title
+ * @property {string} class
+ * @property {(point: Point, seconds: number) => number} of
+ * @property {(value: number) => string} format
+ */
+
+/** @type {Record<"calls" | "errors" | "latency", Measure>} */
+export const measures = {
+  calls: { title: "Calls/s", class: "calls", of: (point, seconds) => point.calls / seconds, format: rate },
+  errors: { title: "Errors/s", class: "errors", of: (point, seconds) => (point.errors ?? 0) / seconds, format: rate },
+  latency: { title: "Latency, p99", class: "latency", of: (point) => point.p99 ?? 0, format: (ms) => (ms ? duration(ms) : "–") },
+};
+
+/**
+ * followSeries reads a series again and again while the page is visible. It returns a function that stops that.
+ * @param {Subject} subject is empty for the whole cluster
+ * @param {(series: SeriesView) => void} take
+ */
+export function followSeries(subject, take) {
+  let timer = 0;
+  let stopped = false;
+  let answered = false;
+
+  async function read() {
+    if (!document.hidden) {
+      /** @type {SeriesView | null} */
+      const series = await ask("series", subject).catch(() => null); // the header reports a lost connection
+      if (stopped) return;
+      answered ||= !!series?.points.length;
+      if (series?.points.length) take(series);
+    }
+    timer = setTimeout(read, answered ? readEvery : readEvery / 5);
+  }
+
+  read();
+  return () => {
+    stopped = true;
+    clearTimeout(timer);
+  };
+}
+
+/**
+ * charts returns a section with a chart for each measure.
+ * @param {Measure[]} shown
+ */
+export function charts(shown) {
+  const all = shown.map(chart);
+  const node = el("section", { class: "charts-section", hidden: true },
+    el("div", { class: "heading" }, el("h2", null, "Last 15 minutes")), el("div", { class: "charts" }, all.map((one) => one.node)));
+  return {
+    node,
+    /**
+     * @param {SeriesView} series
+     * @param {Incident[]} incidents whose failures are marked
+     */
+    show(series, incidents) {
+      node.hidden = false;
+      const failures = incidents.filter((incident) => incident.severity === "failure");
+      for (const one of all) one.show(series, failures);
+    },
+  };
+}
+
+/** @param {Measure} measure */
+function chart(measure) {
+  const value = el("strong");
+  const remark = el("span", { class: "quiet" });
+  const area = svg("path", { class: "area" });
+  const line = svg("path", { class: "line" });
+  const marks = svg("g");
+  const cursor = svg("line", { class: "cursor", y2: height, visibility: "hidden" });
+  const plot = svg("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", onpointermove: point, onpointerleave: summarize }, area, line, marks, cursor);
+  const node = el("figure", { class: `chart ${measure.class}` },
+    el("figcaption", null, el("span", null, measure.title), value, remark), plot,
+    el("div", { class: "axis", "aria-hidden": "true" }, el("span", null, "15 min ago"), el("span", null, "now")));
+  /** @type {{at: number, x: number, value: number}[]} */
+  let samples = [];
+
+  function summarize() {
+    const peak = Math.max(0, ...samples.map((sample) => sample.value));
+    cursor.setAttribute("visibility", "hidden");
+    setText(value, measure.format(samples.at(-1)?.value ?? 0));
+    setText(remark, peak ? `peak ${measure.format(peak)}` : "");
+    node.classList.toggle("flat", !peak);
+    plot.setAttribute("aria-label", `${measure.title} in the last 15 minutes: now ${value.textContent}, at most ${measure.format(peak)}`);
+  }
+
+  /** @param {PointerEvent} event */
+  function point(event) {
+    const box = plot.getBoundingClientRect();
+    const x = ((event.clientX - box.left) / box.width) * width;
+    const sample = samples.find((other) => other.x >= x) ?? samples.at(-1);
+    if (!sample) return;
+    cursor.setAttribute("transform", `translate(${sample.x} 0)`);
+    cursor.setAttribute("visibility", "visible");
+    setText(value, measure.format(sample.value));
+    setText(remark, `at ${clock.format(sample.at * 1000)}`);
+  }
+
+  return {
+    node,
+    /**
+     * @param {SeriesView} series
+     * @param {Incident[]} failures
+     */
+    show(series, failures) {
+      const end = series.points[series.points.length - 1].at;
+      /** @param {number} at */
+      const xOf = (at) => Math.min(width, width * (1 - (end - at) / series.length));
+      samples = series.points.map((one) => ({ at: one.at, x: xOf(one.at), value: measure.of(one, series.step) }));
+      const path = outline([{ x: xOf(samples[0].at - series.step), value: samples[0].value }, ...samples], height);
+      line.setAttribute("d", path);
+      area.setAttribute("d", `${path} V${height} H${xOf(samples[0].at - series.step)} z`);
+      const places = failures.map((incident) => xOf(Date.parse(incident.began) / 1000)).filter((x) => x >= 0);
+      marks.replaceChildren(...places.map((x) => svg("line", { class: "mark", x1: x, x2: x, y2: height })));
+      summarize();
+    },
+  };
+}
+
+/**
+ * outline returns the SVG path through samples.
+ * @param {{x: number, value: number}[]} samples
+ * @param {number} room is the height of the drawing
+ * @param {number} [top] is the value at its top; by default the largest one
+ */
+export function outline(samples, room, top = Math.max(...samples.map((sample) => sample.value))) {
+  const margin = 2;
+  return samples.map(({ x, value }, i) => {
+    const y = room - margin / 2 - (top ? ((room - 2 * margin) * value) / top : 0);
+    return `${i ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`;
+  }).join("");
+}

@@ -1,0 +1,140 @@
+// @ts-check
+// What has happened: one entry for each incident, which unfolds.
+import { ago, count, el, patch, plural, setText } from "./dom.js";
+import { subjectAddress, subjectKey } from "./addresses.js";
+import { store } from "./store.js";
+
+const recentFor = 60 * 60 * 1000; // how long a failure comes before newer routine
+const fewEvents = 8; // so many fit on the first screen
+const linkedSubjects = 5;
+const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
+const calendar = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+
+/**
+ * The entries that the reader has opened or closed, by identityOf.
+ * @type {Map<string, boolean>}
+ */
+const toggled = new Map();
+
+/**
+ * identityOf stays the same while an incident grows.
+ * @param {Incident} incident
+ */
+const identityOf = (incident) => incident.began.slice(0, "2006-01-02T15:04:05".length) + (incident.subjects?.[0]?.service ?? "");
+
+/** @param {Incident} incident */
+export const isRecentFailure = (incident) => incident.severity === "failure" && Date.now() - Date.parse(incident.ended) < recentFor;
+
+/**
+ * incidentsOf returns the incidents of a subject, or all.
+ * @param {Subject} [subject]
+ */
+export function incidentsOf(subject) {
+  const all = store.history?.incidents ?? [];
+  return subject ? all.filter((incident) => incident.subjects?.some((other) => subjectKey(other) === subjectKey(subject))) : all;
+}
+
+/**
+ * latestIncidents returns a section with a few incidents. Routine never displaces a recent failure.
+ * @param {number} most
+ */
+export function latestIncidents(most) {
+  const list = el("div", { class: "incidents" });
+  const more = el("a", { href: "#/events" });
+  const node = el("section", { class: "latest" }, el("div", { class: "heading" }, el("h2", null, "Events"), more), list);
+  return {
+    node,
+    /** @param {Incident[]} incidents */
+    show(incidents) {
+      const failures = incidents.filter(isRecentFailure);
+      const chosen = [...failures, ...incidents.filter((incident) => !failures.includes(incident))].slice(0, most);
+      const roomy = innerWidth >= 1000;
+      const entries = chosen.map((incident) => entry(incident, roomy && incident === failures[0] && incident.events.length <= fewEvents));
+      patch(list, entries.length ? entries : [nothing()]);
+      setText(more, incidents.length > chosen.length ? `All ${count(store.history?.incidents.length ?? 0)} →` : "");
+      node.classList.toggle("eventful", failures.length > 0);
+    },
+  };
+}
+
+/** @returns {View} */
+export function eventsView() {
+  const search = el("input", { type: "search", placeholder: "Search service, instance or router", "aria-label": "Search events", autocomplete: "off", spellcheck: "false", oninput: draw });
+  const onlyFailures = el("input", { type: "checkbox", onchange: draw });
+  const total = el("span", { class: "quiet", role: "status" });
+  const list = el("div", { class: "incidents" });
+  const reach = el("p", { class: "quiet footer" });
+  const node = el("div", { class: "history" }, el("div", { class: "tools" }, search, el("label", null, onlyFailures, " only failures"), total), list, reach);
+
+  function draw() {
+    const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
+    const all = incidentsOf();
+    const found = all.filter((incident) => {
+      const text = [incident.summary, ...incident.events.map((event) => event.text)].join("\n").toLowerCase();
+      return (!onlyFailures.checked || incident.severity === "failure") && words.every((word) => text.includes(word));
+    });
+    const none = all.length ? el("p", { class: "quiet" }, "No incident matches.") : nothing();
+    patch(list, found.length ? found.map((incident) => entry(incident, false)) : [none]);
+    setText(total, (found.length < all.length ? `${count(found.length)} of ` : "") + plural(all.length, "incident"));
+    const since = store.history?.since;
+    setText(reach, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, services and declared procedures.` : "");
+  }
+
+  return {
+    node,
+    update(changed) {
+      if (changed.history || changed.cluster) draw();
+    },
+  };
+}
+
+function nothing() {
+  const since = store.history?.since;
+  return el("p", { class: "quiet" }, since ? `Nothing has happened since ${time(since)}.` : "No router has reported a history.");
+}
+
+/**
+ * time writes a time of day, with the date unless that is today.
+ * @param {string} text
+ */
+function time(text) {
+  const at = new Date(text);
+  return at.toDateString() === new Date().toDateString() ? clock.format(at) : `${calendar.format(at)}, ${clock.format(at)}`;
+}
+
+/**
+ * @param {Incident} incident
+ * @param {boolean} open is the state until the reader chooses one
+ */
+function entry(incident, open) {
+  const identity = identityOf(incident);
+  const began = Date.parse(incident.began);
+  const summary = el("summary", { onclick: () => { toggled.set(identity, !details.open); } },
+    el("span", { class: "when" }, el("time", { datetime: incident.began }, time(incident.began)), ` · ${age(began)}`),
+    el("span", { class: "what" }, incident.summary));
+  const lines = incident.events.map((event) => el("li", { class: event.isolated && "quiet" },
+    el("time", { datetime: event.at }, clock.format(new Date(event.at))), el("span", null, event.text)));
+  if (incident.omitted) {
+    lines.splice(lines.length / 2, 0, el("li", { class: "quiet" }, `${plural(incident.omitted, "event")} left out`));
+  }
+  const links = (incident.subjects ?? []).slice(0, linkedSubjects).map((subject) =>
+    el("a", { href: subjectAddress(subject) }, `${subject.service ?? subject.uri ?? "(all URIs)"} →`));
+  const details = el("details", { class: `incident ${incident.severity}`, open: toggled.get(identity) ?? open },
+    summary, el("ol", null, lines), el("p", { class: "quiet" }, callers(incident)), el("p", { class: "links" }, links));
+  return details;
+}
+
+/**
+ * age changes once a minute at most, so that an entry is rarely drawn anew under the reader's hand.
+ * @param {number} at
+ */
+function age(at) {
+  const minutes = Math.floor((Date.now() - at) / 60000);
+  if (minutes < 1) return "just now";
+  return minutes < 120 ? `${minutes} min ago` : `${ago(at)} ago`;
+}
+
+/** @param {Incident} incident */
+function callers({ callers: { calls, failed } }) {
+  return calls ? `Of ${plural(calls, "call")} around that time, ${failed ? count(failed) : "none"} failed. Callers at a lost router are not counted.` : "";
+}

@@ -1,0 +1,205 @@
+// @ts-check
+// The first view: whether anything is wrong, what has happened, the services with the worst first, and the routers.
+import { callCells, count, el, patch, plural, throttled } from "./dom.js";
+import { subjectAddress, subjectKey } from "./addresses.js";
+import { charts, followSeries, measures } from "./charts.js";
+import { incidentsOf, latestIncidents } from "./incidents.js";
+import { badge, cards } from "./problems.js";
+import { routersTable } from "./routers.js";
+import { briefNameOf, sharesCalls, stale, store } from "./store.js";
+import { table } from "./table.js";
+
+const rank = { error: 0, warning: 1, risk: 2, none: 3 };
+
+/**
+ * Row is a WampService, or a procedure that a WampProcedure declares outside of services.
+ * @typedef {object} Row
+ * @property {Subject} subject
+ * @property {string} key
+ * @property {string} name
+ * @property {string} about
+ * @property {Severity | undefined} severity
+ * @property {string} state
+ * @property {string} active
+ * @property {number} instances
+ */
+
+/** @returns {View} */
+export function overview() {
+  /** @type {Map<string, CallFigures>} */
+  let figures = new Map(); // by subjectKey
+  let counted = false;
+  /** @type {Row[]} */
+  let rows = [];
+
+  /** @param {Row} row */
+  const figuresOf = (row) => figures.get(row.key) ?? (counted ? { calls: 0, errors: 0 } : undefined);
+  /** @param {Row} row */
+  const errorShare = (row) => (figuresOf(row)?.errors ?? 0) / (figuresOf(row)?.calls || 1);
+
+  const services = table({
+    title: "Services",
+    class: "services",
+    folded: 8,
+    key: (/** @type {Row} */ row) => row.key,
+    text: (row) => [row.name, row.about, row.state, row.active].join(" "),
+    rowClass: (row) => row.severity,
+    columns: [
+      { title: "Service", order: (row) => row.name, cell: (row) => [el("a", { href: subjectAddress(row.subject) }, row.name), el("small", null, row.about)] },
+      { title: "State", order: (row) => -rank[row.severity ?? "none"], cell: (row) => badge(row.severity ?? (row.instances ? "good" : "idle"), row.state) },
+      { title: "Active", class: "active", order: (row) => row.active, cell: (row) => row.active },
+      { title: "Instances", label: "instances", class: "number", order: (row) => row.instances, cell: (row) => count(row.instances) },
+      { title: "Calls/s", label: "calls/s", class: "number", order: (row) => figuresOf(row)?.calls ?? 0, cell: (row) => callCells(figuresOf(row))[0] },
+      { title: "Errors", label: "errors", class: "number", order: errorShare, cell: (row) => errors(figuresOf(row)) },
+      { title: "p99", label: "p99", class: "number", order: (row) => figuresOf(row)?.p99 ?? 0, cell: (row) => callCells(figuresOf(row))[2] },
+    ],
+  });
+  const verdict = el("div", { class: "verdict-place", role: "status" });
+  const problems = el("section", { class: "problems", "aria-label": "What needs attention" });
+  const risks = el("section", { class: "problems risks", "aria-label": "Risks" });
+  const undeclared = el("p", { class: "quiet footer" });
+  const incidents = latestIncidents(4);
+  const graphs = charts([measures.calls, measures.errors]);
+  const routers = routersTable();
+  services.node.append(undeclared);
+  const node = el("div", { class: "overview" }, verdict,
+    el("div", { class: "columns" }, el("div", null, problems, services.node, risks, graphs.node), el("div", null, incidents.node)),
+    routers.node);
+
+  const stopSeries = followSeries({}, (series) => {
+    counted = true;
+    const seconds = series.recentSeconds;
+    figures = new Map(series.recent.map((recent) => [subjectKey(recent), { calls: recent.calls / seconds, errors: (recent.errors ?? 0) / seconds, p99: recent.p99 ?? 0 }]));
+    services.show(rows);
+    graphs.show(series, incidentsOf());
+    routers.takeSeries(series);
+    routers.show();
+  });
+
+  // Thousands of procedures may change in many messages.
+  const drawServices = throttled(() => {
+    rows = collectRows();
+    services.show(rows);
+    patch(undeclared, otherProcedures(rows.length));
+    drawVerdict();
+  });
+  const drawRouters = throttled(routers.show, 1000);
+
+  function drawVerdict() {
+    const cluster = store.cluster;
+    patch(verdict, cluster && !stale() ? [judge(cluster, rows)] : []);
+  }
+
+  return {
+    node,
+    update(changed) {
+      if (changed.services || changed.procedures) drawServices();
+      if (changed.cluster || changed.history) incidents.show(incidentsOf());
+      if (changed.cluster) {
+        const known = store.live ? store.cluster : null;
+        drawVerdict();
+        patch(problems, cards(known?.problems ?? [], true));
+        patch(risks, cards(known?.risks ?? [], true));
+      }
+      if (changed.cluster || changed.activity) drawRouters();
+    },
+    close: stopSeries,
+  };
+}
+
+/** @param {CallFigures | undefined} figures */
+export function errors(figures) {
+  const text = callCells(figures)[1];
+  return figures?.errors ? el("span", { class: "error" }, text) : text;
+}
+
+/** collectRows returns the services and the procedures outside of them, the worst first. */
+function collectRows() {
+  /** @type {Row[]} */
+  const rows = (store.services ?? []).map((service) => ({
+    subject: { service: service.service },
+    key: service.service,
+    name: service.service,
+    about: `${service.realm} · ${service.invoke} · ${plural(service.procedures, "procedure")}`,
+    severity: service.severity,
+    state: service.state,
+    active: activeText(service.invoke, service.instances, service.holder),
+    instances: service.instances,
+  }));
+  /** @type {Row[]} */
+  const single = [];
+  for (const [key, procedure] of store.procedures) {
+    if (!procedure.declared || procedure.service) continue;
+    const { realm, match, uri, invoke = "", callees } = procedure;
+    const active = callees.find((callee) => callee.stamp === procedure.active);
+    single.push({
+      subject: { realm, match, uri },
+      key,
+      name: uri || "(all URIs)",
+      about: `${realm} · ${invoke} · WampProcedure`,
+      severity: procedure.severity,
+      state: procedure.note ?? (callees.length ? "healthy" : "no callee"),
+      active: activeText(invoke, callees.length, active && briefNameOf(active)),
+      instances: callees.length,
+    });
+  }
+  single.sort((a, b) => (a.key < b.key ? -1 : 1));
+  return rows.concat(single).sort((a, b) => rank[a.severity ?? "none"] - rank[b.severity ?? "none"]);
+}
+
+/**
+ * @param {string} invoke
+ * @param {number} instances
+ * @param {string | undefined} holder
+ */
+function activeText(invoke, instances, holder) {
+  if (!instances) return "";
+  return sharesCalls(invoke) ? "all" : (holder ?? "none");
+}
+
+/**
+ * otherProcedures returns the line about the procedures that the table does not cover.
+ * @param {number} listed is the number of its rows
+ */
+function otherProcedures(listed) {
+  if (!store.loaded || !store.services) return [];
+  let others = 0;
+  for (const procedure of store.procedures.values()) {
+    if (!procedure.declared) others++;
+  }
+  const link = el("a", { href: "#/procedures" }, plural(others, "procedure"));
+  const advice = listed ? "" : "No WampService is declared. Declare one to see its health, latency and history here. ";
+  return others ? [advice, link, others === 1 ? " is not declared." : " are not declared."] : [advice];
+}
+
+/**
+ * judge returns the line that says whether anything is wrong now.
+ * @param {ClusterView} cluster
+ * @param {Row[]} rows
+ */
+function judge(cluster, rows) {
+  const ready = cluster.routers.filter((router) => router.state === "ready").length;
+  const routers = `${ready} of ${plural(cluster.replicas, "router")} ${ready === 1 ? "is" : "are"} ready.`;
+  const failing = rows.filter((row) => row.severity === "error");
+  const problems = cluster.problems.length;
+  const attention = problems ? `${plural(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention.` : "";
+  const served = rows.length === 1 ? `${rows[0].name} is served.` : rows.length ? `All ${count(rows.length)} services are served.` : "";
+  /**
+   * @param {string} kind
+   * @param {string} headline
+   * @param {string[]} rest
+   */
+  const line = (kind, headline, ...rest) => el("p", { class: `verdict ${kind}` }, el("strong", null, headline), " ", el("span", null, rest.filter(Boolean).join(" ")));
+
+  if (failing.length) {
+    const names = failing.slice(0, 2).map((row) => row.name).join(failing.length === 2 ? " and " : ", ");
+    const more = failing.length > 2 ? ` and ${count(failing.length - 2)} more` : "";
+    return line("error", `${names}${more} ${failing.length === 1 ? "is" : "are"} failing.`, attention, routers);
+  }
+  if (cluster.problems.some((problem) => problem.severity === "error")) return line("error", attention, routers);
+  if (!cluster.loaded || !store.services) return line(problems ? "warning" : "idle", attention || "Reading the routers…", routers);
+  if (problems || ready < cluster.replicas || rows.some((row) => row.severity)) {
+    return served ? line("warning", served, attention, routers) : line("warning", attention || routers, attention && routers);
+  }
+  return line("fine", "Nothing needs attention.", served, ready === 1 ? "1 router serves." : `${ready} routers act as one.`);
+}

@@ -1,0 +1,97 @@
+// @ts-check
+// The routers, as a table.
+import { count, el, rate, svg } from "./dom.js";
+import { outline } from "./charts.js";
+import { badge } from "./problems.js";
+import { store } from "./store.js";
+import { table } from "./table.js";
+
+const spark = { width: 120, height: 24 };
+const unknown = "–";
+
+export function routersTable() {
+  /** @type {SeriesView["routers"]} */
+  let resources = {};
+  /** @type {Map<string, string>} */
+  let sparks = new Map(); // SVG paths by router
+
+  /**
+   * figure returns a column of numbers. A router that does not answer has none.
+   * @param {string} title
+   * @param {string} label
+   * @param {(router: RouterView) => number | undefined} of
+   * @param {(value: number) => string} format
+   * @returns {Column<RouterView>}
+   */
+  function figure(title, label, of, format) {
+    return {
+      title,
+      label,
+      class: "number",
+      order: (router) => of(router) ?? -1,
+      cell(router) {
+        const value = router.heard ? of(router) : undefined;
+        return value === undefined ? "" : format(value);
+      },
+    };
+  }
+
+  const routers = table({
+    title: "Routers",
+    class: "replicas",
+    key: (/** @type {RouterView} */ router) => router.name,
+    text: (router) => [router.name, router.place, router.state, router.version].join(" "),
+    columns: [
+      { title: "Router", order: (router) => router.name, cell: (router) => [router.name, router.place && el("small", null, router.place)] },
+      { title: "State", order: (router) => router.state, cell: state },
+      { title: "Version", class: "version", order: (router) => router.version ?? "", cell: (router) => router.version },
+      { title: "Links", label: "links", class: "number", cell: links },
+      figure("Sessions", "sessions", (router) => router.sessions, count),
+      figure("Callees", "callees", (router) => router.callees, count),
+      figure("Memory", "memory", (router) => resources[router.name]?.memoryBytes, (bytes) => `${count(Math.round(bytes / 2 ** 20))} MiB`),
+      figure("CPU", "CPU", (router) => resources[router.name]?.cpu, (processors) => `${rate(100 * processors)}%`),
+      figure("Calls/s", "calls/s", (router) => store.replicas[router.name]?.calls, rate),
+      figure("Errors/s", "errors/s", (router) => store.replicas[router.name]?.errors, rate),
+      {
+        title: "Calls, 15 min",
+        class: "wide",
+        cell: (router) => svg("svg", { class: "spark", viewBox: `0 0 ${spark.width} ${spark.height}`, "aria-hidden": "true" }, svg("path", { d: sparks.get(router.name) })),
+      },
+    ],
+  });
+
+  return {
+    node: routers.node,
+    show: () => routers.show(store.cluster?.routers ?? []),
+    /** @param {SeriesView} series */
+    takeSeries(series) {
+      resources = series.routers;
+      const top = Math.max(1, ...Object.values(resources).flatMap((router) => (router.points ?? []).map((point) => point.calls)));
+      sparks = new Map(Object.entries(resources).map(([name, { latest, points = [] }]) => {
+        const samples = points.map((point) => ({ x: spark.width * (1 - (latest - point.at) / series.length), value: point.calls }));
+        return [name, outline(samples, spark.height, top)];
+      }));
+    },
+  };
+}
+
+/** @param {RouterView} router */
+function state(router) {
+  const passing = ["draining", "starting", "connecting"].includes(router.state);
+  const node = badge(router.state === "ready" ? "good" : passing ? "idle" : "error", router.state);
+  node.title = router.why ?? "";
+  return node;
+}
+
+/**
+ * links returns how many of the other routers a router can send calls to. Its title names them.
+ * @param {RouterView} router
+ */
+function links(router) {
+  if (!router.heard) return "";
+  const others = (store.cluster?.replicas ?? 1) - 1;
+  if (others < 1) return unknown;
+  const up = (router.links ?? []).filter((link) => link.up);
+  const title = up.map((link) => (link.via ? `${link.to} through ${link.via}` : link.to)).join(", ");
+  return el("span", { class: up.length < others && "warning", title }, `${up.length}/${others}`);
+}

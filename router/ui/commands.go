@@ -1,0 +1,135 @@
+package ui
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+// commandSource is a Source that knows how its user reaches the cluster from a shell.
+type commandSource interface {
+	// CommandLine returns the words that begin a command, or nil if the user has no such command.
+	//
+	// For events, rebalance, switchover and top they select the cluster. For drain, undrain and explain, a resource and
+	// its namespace follow. For describe, the name of a router follows.
+	CommandLine(verb string) []string
+}
+
+// command is one that a page shows for copying. The page never runs it.
+type command struct {
+	Purpose string `json:"purpose"`
+	Line    string `json:"line"`
+}
+
+// command returns a list with one command, or nil if the user has no such command.
+func (h *hub) command(purpose, verb string, arguments ...string) []command {
+	source, known := h.source.(commandSource)
+	if !known {
+		return nil
+	}
+	words := source.CommandLine(verb)
+	if words == nil {
+		return nil
+	}
+	return []command{{Purpose: purpose, Line: shellLine(slices.Concat(words, arguments))}}
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)
+
+// shellLine joins words for a POSIX shell. Clients choose some of them, so none may be able to run anything.
+func shellLine(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = word
+		if !plainWord.MatchString(word) {
+			// Outside of the quotes, a backslash means the same to fish as to other shells.
+			quoted[i] = "'" + strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`).Replace(word) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}
+
+// operand returns the last argument of a command, so that it is not taken for a flag.
+func operand(word string) []string {
+	if strings.HasPrefix(word, "-") {
+		return []string{"--", word}
+	}
+	return []string{word}
+}
+
+// resourceOf returns the arguments that name the WampService with an id.
+func resourceOf(id string) []string {
+	namespace, name, qualified := strings.Cut(id, "/")
+	if !qualified {
+		return []string{"wampservice/" + id}
+	}
+	return []string{"-n", namespace, "wampservice/" + name}
+}
+
+// remedies returns the commands that help with a problem of a procedure or service.
+func (h *hub) remedies(problem *problems.Problem) []command {
+	switch {
+	case problem.Calls == nil && problem.Service != "":
+		return h.command("Find out why", "explain", resourceOf(problem.Service)...)
+	case problem.Calls == nil:
+		return nil
+	}
+	var out []command
+	if problem.Match == v1alpha1.MatchExact {
+		out = h.command("Compare the callees", "top", append([]string{"--realm", problem.Realm}, operand(problem.URI)...)...)
+	}
+	if declared := h.served.services[problem.Service]; declared != nil && problem.Reason != problems.CallsUnserved {
+		state := h.liveServices()[problem.Service]
+		isStandby := func(instance v1alpha1.RouterInstanceState) bool {
+			return problems.RoleOf(&instance, declared.Spec.Invoke, state.Active) == problems.RoleStandby
+		}
+		if slices.ContainsFunc(state.Instances, isStandby) {
+			out = append(out, h.switchover(declared)...)
+		}
+	}
+	return out
+}
+
+func (h *hub) switchover(service *v1alpha1.WampService) []command {
+	return h.command("Switch to a standby", "switchover", "--realm", service.Spec.Realm, "--service", service.ID())
+}
+
+// rebalance returns the command that spreads clients over the routers.
+func (h *hub) rebalance() []command {
+	var realm []string
+	if len(h.served.realms) == 1 {
+		realm = []string{"--realm", h.served.realms[0]}
+	}
+	return h.command("Spread the callers", "rebalance", realm...)
+}
+
+// maxUndrains is how many drained instances of a service get a command.
+const maxUndrains = 3
+
+// serviceCommands returns what can be done with a service as it is now.
+func (h *hub) serviceCommands(service *v1alpha1.WampService, instances []instanceView) []command {
+	var out []command
+	if slices.ContainsFunc(instances, func(i instanceView) bool { return i.Role == problems.RoleStandby }) {
+		out = h.switchover(service)
+	}
+	resource := resourceOf(service.ID())
+	// A '*' in a name would select other instances too.
+	at := slices.IndexFunc(instances, func(i instanceView) bool {
+		return i.Holder && !i.Drained && i.Instance != "" && !strings.Contains(i.Instance, "*")
+	})
+	if at >= 0 && len(instances) > 1 {
+		name := instances[at].Instance
+		out = append(out, h.command("Take "+name+" out of service", "drain", slices.Concat(resource, operand(name))...)...)
+	}
+	undrains := 0
+	for _, share := range service.Spec.Traffic {
+		if share.Percent == 0 && undrains < maxUndrains {
+			undrains++
+			out = append(out, h.command("Put "+share.Instances+" back", "undrain", slices.Concat(resource, operand(share.Instances))...)...)
+		}
+	}
+	return append(out, h.command("List its incidents", "events", service.ID(), "--details")...)
+}

@@ -1,0 +1,59 @@
+package ui
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+func TestShellLineKeepsNamesAsText(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip(err)
+	}
+	names := []string{"plain-1", "two words", "it's", `back\slash\'`, "$(echo x)", "`echo x`", "a;b", "*", "new\nline", "~", ""}
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", shellLine(append([]string{"printf", "%s|"}, names...))).Output()
+	if want := strings.Join(names, "|") + "|"; err != nil || string(out) != want {
+		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
+type withKubectl struct{ nowhere }
+
+func (withKubectl) CommandLine(verb string) []string { return []string{"kubectl", "wamp", verb} }
+
+func TestCommandsOfAService(t *testing.T) {
+	service := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Realm: "shop", Traffic: v1alpha1.Traffic{{Instances: "old-*"}}}}
+	service.Namespace = "apps"
+	service.Name = "orders"
+	instances := []instanceView{{Role: problems.RoleActive, Holder: true}, {Role: problems.RoleStandby}}
+	instances[0].Instance = "--all"
+	var got []string
+	for _, c := range newHub(withKubectl{}).serviceCommands(service, instances) {
+		got = append(got, strings.TrimPrefix(c.Line, "kubectl wamp "))
+	}
+	want := []string{
+		"switchover --realm shop --service apps/orders",
+		"drain -n apps wampservice/orders -- --all",
+		"undrain -n apps wampservice/orders 'old-*'",
+		"events apps/orders --details",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestSumOfSeriesEndsWhereAllRoutersDo(t *testing.T) {
+	got := sumSeries(map[string]*inspection.Series{
+		"a":        {First: 100, Latest: 115, Points: []inspection.Point{{At: 100, Calls: 1}, {At: 110, Calls: 2, P99: 3}, {At: 115, Calls: 4}}},
+		"b":        {First: 110, Latest: 110, Points: []inspection.Point{{At: 110, Calls: 10, P99: 1}}},
+		"starting": {},
+	}).Points
+	if want := []inspection.Point{{At: 100, Calls: 1}, {At: 105}, {At: 110, Calls: 12, P99: 3}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -1,0 +1,141 @@
+package ui
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
+)
+
+// slowRouter is how long a request to all routers waits for one of them.
+const slowRouter = 3 * time.Second
+
+// seriesView is the calls of the last minutes in the whole cluster, or those of one subject.
+type seriesView struct {
+	// Step and Length are in seconds.
+	Step   int64 `json:"step"`
+	Length int64 `json:"length"`
+	// Points has one for each step that a router knows, the oldest first.
+	Points []inspection.Point `json:"points"`
+	// Routers has the series of each router without Recent. It is empty for a subject.
+	Routers map[string]*inspection.Series `json:"routers"`
+	// Recent has the calls of each subject in the last RecentSeconds.
+	Recent        []inspection.RecentCalls `json:"recent"`
+	RecentSeconds int64                    `json:"recentSeconds"`
+}
+
+// series serves the sum of the series of all routers. The query is that of GET /v1/series.
+func (s *Server) series(w http.ResponseWriter, r *http.Request) {
+	query := url.Values{}
+	for _, name := range []string{"realm", "service", "uri", "match"} {
+		if value := r.URL.Query().Get(name); value != "" {
+			query.Set(name, value)
+		}
+	}
+	answers := askAll[inspection.Series](r.Context(), s.hub, "/v1/series?"+query.Encode(), func(*peer) bool { return true })
+	view := sumSeries(answers)
+	if len(query) > 0 {
+		clear(view.Routers)
+	}
+	reply(w, view)
+}
+
+func sumSeries(answers map[string]*inspection.Series) *seriesView {
+	step := int64(inspection.SeriesStep.Seconds())
+	length := int64(inspection.SeriesLength.Seconds())
+	out := &seriesView{Step: step, Length: length, Points: []inspection.Point{}, Routers: answers, Recent: []inspection.RecentCalls{}}
+	maps.DeleteFunc(answers, func(_ string, series *inspection.Series) bool { return series.Latest == 0 })
+	if len(answers) == 0 {
+		return out
+	}
+	var newest int64
+	for _, series := range answers {
+		newest = max(newest, series.Latest)
+	}
+	first := newest
+	last := newest
+	sums := map[int64]inspection.Point{}
+	recent := map[problems.Subject]inspection.RecentCalls{}
+	for _, series := range answers {
+		first = min(first, series.First)
+		if series.Latest == newest-step { // it has not ended the newest step yet, which would look like a drop
+			last = series.Latest
+		}
+		for _, point := range series.Points {
+			sum := sums[point.At]
+			sum.Add(point)
+			sums[point.At] = sum
+		}
+		for _, calls := range series.Recent {
+			sum := recent[calls.Subject]
+			sum.Subject = calls.Subject
+			sum.Add(calls.Point)
+			recent[calls.Subject] = sum
+		}
+		series.Recent = nil
+	}
+	for at := max(first, last-length+step); at <= last; at += step {
+		point := sums[at]
+		point.At = at
+		out.Points = append(out.Points, point)
+	}
+	out.Recent = slices.AppendSeq(out.Recent, maps.Values(recent))
+	out.RecentSeconds = min(inspection.RecentSteps*step, newest-first+step)
+	return out
+}
+
+// askAll requests a path from the connected routers that wanted selects. It returns the answers by router.
+func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) bool) map[string]*T {
+	h.mu.Lock()
+	peers := slices.DeleteFunc(h.sorted(), func(p *peer) bool { return !p.connected || !wanted(p) })
+	h.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, slowRouter)
+	defer cancel()
+	got := make([]*T, len(peers))
+	var asking sync.WaitGroup
+	for i, p := range peers {
+		asking.Go(func() { got[i], _ = ask[T](ctx, p, path) }) // the page shows routers that do not answer
+	}
+	asking.Wait()
+	answers := map[string]*T{}
+	for i, p := range peers {
+		if got[i] != nil {
+			answers[p.Name] = got[i]
+		}
+	}
+	return answers
+}
+
+// realm serves the sessions and topics of a realm. The age of a session is known only to its own router.
+func (s *Server) realm(w http.ResponseWriter, r *http.Request) {
+	path := "/v1/realm?" + url.Values{"realm": {r.URL.Query().Get("realm")}, "match": {r.URL.Query().Get("match")}}.Encode()
+	realm, err := one[v1alpha1.RouterRealm](r.Context(), s.hub, path)
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	lacking := map[string]bool{}
+	for i := range realm.Sessions {
+		if realm.Sessions[i].Joined == 0 {
+			lacking[realm.Sessions[i].Replica] = true
+		}
+	}
+	joined := map[uint64]int64{}
+	for _, other := range askAll[v1alpha1.RouterRealm](r.Context(), s.hub, path, func(p *peer) bool { return lacking[p.Name] }) {
+		for _, session := range other.Sessions {
+			joined[session.Session] = max(joined[session.Session], session.Joined)
+		}
+	}
+	for i := range realm.Sessions {
+		session := &realm.Sessions[i]
+		session.Joined = max(session.Joined, joined[session.Session])
+	}
+	reply(w, realm)
+}

@@ -66,9 +66,6 @@ func (c *Change) statement() string {
 			name = "the lease of " + name
 		}
 		text := fmt.Sprintf("%s took over %s from %s", c.Instance, name, c.From)
-		if c.Term != 0 {
-			text += fmt.Sprintf(" in term %d", c.Term)
-		}
 		if c.Cause != "" {
 			text += " (" + cmp.Or(causes[c.Cause], string(c.Cause)) + ")"
 		}
@@ -141,6 +138,7 @@ func subjectClauses(events []*Event, subjects []problems.Subject) []string {
 	for _, e := range events {
 		bySubject[e.Subject] = append(bySubject[e.Subject], e)
 	}
+	routerLost := len(ofKind(events, RouterLost)) > 0
 	var outages, moves, instances clauses
 	incomplete := map[string]bool{} // by predicate
 	for _, subject := range subjects {
@@ -149,7 +147,7 @@ func subjectClauses(events []*Event, subjects []problems.Subject) []string {
 		predicate := outagePredicate(own)
 		if predicate == "" {
 			into = &moves
-			predicate = movePredicate(own)
+			predicate = movePredicate(own, routerLost)
 		}
 		if predicate == "" {
 			into = &instances
@@ -207,7 +205,8 @@ func outagePredicate(events []*Event) string {
 	return "had no instance for " + duration(total)
 }
 
-func movePredicate(events []*Event) string {
+// movePredicate names the cause of a move, unless the summary begins with a lost router.
+func movePredicate(events []*Event, routerLost bool) string {
 	moves := ofKind(events, Moved)
 	if len(moves) == 0 {
 		return ""
@@ -217,7 +216,7 @@ func movePredicate(events []*Event) string {
 	if len(moves) > 1 {
 		return fmt.Sprintf("moved %d times, last %s", len(moves), text)
 	}
-	if last.Cause != v1alpha1.CauseRouterLost && causes[last.Cause] != "" { // the summary names a lost router already
+	if !routerLost && causes[last.Cause] != "" {
 		text += " (" + causes[last.Cause] + ")"
 	}
 	return "moved " + text

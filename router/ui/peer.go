@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -244,6 +245,9 @@ func ask[T any](ctx context.Context, p *peer, path string) (*T, error) {
 func causeOf(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
+	}
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		return request.Err // the URL means nothing to the reader
 	}
 	return err
 }

@@ -87,7 +87,7 @@ func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 		return "", false
 	}
 	hash = p.state.Documents.Hash
-	return hash, hash != h.served.hash
+	return hash, hash != h.served.hash || h.served.index == nil
 }
 
 // readServed reads the declared services if the router is the speaker and its documents have changed.

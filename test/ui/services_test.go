@@ -135,7 +135,7 @@ func TestServicesAreListedWorstFirst(t *testing.T) {
 	b.keep("dead-service")
 
 	b.click(".services thead button", "Instances")
-	b.await(time.Now(), "the most instances first", reads(".services [data-label=instances]", "2", "2", "2", "1", "0", "0"))
+	b.await(time.Now(), "the most instances first", reads(".services [data-label=connected]", "2", "2", "2", "1", "0", "0"))
 	b.filter(".services-section input", "no standby")
 	b.await(time.Now(), "the filtered table", reads(".services tbody a", "catalog"))
 

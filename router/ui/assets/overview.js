@@ -48,7 +48,7 @@ export function overview() {
       { title: "Service", order: (row) => row.name, cell: (row) => [el("a", { href: subjectAddress(row.subject) }, row.name), el("small", null, row.about)] },
       { title: "State", order: (row) => -rank[row.severity ?? "none"], cell: (row) => badge(row.severity ?? (row.instances ? "good" : "idle"), row.state) },
       { title: "Active", class: "active", order: (row) => row.active, cell: (row) => row.active },
-      { title: "Instances", label: "instances", class: "number", order: (row) => row.instances, cell: (row) => count(row.instances) },
+      { title: "Instances", label: "connected", class: "number", order: (row) => row.instances, cell: (row) => count(row.instances) },
       { title: "Calls/s", label: "calls/s", class: "number", order: (row) => figuresOf(row)?.calls ?? 0, cell: (row) => callCells(figuresOf(row))[0] },
       { title: "Errors", label: "errors", class: "number", order: errorShare, cell: (row) => errors(figuresOf(row)) },
       { title: "p99", label: "p99", class: "number", order: (row) => figuresOf(row)?.p99 ?? 0, cell: (row) => callCells(figuresOf(row))[2] },

@@ -72,11 +72,10 @@ func TestCompletionsAndMistakes(t *testing.T) {
 		shows(t, "__complete "+line, want)
 	}
 	for _, command := range []string{"status", "sessions"} {
-		for _, format := range []string{"text", "table", "json", "yaml"} {
+		for _, format := range []string{"text", "table", "json"} {
 			exits(t, 0, command+" -o "+format)
 		}
 	}
-	shows(t, "sessions -o yaml", "instance: stable-1")
 	shows(t, "callees com.billing.pay", `in turn canary-1\n`, `in turn stable-1\n`)
 	shows(t, "call x --realm typo --address "+c.Routers[0].Address()+","+c.Routers[1].Address(), `typo.*\n.*typo`)
 

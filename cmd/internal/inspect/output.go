@@ -4,6 +4,7 @@ package inspect
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -18,14 +19,15 @@ type Output string
 
 // Flag adds -o to a command that prints a report.
 func (o *Output) Flag(cmd *cobra.Command) {
-	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", verbs.FormatUsage)
-	verbs.CompleteFormat(cmd)
+	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", "table (or text), json or yaml")
+	verbs.CompleteFlag(cmd, "output", "table", "json", "yaml")
 	check := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if err := verbs.CheckFormat(string(*o)); err != nil {
-			return err
+		switch *o {
+		case "table", "text", "json", "yaml":
+			return check(cmd, args)
 		}
-		return check(cmd, args)
+		return fmt.Errorf("-o %q: write table, json or yaml", *o)
 	}
 }
 

@@ -86,12 +86,15 @@ func (t *tool) commands(name string) []*cobra.Command {
 		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
 	}
 	for _, cmd := range all {
-		cmd.Flags().StringVarP(&t.output, "output", "o", "text", FormatUsage)
-		CompleteFormat(cmd)
+		cmd.Flags().StringVarP(&t.output, "output", "o", "text", "text (or table) or json")
+		CompleteFlag(cmd, "output", "text", "json")
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if err := t.chooseFormat(cmd); err != nil {
-				return err
+			if t.output == "table" { // the word of the commands that print reports
+				t.output = "text"
+			}
+			if t.output != "text" && t.output != "json" {
+				return fmt.Errorf("-o %q: must be text or json", t.output)
 			}
 			return check(cmd, args)
 		}

@@ -6,6 +6,9 @@ import { procedureAddress, serviceAddress } from "./addresses.js";
 const shownProblems = 3;
 const signs = { error: "✕", warning: "▲", risk: "◆", good: "●", idle: "○" };
 let unfolded = false; // the reader has opened the further problems
+// copied is the command that was copied last, with the text of its button. A command that is drawn again must equal the
+// present one, or it would lose its selection.
+let copied = { line: "", button: "" };
 
 /**
  * badge returns a state. Its sign and its shape tell the severities apart without colour.
@@ -51,17 +54,18 @@ function card(problem, linked) {
  */
 export function command({ purpose, line }) {
   const code = el("code", null, line);
-  const button = el("button", { type: "button", "aria-label": `Copy the command: ${purpose}`, onclick: copy }, "Copy");
+  const button = el("button", { type: "button", "aria-label": `Copy the command: ${purpose}`, onclick: copy }, copied.line === line ? copied.button : "Copy");
   const node = el("div", { class: "command" }, el("span", { class: "purpose" }, purpose), code, button);
 
   async function copy() {
     getSelection()?.selectAllChildren(code); // a page at a plain IP address has no clipboard
     try {
       await navigator.clipboard.writeText(line);
-      button.textContent = "Copied";
+      copied = { line, button: "Copied" };
     } catch {
-      button.textContent = "Selected";
+      copied = { line, button: "Selected" };
     }
+    button.textContent = copied.button;
   }
   return node;
 }

@@ -15,7 +15,8 @@ const (
 	// ConditionAvailable: calls can be answered. Of a WampProcedure: a callee is there. Of a
 	// WampCluster: a router is ready.
 	ConditionAvailable = "Available"
-	// ConditionRedundant: a WampProcedure has the standbys it asks for.
+	// ConditionRedundant: a WampProcedure has the standbys it asks for. Of a WampCluster: a majority of its
+	// routers survives the loss of any one node or zone.
 	ConditionRedundant = "Redundant"
 	// ConditionProgressing: a WampCluster is on its way to what its spec says.
 	ConditionProgressing = "Progressing"

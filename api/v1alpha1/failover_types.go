@@ -65,17 +65,16 @@ type Failover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="must be a duration between 100ms and 5m, for example 20s"
 	FinishWithin *metav1.Duration `json:"finishWithin,omitempty"`
-	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
-	// no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
-	// to 5s.
+	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
+	// waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
-	// becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
-	// takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
+	// lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
+	// WampCluster. Terms and leases do not depend on it.
 	// +optional
 	Exclusive bool `json:"exclusive,omitempty"`
 }

@@ -19,6 +19,9 @@ const (
 // MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.
 const MaxMissingProcedures = 20
 
+// MaxLackedProcedures is how many lacked procedures a RouterInstanceState and an InstanceStatus name.
+const MaxLackedProcedures = 5
+
 // RouterServiceState is one WampService in the state stream. Its size does not depend on the number of procedures.
 type RouterServiceState struct {
 	// Service is the WampService.ID.
@@ -47,7 +50,8 @@ type RouterServiceState struct {
 	ActiveChanges []RouterActiveChange `json:"activeChanges,omitempty"`
 	// Missing are the URIs of the procedures that are not served, sorted, at most MaxMissingProcedures. They are
 	// those that an exact entry of spec.procedures names or any instance has registered, and that the active
-	// instance has not registered; with roundrobin and random, that no instance has. MissingCount counts all.
+	// instance has not registered; with roundrobin and random, that only drained instances have, or none. Optional
+	// procedures are left out. MissingCount counts all.
 	Missing      []string `json:"missing,omitempty"`
 	MissingCount int      `json:"missingCount,omitempty"`
 	// Limitations has a sentence for each guarantee of the service that does not hold at present, with its cause,
@@ -61,6 +65,13 @@ type RouterInstanceState struct {
 	RouterCalleeState `json:",inline"`
 	// Procedures is the number of procedures of the service that the instance has registered.
 	Procedures int `json:"procedures,omitempty"`
-	// Lacks is the number of procedures that the active instance has registered and this instance has not.
-	Lacks int `json:"lacks,omitempty"`
+	// Lacks is the number of procedures that are served and that this instance has not registered. Served are those of
+	// the active instance; with roundrobin and random, those of all instances that are not drained. Optional procedures
+	// do not count. Lacked are the first of their URIs, sorted, at most MaxLackedProcedures.
+	Lacks  int      `json:"lacks,omitempty"`
+	Lacked []string `json:"lacked,omitempty"`
+	// LacksListed and LackedListed are the same for the procedures that an exact entry of spec.procedures names,
+	// whether or not they are served.
+	LacksListed  int      `json:"lacksListed,omitempty"`
+	LackedListed []string `json:"lackedListed,omitempty"`
 }

@@ -35,6 +35,7 @@ type AllowedNamespaces struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.nodePort) || self.type != 'ClusterIP'",message="nodePort may only be set when type is NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type != 'ClusterIP'",message="externalTrafficPolicy may only be set when type is NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerClass) || self.type == 'LoadBalancer'",message="loadBalancerClass may only be set when type is LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerSourceRanges) || self.type == 'LoadBalancer'",message="loadBalancerSourceRanges may only be set when type is LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.ipFamilies) || self.ipFamilies.size() < 2 || (has(self.ipFamilyPolicy) && self.ipFamilyPolicy != 'SingleStack')",message="ipFamilyPolicy must be PreferDualStack or RequireDualStack when two ipFamilies are set"
 type ServiceShape struct {
 	// type of the Service.
@@ -70,6 +71,18 @@ type ServiceShape struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	LoadBalancerClass string `json:"loadBalancerClass,omitempty"`
+	// loadBalancerSourceRanges lists the networks, in CIDR notation, that may connect to a Service of type LoadBalancer.
+	// If unset, all may.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=64
+	LoadBalancerSourceRanges []string `json:"loadBalancerSourceRanges,omitempty"`
+	// trafficDistribution of the Service, for example PreferClose to connect clients to a router in their own zone. The
+	// accepted values depend on the version of Kubernetes.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	TrafficDistribution string `json:"trafficDistribution,omitempty"`
 	// ipFamilyPolicy of the client Service and of the Service for router discovery.
 	// +optional
 	// +kubebuilder:validation:Enum=SingleStack;PreferDualStack;RequireDualStack
@@ -115,6 +128,21 @@ type PodShape struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	PriorityClassName string `json:"priorityClassName,omitempty"`
+	// runtimeClassName of the pods.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	RuntimeClassName string `json:"runtimeClassName,omitempty"`
+	// hostUsers of the pods. With false, each pod runs in a user namespace of its own.
+	// +optional
+	HostUsers *bool `json:"hostUsers,omitempty"`
+	// securityContext of the pods. Each field that is set replaces its default: runAsNonRoot, the seccomp profile
+	// RuntimeDefault and, except on OpenShift, 65532 as runAsUser, runAsGroup and fsGroup.
+	// +optional
+	SecurityContext *corev1.PodSecurityContext `json:"securityContext,omitempty"`
+	// containerSecurityContext is the securityContext of the router container. Each field that is set replaces its
+	// default: no privilege escalation, a read-only root file system, and all capabilities dropped.
+	// +optional
+	ContainerSecurityContext *corev1.SecurityContext `json:"containerSecurityContext,omitempty"`
 	// labels added to the pods.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
@@ -196,6 +224,17 @@ type Monitoring struct {
 	Interval *metav1.Duration `json:"interval,omitempty"`
 }
 
+// PlacementRepairMode controls whether the operator moves routers to other nodes.
+// +kubebuilder:validation:Enum=Auto;None
+type PlacementRepairMode string
+
+const (
+	// PlacementRepairAuto replaces a router if that lets a majority survive the loss of a node or zone.
+	PlacementRepairAuto PlacementRepairMode = "Auto"
+	// PlacementRepairNone leaves the routers where the scheduler has put them.
+	PlacementRepairNone PlacementRepairMode = "None"
+)
+
 // MaxReplicas is the most routers one cluster has: every router keeps links to every other.
 const MaxReplicas = 64
 
@@ -215,6 +254,11 @@ type WampClusterSpec struct {
 	// +optional
 	// +kubebuilder:default=Available
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
+	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
+	// With Auto, the operator then replaces one router as soon as another node can take it. With None, it only sets the
+	// condition Redundant to False. Defaults to Auto.
+	// +optional
+	PlacementRepair PlacementRepairMode `json:"placementRepair,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
@@ -345,7 +389,7 @@ type WampClusterStatus struct {
 	// gossipKey reports the state of the gossip encryption key.
 	// +optional
 	GossipKey *GossipKeyStatus `json:"gossipKey,omitempty"`
-	// conditions are Available, Progressing, Programmed, Consistent, ResourcesSufficient, Stalled and Ready.
+	// conditions are Available, Progressing, Programmed, Consistent, Redundant, ResourcesSufficient, Stalled and Ready.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

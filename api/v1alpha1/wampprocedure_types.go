@@ -211,8 +211,8 @@ type WampProcedureStatus struct {
 	// cases as activeCallee.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
-	// term is a number that changes each time a callee becomes active, if the procedure has failover. With
-	// failover.exclusive, each term is larger than the previous one.
+	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
+	// it as a fencing token.
 	// +optional
 	Term int64 `json:"term,omitempty"`
 	// lastActiveChange is the latest change of the active callee.

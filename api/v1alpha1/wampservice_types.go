@@ -198,28 +198,27 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-	// change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
-	// drain, the next instance becomes active anyway. A duration from 100ms to 5m.
+	// finishWithin is the time that the active instance, or the holder of a pool's lease, gets to finish its calls and
+	// release its lease in a planned change. If the instance needs longer, a switchover or failback is aborted. In other
+	// planned changes, such as a drain, the next instance takes over anyway. A duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('100ms') && duration(self) <= duration('5m')",message="must be a duration between 100ms and 5m, for example 20s"
 	FinishWithin *metav1.Duration `json:"finishWithin,omitempty"`
-	// leaseDuration is how long a lease for background work lasts unless the active instance renews it. With
-	// exclusive, no other instance becomes active before the lease is released or has expired. A duration from 1s to
-	// 5m.
+	// leaseDuration is how long a lease for background work lasts unless its holder renews it. The holder is the active
+	// instance or, with roundrobin and random, one of the instances. A successor waits until the lease is released or
+	// has expired. A duration from 1s to 5m.
 	// +optional
 	// +kubebuilder:default="5s"
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
-	// that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
-	// first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
-	// met.
+	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Requires invoke
+	// single, first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these
+	// requirements are met. Terms and leases do not depend on it.
 	// +optional
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
@@ -230,6 +229,15 @@ type InstanceStatus struct {
 	// procedures is the number of procedures of the service that the instance has registered.
 	// +optional
 	Procedures int32 `json:"procedures"`
+	// lacks is the number of procedures that other instances serve and this instance has not registered. Optional
+	// procedures do not count.
+	// +optional
+	Lacks int32 `json:"lacks,omitempty"`
+	// lackedProcedures lists the first five of these procedures.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=5
+	LackedProcedures []string `json:"lackedProcedures,omitempty"`
 }
 
 // WampServiceStatus is the observed state of a WampService. Individual calls and renewals of a lease do not update it.
@@ -243,27 +251,28 @@ type WampServiceStatus struct {
 	// instances is the number of sessions that have registered a procedure of the service.
 	// +optional
 	Instances int32 `json:"instances"`
-	// standbys is the number of instances that could take over: reachable, not drained, and with all procedures of the
-	// active instance. With roundrobin and random it is the number of usable instances minus one.
+	// standbys is the number of instances that could take over: reachable, not drained, and with all procedures that
+	// are served and not optional. With roundrobin and random it is the number of usable instances minus one.
 	// +optional
 	Standbys int32 `json:"standbys"`
 	// activeInstance names the active instance: its instance name, else authid@address. It is "all" with roundrobin
 	// and random, and "none" if no instance is active.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
-	// term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
-	// than the previous one.
+	// term is a number that grows each time an instance becomes active or, with roundrobin and random, is chosen to
+	// hold the lease. An instance can use it as a fencing token.
 	// +optional
 	Term int64 `json:"term,omitempty"`
-	// lease is Held while the active instance has a lease for background work, and Recalled while a planned change
+	// lease is Held while an instance has the lease for background work, and Recalled while a planned change
 	// waits for its release. Unset if there is no lease.
 	// +optional
 	Lease LeaseState `json:"lease,omitempty"`
 	// lastActiveChange is the latest change of the active instance.
 	// +optional
 	LastActiveChange *ActiveChange `json:"lastActiveChange,omitempty"`
-	// missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
-	// procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
+	// missingProcedures lists up to 20 procedures that are expected, and that no instance which gets calls has
+	// registered. A procedure is expected if spec.procedures names it exactly, or if a standby or a drained instance has
+	// registered it, unless it is optional.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20

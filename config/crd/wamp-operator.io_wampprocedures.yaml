@@ -134,9 +134,9 @@ spec:
                 properties:
                   exclusive:
                     description: |-
-                      exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
-                      becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
-                      takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+                      exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
+                      lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
+                      WampCluster. Terms and leases do not depend on it.
                     type: boolean
                   failbackAfter:
                     default: 30s
@@ -165,9 +165,8 @@ spec:
                         >= duration('100ms') && duration(self) <= duration('5m')
                   leaseDuration:
                     description: |-
-                      leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
-                      no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
-                      to 5s.
+                      leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
+                      waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -862,8 +861,8 @@ spec:
                 type: string
               term:
                 description: |-
-                  term is a number that changes each time a callee becomes active, if the procedure has failover. With
-                  failover.exclusive, each term is larger than the previous one.
+                  term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
+                  it as a fencing token.
                 format: int64
                 type: integer
               unreachableCallees:

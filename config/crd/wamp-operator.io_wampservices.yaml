@@ -136,10 +136,9 @@ spec:
                 properties:
                   exclusive:
                     description: |-
-                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
-                      that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
-                      first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
-                      met.
+                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. Requires invoke
+                      single, first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these
+                      requirements are met. Terms and leases do not depend on it.
                     type: boolean
                   failbackAfter:
                     default: 30s
@@ -156,9 +155,9 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-                      change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
-                      drain, the next instance becomes active anyway. A duration from 100ms to 5m.
+                      finishWithin is the time that the active instance, or the holder of a pool's lease, gets to finish its calls and
+                      release its lease in a planned change. If the instance needs longer, a switchover or failback is aborted. In other
+                      planned changes, such as a drain, the next instance takes over anyway. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -169,9 +168,9 @@ spec:
                   leaseDuration:
                     default: 5s
                     description: |-
-                      leaseDuration is how long a lease for background work lasts unless the active instance renews it. With
-                      exclusive, no other instance becomes active before the lease is released or has expired. A duration from 1s to
-                      5m.
+                      leaseDuration is how long a lease for background work lasts unless its holder renews it. The holder is the active
+                      instance or, with roundrobin and random, one of the instances. A successor waits until the lease is released or
+                      has expired. A duration from 1s to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -361,6 +360,11 @@ spec:
                       - prefix
                       - wildcard
                       type: string
+                    optional:
+                      description: |-
+                        optional marks the selected procedures as ones that a successor need not have. An instance without them can
+                        become active, and its pod passes the readiness gate. Set it before a release that removes a procedure.
+                      type: boolean
                     timeout:
                       description: timeout overrides spec.timeout.
                       maxLength: 32
@@ -662,6 +666,20 @@ spec:
                       description: instance is the name of the callee, if it has one;
                         see failover.
                       type: string
+                    lackedProcedures:
+                      description: lackedProcedures lists the first five of these
+                        procedures.
+                      items:
+                        type: string
+                      maxItems: 5
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    lacks:
+                      description: |-
+                        lacks is the number of procedures that other instances serve and this instance has not registered. Optional
+                        procedures do not count.
+                      format: int32
+                      type: integer
                     procedures:
                       description: procedures is the number of procedures of the service
                         that the instance has registered.
@@ -722,13 +740,14 @@ spec:
                 type: object
               lease:
                 description: |-
-                  lease is Held while the active instance has a lease for background work, and Recalled while a planned change
+                  lease is Held while an instance has the lease for background work, and Recalled while a planned change
                   waits for its release. Unset if there is no lease.
                 type: string
               missingProcedures:
                 description: |-
-                  missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
-                  procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
+                  missingProcedures lists up to 20 procedures that are expected, and that no instance which gets calls has
+                  registered. A procedure is expected if spec.procedures names it exactly, or if a standby or a drained instance has
+                  registered it, unless it is optional.
                 items:
                   type: string
                 maxItems: 20
@@ -746,14 +765,14 @@ spec:
                 type: integer
               standbys:
                 description: |-
-                  standbys is the number of instances that could take over: reachable, not drained, and with all procedures of the
-                  active instance. With roundrobin and random it is the number of usable instances minus one.
+                  standbys is the number of instances that could take over: reachable, not drained, and with all procedures that
+                  are served and not optional. With roundrobin and random it is the number of usable instances minus one.
                 format: int32
                 type: integer
               term:
                 description: |-
-                  term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
-                  than the previous one.
+                  term is a number that grows each time an instance becomes active or, with roundrobin and random, is chosen to
+                  hold the lease. An instance can use it as a fencing token.
                 format: int64
                 type: integer
             type: object

@@ -42,13 +42,12 @@ type FailoverApplyConfiguration struct {
 	// wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
 	// the next callee becomes active anyway. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
-	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. With exclusive,
-	// no other callee becomes active before the lease is released or has expired. A duration from 1s to 5m. Defaults
-	// to 5s.
+	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
+	// waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.
 	LeaseDuration *v1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Each callee that
-	// becomes active gets a term, a growing number that it can use as a fencing token. Take-over from a lost router
-	// takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the WampCluster.
+	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
+	// lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
+	// WampCluster. Terms and leases do not depend on it.
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
 

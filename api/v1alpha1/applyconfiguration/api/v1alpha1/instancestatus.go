@@ -14,6 +14,11 @@ type InstanceStatusApplyConfiguration struct {
 	CalleeStatusApplyConfiguration `json:""`
 	// procedures is the number of procedures of the service that the instance has registered.
 	Procedures *int32 `json:"procedures,omitempty"`
+	// lacks is the number of procedures that other instances serve and this instance has not registered. Optional
+	// procedures do not count.
+	Lacks *int32 `json:"lacks,omitempty"`
+	// lackedProcedures lists the first five of these procedures.
+	LackedProcedures []string `json:"lackedProcedures,omitempty"`
 }
 
 // InstanceStatusApplyConfiguration constructs a declarative configuration of the InstanceStatus type for use with
@@ -107,5 +112,23 @@ func (b *InstanceStatusApplyConfiguration) WithDrained(value bool) *InstanceStat
 // If called multiple times, the Procedures field is set to the value of the last call.
 func (b *InstanceStatusApplyConfiguration) WithProcedures(value int32) *InstanceStatusApplyConfiguration {
 	b.Procedures = &value
+	return b
+}
+
+// WithLacks sets the Lacks field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Lacks field is set to the value of the last call.
+func (b *InstanceStatusApplyConfiguration) WithLacks(value int32) *InstanceStatusApplyConfiguration {
+	b.Lacks = &value
+	return b
+}
+
+// WithLackedProcedures adds the given value to the LackedProcedures field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the LackedProcedures field.
+func (b *InstanceStatusApplyConfiguration) WithLackedProcedures(values ...string) *InstanceStatusApplyConfiguration {
+	for i := range values {
+		b.LackedProcedures = append(b.LackedProcedures, values[i])
+	}
 	return b
 }

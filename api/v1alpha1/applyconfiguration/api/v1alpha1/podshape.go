@@ -24,6 +24,16 @@ type PodShapeApplyConfiguration struct {
 	TopologySpreadConstraints []v1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	// priorityClassName of the pods.
 	PriorityClassName *string `json:"priorityClassName,omitempty"`
+	// runtimeClassName of the pods.
+	RuntimeClassName *string `json:"runtimeClassName,omitempty"`
+	// hostUsers of the pods. With false, each pod runs in a user namespace of its own.
+	HostUsers *bool `json:"hostUsers,omitempty"`
+	// securityContext of the pods. Each field that is set replaces its default: runAsNonRoot, the seccomp profile
+	// RuntimeDefault and, except on OpenShift, 65532 as runAsUser, runAsGroup and fsGroup.
+	SecurityContext *v1.PodSecurityContext `json:"securityContext,omitempty"`
+	// containerSecurityContext is the securityContext of the router container. Each field that is set replaces its
+	// default: no privilege escalation, a read-only root file system, and all capabilities dropped.
+	ContainerSecurityContext *v1.SecurityContext `json:"containerSecurityContext,omitempty"`
 	// labels added to the pods.
 	Labels map[string]string `json:"labels,omitempty"`
 	// annotations added to the pods.
@@ -93,6 +103,38 @@ func (b *PodShapeApplyConfiguration) WithTopologySpreadConstraints(values ...v1.
 // If called multiple times, the PriorityClassName field is set to the value of the last call.
 func (b *PodShapeApplyConfiguration) WithPriorityClassName(value string) *PodShapeApplyConfiguration {
 	b.PriorityClassName = &value
+	return b
+}
+
+// WithRuntimeClassName sets the RuntimeClassName field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the RuntimeClassName field is set to the value of the last call.
+func (b *PodShapeApplyConfiguration) WithRuntimeClassName(value string) *PodShapeApplyConfiguration {
+	b.RuntimeClassName = &value
+	return b
+}
+
+// WithHostUsers sets the HostUsers field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the HostUsers field is set to the value of the last call.
+func (b *PodShapeApplyConfiguration) WithHostUsers(value bool) *PodShapeApplyConfiguration {
+	b.HostUsers = &value
+	return b
+}
+
+// WithSecurityContext sets the SecurityContext field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SecurityContext field is set to the value of the last call.
+func (b *PodShapeApplyConfiguration) WithSecurityContext(value v1.PodSecurityContext) *PodShapeApplyConfiguration {
+	b.SecurityContext = &value
+	return b
+}
+
+// WithContainerSecurityContext sets the ContainerSecurityContext field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ContainerSecurityContext field is set to the value of the last call.
+func (b *PodShapeApplyConfiguration) WithContainerSecurityContext(value v1.SecurityContext) *PodShapeApplyConfiguration {
+	b.ContainerSecurityContext = &value
 	return b
 }
 

@@ -33,18 +33,17 @@ type ServiceFailoverApplyConfiguration struct {
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
 	// one. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that the active instance gets to finish its calls and release its lease in a planned
-	// change. If the instance needs longer, a switchover or failback is aborted. In other planned changes, such as a
-	// drain, the next instance becomes active anyway. A duration from 100ms to 5m.
+	// finishWithin is the time that the active instance, or the holder of a pool's lease, gets to finish its calls and
+	// release its lease in a planned change. If the instance needs longer, a switchover or failback is aborted. In other
+	// planned changes, such as a drain, the next instance takes over anyway. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
-	// leaseDuration is how long a lease for background work lasts unless the active instance renews it. With
-	// exclusive, no other instance becomes active before the lease is released or has expired. A duration from 1s to
-	// 5m.
+	// leaseDuration is how long a lease for background work lasts unless its holder renews it. The holder is the active
+	// instance or, with roundrobin and random, one of the instances. A successor waits until the lease is released or
+	// has expired. A duration from 1s to 5m.
 	LeaseDuration *v1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Each instance
-	// that becomes active gets a term, a growing number that it can use as a fencing token. Requires invoke single,
-	// first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these requirements are
-	// met.
+	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Requires invoke
+	// single, first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these
+	// requirements are met. Terms and leases do not depend on it.
 	Exclusive *bool `json:"exclusive,omitempty"`
 }
 

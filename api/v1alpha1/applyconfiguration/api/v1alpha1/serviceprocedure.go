@@ -18,6 +18,9 @@ type ServiceProcedureApplyConfiguration struct {
 	// procedure or registered pattern whose URI begins with uri. wildcard selects every procedure that matches uri,
 	// where an empty component matches any value. It also selects a wildcard registration of uri itself.
 	Match *apiv1alpha1.MatchPolicy `json:"match,omitempty"`
+	// optional marks the selected procedures as ones that a successor need not have. An instance without them can
+	// become active, and its pod passes the readiness gate. Set it before a release that removes a procedure.
+	Optional *bool `json:"optional,omitempty"`
 	// idempotent overrides spec.idempotent.
 	Idempotent *bool `json:"idempotent,omitempty"`
 	// hold overrides spec.hold.
@@ -49,6 +52,14 @@ func (b *ServiceProcedureApplyConfiguration) WithURI(value string) *ServiceProce
 // If called multiple times, the Match field is set to the value of the last call.
 func (b *ServiceProcedureApplyConfiguration) WithMatch(value apiv1alpha1.MatchPolicy) *ServiceProcedureApplyConfiguration {
 	b.Match = &value
+	return b
+}
+
+// WithOptional sets the Optional field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Optional field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithOptional(value bool) *ServiceProcedureApplyConfiguration {
+	b.Optional = &value
 	return b
 }
 

@@ -28,6 +28,12 @@ type ServiceShapeApplyConfiguration struct {
 	ExternalTrafficPolicy *v1.ServiceExternalTrafficPolicy `json:"externalTrafficPolicy,omitempty"`
 	// loadBalancerClass of a Service of type LoadBalancer. It cannot be changed later.
 	LoadBalancerClass *string `json:"loadBalancerClass,omitempty"`
+	// loadBalancerSourceRanges lists the networks, in CIDR notation, that may connect to a Service of type LoadBalancer.
+	// If unset, all may.
+	LoadBalancerSourceRanges []string `json:"loadBalancerSourceRanges,omitempty"`
+	// trafficDistribution of the Service, for example PreferClose to connect clients to a router in their own zone. The
+	// accepted values depend on the version of Kubernetes.
+	TrafficDistribution *string `json:"trafficDistribution,omitempty"`
 	// ipFamilyPolicy of the client Service and of the Service for router discovery.
 	IPFamilyPolicy *v1.IPFamilyPolicy `json:"ipFamilyPolicy,omitempty"`
 	// ipFamilies of these Services, primary family first. Defaults to the Kubernetes cluster's family. The primary
@@ -97,6 +103,24 @@ func (b *ServiceShapeApplyConfiguration) WithExternalTrafficPolicy(value v1.Serv
 // If called multiple times, the LoadBalancerClass field is set to the value of the last call.
 func (b *ServiceShapeApplyConfiguration) WithLoadBalancerClass(value string) *ServiceShapeApplyConfiguration {
 	b.LoadBalancerClass = &value
+	return b
+}
+
+// WithLoadBalancerSourceRanges adds the given value to the LoadBalancerSourceRanges field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the LoadBalancerSourceRanges field.
+func (b *ServiceShapeApplyConfiguration) WithLoadBalancerSourceRanges(values ...string) *ServiceShapeApplyConfiguration {
+	for i := range values {
+		b.LoadBalancerSourceRanges = append(b.LoadBalancerSourceRanges, values[i])
+	}
+	return b
+}
+
+// WithTrafficDistribution sets the TrafficDistribution field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TrafficDistribution field is set to the value of the last call.
+func (b *ServiceShapeApplyConfiguration) WithTrafficDistribution(value string) *ServiceShapeApplyConfiguration {
+	b.TrafficDistribution = &value
 	return b
 }
 

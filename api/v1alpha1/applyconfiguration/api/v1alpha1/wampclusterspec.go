@@ -22,6 +22,10 @@ type WampClusterSpecApplyConfiguration struct {
 	// each other. With Majority, do not double the number of routers in one step, or the running routers lose their
 	// majority until the new ones start.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
+	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
+	// With Auto, the operator then replaces one router as soon as another node can take it. With None, it only sets the
+	// condition Redundant to False. Defaults to Auto.
+	PlacementRepair *apiv1alpha1.PlacementRepairMode `json:"placementRepair,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`
 	// imagePullPolicy is the pull policy of the router image.
@@ -88,6 +92,14 @@ func (b *WampClusterSpecApplyConfiguration) WithReplicas(value int32) *WampClust
 // If called multiple times, the PartitionPolicy field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithPartitionPolicy(value apiv1alpha1.PartitionPolicy) *WampClusterSpecApplyConfiguration {
 	b.PartitionPolicy = &value
+	return b
+}
+
+// WithPlacementRepair sets the PlacementRepair field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the PlacementRepair field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithPlacementRepair(value apiv1alpha1.PlacementRepairMode) *WampClusterSpecApplyConfiguration {
+	b.PlacementRepair = &value
 	return b
 }
 

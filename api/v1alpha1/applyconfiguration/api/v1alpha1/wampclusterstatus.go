@@ -33,7 +33,7 @@ type WampClusterStatusApplyConfiguration struct {
 	Services *int32 `json:"services,omitempty"`
 	// gossipKey reports the state of the gossip encryption key.
 	GossipKey *GossipKeyStatusApplyConfiguration `json:"gossipKey,omitempty"`
-	// conditions are Available, Progressing, Programmed, Consistent, ResourcesSufficient, Stalled and Ready.
+	// conditions are Available, Progressing, Programmed, Consistent, Redundant, ResourcesSufficient, Stalled and Ready.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 }
 

@@ -29,8 +29,8 @@ type WampProcedureStatusApplyConfiguration struct {
 	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
 	// cases as activeCallee.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
-	// term is a number that changes each time a callee becomes active, if the procedure has failover. With
-	// failover.exclusive, each term is larger than the previous one.
+	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
+	// it as a fencing token.
 	Term *int64 `json:"term,omitempty"`
 	// lastActiveChange is the latest change of the active callee.
 	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`

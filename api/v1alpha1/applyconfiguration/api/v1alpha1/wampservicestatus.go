@@ -18,22 +18,23 @@ type WampServiceStatusApplyConfiguration struct {
 	Procedures *int32 `json:"procedures,omitempty"`
 	// instances is the number of sessions that have registered a procedure of the service.
 	Instances *int32 `json:"instances,omitempty"`
-	// standbys is the number of instances that could take over: reachable, not drained, and with all procedures of the
-	// active instance. With roundrobin and random it is the number of usable instances minus one.
+	// standbys is the number of instances that could take over: reachable, not drained, and with all procedures that
+	// are served and not optional. With roundrobin and random it is the number of usable instances minus one.
 	Standbys *int32 `json:"standbys,omitempty"`
 	// activeInstance names the active instance: its instance name, else authid@address. It is "all" with roundrobin
 	// and random, and "none" if no instance is active.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
-	// term is a number that changes each time an instance becomes active. With failover.exclusive, each term is larger
-	// than the previous one.
+	// term is a number that grows each time an instance becomes active or, with roundrobin and random, is chosen to
+	// hold the lease. An instance can use it as a fencing token.
 	Term *int64 `json:"term,omitempty"`
-	// lease is Held while the active instance has a lease for background work, and Recalled while a planned change
+	// lease is Held while an instance has the lease for background work, and Recalled while a planned change
 	// waits for its release. Unset if there is no lease.
 	Lease *apiv1alpha1.LeaseState `json:"lease,omitempty"`
 	// lastActiveChange is the latest change of the active instance.
 	LastActiveChange *ActiveChangeApplyConfiguration `json:"lastActiveChange,omitempty"`
-	// missingProcedures lists up to 20 procedures that the active instance should have registered but has not. A
-	// procedure is expected if spec.procedures names it exactly, or if a standby has registered it.
+	// missingProcedures lists up to 20 procedures that are expected, and that no instance which gets calls has
+	// registered. A procedure is expected if spec.procedures names it exactly, or if a standby or a drained instance has
+	// registered it, unless it is optional.
 	MissingProcedures []string `json:"missingProcedures,omitempty"`
 	// instanceList lists the first 20 instances, in policy order.
 	InstanceList []InstanceStatusApplyConfiguration `json:"instanceList,omitempty"`

@@ -32,8 +32,8 @@ func (s Service) Active() *v1alpha1.RouterCalleeState {
 	return &s.Callees[at]
 }
 
-// Standbys returns the instances that could take over: they are reachable, not drained, and have all procedures of
-// the active instance. In a pool these are all such instances but one.
+// Standbys returns the instances that could take over: they are reachable, not drained, and lack no procedure that
+// is served. In a pool these are all such instances but one.
 func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
 	for i := range s.Instances {
 		instance := &s.Instances[i]
@@ -119,6 +119,12 @@ func OneService(id string, reports []Report) (Service, bool) {
 	}
 	from := best.Services[id]
 	procedure.Invoke = from.Invoke
+	if !from.Invoke.HasActiveCallee() {
+		// A pool has a term and a lease for its job, and no active instance.
+		procedure.ActiveStamp = 0
+		procedure.Term = from.Term
+		procedure.Lease = from.Lease
+	}
 	out := Service{
 		Procedure:    procedure,
 		Realm:        from.Realm,

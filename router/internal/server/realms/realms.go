@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
@@ -76,6 +77,8 @@ type Set struct {
 	ctx    context.Context
 	byName sync.Map // string: *Realm
 	silent silentCallees
+	// services is the index of the documents that are served.
+	services atomic.Pointer[services.Index]
 
 	mu           sync.Mutex
 	handlers     map[wamp.ID]*handler

@@ -18,7 +18,9 @@ type electionRules struct {
 
 // SetRules passes the optional procedures and the permissions of documents to the election. Declare must follow.
 func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
-	handover.SetRules(r.Node, electionRules{services: services.NewIndex(docs.Services, nil, docs.PartitionPolicy()), realms: realms})
+	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
+	r.services.Store(index)
+	handover.SetRules(r.Node, electionRules{services: index, realms: realms})
 }
 
 // Optional implements handover.Rules.

@@ -124,3 +124,8 @@ func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProced
 	d.Service = service.ID()
 	return &d, err
 }
+
+// IsOptional reports whether a procedure of a service is one that a successor need not have.
+func (r *Set) IsOptional(key cluster.ProcedureKey) bool {
+	return r.services.Load().Optional(key.Realm, v1alpha1.MatchPolicy(key.Match.String()), key.URI)
+}

@@ -135,57 +135,36 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 		}
 	}
 	state.Term = election.Term
+	serving := r.serving(key, state.Invoke, instances, active)
+	covered := r.coverageOf(key, procedures, serving)
 	for _, i := range instances {
 		room := v1alpha1.MaxRouterCallees - len(state.Instances)
 		if i != active && (room == 0 || room == 1 && active != nil && active.callee.Stamp > i.callee.Stamp) {
 			state.Omitted++
 			continue
 		}
-		state.Instances = append(state.Instances, r.instanceState(key, i, active))
+		described := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(key, &i.callee), Procedures: len(i.procedures)}
+		covered.describeLacks(&described, i)
+		state.Instances = append(state.Instances, described)
 	}
-	missing := r.missing(key, procedures, active)
+	missing := covered.missing(procedures, len(serving) == 0 || !node.ElectsServices())
 	state.MissingCount = len(missing)
 	state.Missing = missing[:min(len(missing), v1alpha1.MaxMissingProcedures)]
 	return state
 }
 
-func (r *Reporter) instanceState(service cluster.ProcedureKey, i, active *instance) v1alpha1.RouterInstanceState {
-	state := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(service, &i.callee), Procedures: len(i.procedures)}
-	if active == nil {
-		return state
+// serving returns the instances that get the calls of a service. active may be nil.
+func (r *Reporter) serving(service cluster.ProcedureKey, invoke v1alpha1.InvocationPolicy, instances []*instance, active *instance) []*instance {
+	switch {
+	case !invoke.HasActiveCallee():
+		return slices.DeleteFunc(slices.Clone(instances), func(i *instance) bool {
+			rule, matches := r.realms.Node.TrafficRule(service, i.callee.Session)
+			return matches && rule.Percent == 0
+		})
+	case active != nil:
+		return []*instance{active}
 	}
-	for key := range active.procedures {
-		if !i.procedures[key] {
-			state.Lacks++
-		}
-	}
-	return state
-}
-
-// missing returns the sorted URIs of the procedures of a service that are not served, neither by their own
-// registration nor by a pattern of the service. active may be nil.
-func (r *Reporter) missing(service cluster.ProcedureKey, procedures []cluster.ProcedureInfo, active *instance) (uris []string) {
-	served := map[cluster.ProcedureKey]bool{}
-	for _, key := range r.realms.Node.ListedProcedures(service) {
-		served[key] = false
-	}
-	for i := range procedures {
-		key := procedures[i].ProcedureKey
-		served[key] = active == nil || active.procedures[key] || !r.realms.Node.ElectsServices()
-	}
-	byPattern := map[wamp.ID]bool{}
-	for i := range procedures {
-		p := &procedures[i]
-		byPattern[p.Registration] = p.Match != cluster.Exact && served[p.ProcedureKey]
-	}
-	realm := r.realms.Node.Realm(service.Realm)
-	for key, ok := range served {
-		if !ok && (key.Match != cluster.Exact || !byPattern[realm.Serving(key.URI)]) {
-			uris = append(uris, key.URI)
-		}
-	}
-	slices.Sort(uris)
-	return uris
+	return nil
 }
 
 func (r *Reporter) leaseState(key cluster.ProcedureKey) v1alpha1.LeaseState {

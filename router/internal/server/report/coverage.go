@@ -1,0 +1,87 @@
+package report
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// coverage compares the instances of a service with the procedures that are expected of them.
+type coverage struct {
+	// listed are the procedures that the manifest names exactly, and served those of the instances that get calls.
+	listed   []cluster.ProcedureKey
+	served   map[cluster.ProcedureKey]bool
+	optional func(cluster.ProcedureKey) bool
+	// patterns are the pattern registrations of the service, and serving returns the registration that gets the calls
+	// of a URI.
+	patterns map[wamp.ID]cluster.ProcedureKey
+	serving  func(uri string) wamp.ID
+}
+
+// coverageOf returns the coverage of a service whose calls go to the given instances.
+func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster.ProcedureInfo, serving []*instance) coverage {
+	c := coverage{
+		listed:   r.realms.Node.ListedProcedures(service),
+		served:   map[cluster.ProcedureKey]bool{},
+		optional: r.realms.IsOptional,
+		patterns: map[wamp.ID]cluster.ProcedureKey{},
+		serving:  r.realms.Node.Realm(service.Realm).Serving,
+	}
+	for i := range registered {
+		if registered[i].Match != cluster.Exact {
+			c.patterns[registered[i].Registration] = registered[i].ProcedureKey
+		}
+	}
+	for _, i := range serving {
+		maps.Copy(c.served, i.procedures)
+	}
+	return c
+}
+
+// without returns the sorted URIs of the wanted procedures that are not optional, and neither in has nor served by a
+// pattern in has.
+func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
+	registered := func(key cluster.ProcedureKey) bool {
+		if has[key] || key.Match != cluster.Exact {
+			return has[key]
+		}
+		pattern, byPattern := c.patterns[c.serving(key.URI)]
+		return byPattern && has[pattern]
+	}
+	byURI := func(a, b cluster.ProcedureKey) int {
+		return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	}
+	for _, key := range succession.Missing(wanted, registered, c.optional, byURI) {
+		uris = append(uris, key.URI)
+	}
+	return uris
+}
+
+// describeLacks sets what an instance lacks in its state.
+func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance) {
+	served := c.without(maps.Keys(c.served), i.procedures)
+	state.Lacks = len(served)
+	state.Lacked = served[:min(len(served), v1alpha1.MaxLackedProcedures)]
+	listed := c.without(slices.Values(c.listed), i.procedures)
+	state.LacksListed = len(listed)
+	state.LackedListed = listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]
+}
+
+// missing returns the sorted URIs of the procedures that are listed or registered, and not served. With allServed, each
+// registered procedure counts as served.
+func (c coverage) missing(registered []cluster.ProcedureInfo, allServed bool) []string {
+	all := make(map[cluster.ProcedureKey]bool, len(registered))
+	for i := range registered {
+		all[registered[i].ProcedureKey] = true
+	}
+	if allServed {
+		return c.without(slices.Values(c.listed), all)
+	}
+	return c.without(slices.Values(slices.AppendSeq(slices.Clone(c.listed), maps.Keys(all))), c.served)
+}

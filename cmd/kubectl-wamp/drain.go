@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/types"
@@ -23,7 +25,8 @@ func drainCommand(p *plugin) *cobra.Command {
 		Use:   "drain NAME INSTANCE",
 		Short: "Stop new calls to an instance of a WampService or WampProcedure",
 		Long: `Adds an entry with percent 0 at the beginning of spec.traffic. The instance finishes its calls
-and gets no new ones, also after it reconnects. An active instance hands over to a standby.
+and gets no new ones, also after it reconnects. An active instance hands over to a standby,
+even to one that lacks procedures. The command asks for --force in that case.
 
 NAME is the name of a WampService or WampProcedure. INSTANCE is the name of an instance, or a
 pattern in which * matches any text. A tool that applies the manifest may undo the change.`,
@@ -37,7 +40,7 @@ pattern in which * matches any text. A tool that applies the manifest may undo t
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "drain even if no callee matches, or none would be left")
+	cmd.Flags().BoolVar(&force, "force", false, "drain even if no callee matches, none would be left, or procedures would go missing")
 	return cmd
 }
 
@@ -132,8 +135,38 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 		return nil, "", fmt.Errorf("no callee of %s has an instance name that matches %q: check its status, or use --force to drain it in advance", d, pattern)
 	case !slices.ContainsFunc(callees, remains):
 		return nil, "", fmt.Errorf("no callee of %s would be left to answer calls: start another one, or use --force", d)
+	case d.service != nil:
+		lost := lostProcedures(d.service, remains)
+		if lost != "" {
+			return nil, "", fmt.Errorf("no remaining instance of %s would serve %s: start one that does, mark them optional in spec.procedures, or use --force", d, lost)
+		}
 	}
 	return traffic, fmt.Sprintf("%s: drained %s. It gets no new calls as soon as the condition Programmed is True.", d, pattern), nil
+}
+
+// lostProcedures names the procedures of a service that go missing if only some instances remain, or returns "". At
+// least one instance must remain.
+func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeStatus) bool) string {
+	remaining := slices.DeleteFunc(slices.Clone(service.Status.InstanceList), func(i v1alpha1.InstanceStatus) bool { return !remains(i.CalleeStatus) })
+	// The instance with the most procedures takes over. An active instance that remains lacks none.
+	best := slices.MinFunc(remaining, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Lacks, b.Lacks) })
+	lost := slices.Clone(best.LackedProcedures)
+	unnamed := int(best.Lacks) - len(lost)
+	if !service.Spec.Invoke.HasActiveCallee() {
+		// In a pool, any remaining instance may have the procedure. The status names only the first that each lacks.
+		lost = slices.DeleteFunc(lost, func(uri string) bool {
+			return slices.ContainsFunc(remaining, func(i v1alpha1.InstanceStatus) bool {
+				return int(i.Lacks) == len(i.LackedProcedures) && !slices.Contains(i.LackedProcedures, uri)
+			})
+		})
+	}
+	switch {
+	case unnamed == 0:
+		return strings.Join(lost, ", ")
+	case len(lost) == 0:
+		return fmt.Sprintf("up to %d of its procedures", unnamed)
+	}
+	return fmt.Sprintf("%s and up to %d more", strings.Join(lost, ", "), unnamed)
 }
 
 func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {

@@ -92,3 +92,34 @@ func TestListsKnowServices(t *testing.T) {
 		}
 	}
 }
+
+func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
+	instance := func(name string, lacks int32, lacked ...string) v1alpha1.InstanceStatus {
+		return v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: name}, Lacks: lacks, LackedProcedures: lacked}
+	}
+	for name, test := range map[string]struct {
+		invoke v1alpha1.InvocationPolicy
+		others []v1alpha1.InstanceStatus
+		lost   string
+	}{
+		"a complete standby":            {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 0)}, ""},
+		"incomplete standbys":           {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 1, "y")}, "serve y:"},
+		"a pool that has them all":      {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 1, "y")}, ""},
+		"a pool that lacks one":         {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 2, "y", "z")}, "serve z:"},
+		"more than the status has":      {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 9, "x")}, "x and up to 8 more"},
+		"routers that do not name them": {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2)}, "up to 2 of its procedures"},
+	} {
+		service := exampleService("billing")
+		service.Spec.Invoke = test.invoke
+		service.Status.InstanceList = append(test.others, instance("a", 0))
+		service.Status.Instances = int32(len(service.Status.InstanceList))
+		_, _, err := drain(declaration{service: service}, "a", false)
+		if (err != nil) != (test.lost != "") || err != nil && !strings.Contains(err.Error(), test.lost) {
+			t.Errorf("%s: error %v, want %q", name, err, test.lost)
+		}
+		_, _, err = drain(declaration{service: service}, "a", true)
+		if err != nil {
+			t.Errorf("%s, with --force: %v", name, err)
+		}
+	}
+}

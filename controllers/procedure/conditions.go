@@ -100,7 +100,7 @@ func available(o observation) conditions.State {
 		return conditions.False(ReasonCalleesUnreachable,
 			"No callee's host acknowledges TCP: check the nodes and the network of the callees in "+o.calleeList()+".")
 	case !slices.ContainsFunc(o.live.Callees, func(c v1alpha1.RouterCalleeState) bool { return !c.Drained && !c.Unreachable }):
-		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees: start another one, or run kubectl wamp undrain.")
+		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees, so none can take over: start another one, or run kubectl wamp undrain.")
 	case o.service != nil:
 		return serviceAvailable(o.service)
 	}

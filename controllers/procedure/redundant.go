@@ -41,7 +41,7 @@ func redundant(o observation) conditions.State {
 			"%d of %d callees can get calls, and spec.traffic drains others: start more, or run kubectl wamp undrain.", len(usable), wanted))
 	case len(usable) < registered:
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
-			"%d of %d instances have all procedures of the active instance: compare them in %s.", len(usable), wanted, o.calleeList()))
+			"%d of %d instances have all procedures that are served: compare them in %s.", len(usable), wanted, o.calleeList()))
 	}
 	return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
 		"%d of %d callees are registered: start %d more.", registered, wanted, wanted-registered))

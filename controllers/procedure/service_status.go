@@ -2,6 +2,7 @@ package procedure
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,11 +64,16 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 		MissingProcedures:  o.service.Missing[:min(len(o.service.Missing), v1alpha1.MaxMissingProcedures)],
 		Conditions:         common.Conditions,
 	}
+	if !o.service.Invoke.HasActiveCallee() {
+		out.Term = int64(o.service.Term)
+	}
 	common.EjectedCallees = 0 // as in asProcedure, only listed instances count
 	for i, callee := range common.CalleeList {
 		out.InstanceList = append(out.InstanceList, v1alpha1.InstanceStatus{
-			CalleeStatus: callee,
-			Procedures:   int32(o.service.Instances[i].Procedures),
+			CalleeStatus:     callee,
+			Procedures:       int32(o.service.Instances[i].Procedures),
+			Lacks:            int32(o.service.Instances[i].Lacks),
+			LackedProcedures: o.service.Instances[i].Lacked,
 		})
 		if callee.EjectedUntil != nil {
 			common.EjectedCallees++
@@ -91,9 +97,15 @@ func serviceAvailable(service *routerstate.Service) conditions.State {
 	if more := service.MissingCount - len(named); more > 0 {
 		missing += fmt.Sprintf(" and %d more", more)
 	}
+	drained := slices.IndexFunc(service.Callees, isDrained)
+	if drained >= 0 {
+		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
+			"%s is drained, and no instance that gets calls has registered %s: start one that does, run kubectl wamp undrain, or mark them optional in spec.procedures.",
+			service.Callees[drained].Name(), missing))
+	}
 	if hasActive {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
-			"The active instance %s has not registered %s, and standbys get no calls: finish the rollout, run kubectl wamp switchover, or correct spec.procedures.",
+			"The active instance %s has not registered %s, and standbys get no calls: finish the rollout, run kubectl wamp switchover, or mark them optional in spec.procedures.",
 			service.Active().Name(), missing))
 	}
 	return conditions.False(ReasonProceduresMissing, fmt.Sprintf(

@@ -57,6 +57,8 @@ type namespaceState struct {
 	lookups map[session]*lookup
 	// requests and repeats bound the rate of lookups; see limitersFor.
 	requests, repeats *rate.Limiter
+	// releases has the release of each revision that has a pod.
+	releases map[revision]release
 	// labeled has the name of each pod with LabelActive. It is nil until these pods have been listed.
 	labeled map[types.UID]string
 }
@@ -80,14 +82,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	retry, lookupErr := r.lookUpPods(ctx, namespace, state, declared.callees)
 	r.publishNodes(state, declared.callees)
 	pods := podsOf(state, declared.callees)
-	err = errors.Join(lookupErr, r.openGates(ctx, pods), r.moveLabels(ctx, namespace, state, pods, declared.complete))
+	wait, gateErr := r.openGates(ctx, namespace, state, pods, declared)
+	err = errors.Join(lookupErr, gateErr, r.moveLabels(ctx, namespace, state, pods, declared.complete))
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	if declared.count == 0 {
 		r.forget(namespace)
 	}
-	return ctrl.Result{RequeueAfter: retry}, nil
+	return ctrl.Result{RequeueAfter: sooner(retry, wait)}, nil
 }
 
 func (r *Reconciler) state(namespace string) *namespaceState {
@@ -97,7 +100,7 @@ func (r *Reconciler) state(namespace string) *namespaceState {
 		r.namespaces = map[string]*namespaceState{}
 	}
 	if r.namespaces[namespace] == nil {
-		r.namespaces[namespace] = &namespaceState{}
+		r.namespaces[namespace] = &namespaceState{releases: map[revision]release{}}
 	}
 	return r.namespaces[namespace]
 }

@@ -3,6 +3,7 @@ package calleepods
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,8 +31,10 @@ type callee struct {
 	declarations []snapshot.ObjectKey
 	// active reports that it is the active callee of at least one of them.
 	active bool
-	// incomplete names a WampService whose active instance has procedures that this session lacks, if any.
-	incomplete string
+	// procedures is the number of its registrations for these declarations.
+	procedures int
+	// lacksListed and lacksServed are what it lacks of the procedures that a WampService lists, and that others serve.
+	lacksListed, lacksServed lack
 }
 
 // declarations is a summary of the WampProcedures and WampServices of a namespace.
@@ -40,6 +43,9 @@ type declarations struct {
 	callees map[session]*callee
 	// complete reports that the callees of all declarations are known.
 	complete bool
+	// dispensable has the declarations that a pod need not register for although its predecessors do: they are optional
+	// as a whole, admit one callee only, or have more callees than the routers report.
+	dispensable map[snapshot.ObjectKey]bool
 }
 
 // readDeclarations returns the declarations of a namespace with their callees, and records their clusters in state.
@@ -67,6 +73,7 @@ func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, sta
 	r.mu.Unlock()
 
 	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}, complete: true}
+	all.dispensable = map[snapshot.ObjectKey]bool{}
 	for i := range procedures.Items {
 		if err := r.addProcedure(ctx, &all, &procedures.Items[i]); err != nil {
 			return declarations{}, err
@@ -93,8 +100,11 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 	if entry.Service != "" {
 		active = nil // the service decides, also while its active instance lacks this procedure
 	}
+	// A procedure inside a service is compared as a part of that service.
+	all.dispensable[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
 	for i := range live.Callees {
-		all.add(cluster, key, &live.Callees[i], active)
+		added := all.add(cluster, key, &live.Callees[i], active)
+		added.procedures++
 	}
 	return nil
 }
@@ -108,12 +118,14 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, service 
 	cluster := service.Spec.ClusterRef.Key(service.Namespace)
 	live, _ := r.Resolver.Watcher.Service(cluster, service.ID())
 	active := live.Active()
+	required := slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return !entry.Optional })
+	all.dispensable[key] = !required || service.Spec.Invoke == v1alpha1.InvokeSingle || live.Omitted > 0
 	for i := range live.Instances {
 		instance := &live.Instances[i]
 		added := all.add(cluster, key, &instance.RouterCalleeState, active)
-		if instance.Lacks > 0 {
-			added.incomplete = service.Name
-		}
+		added.procedures += instance.Procedures
+		added.lacksListed = added.lacksListed.or(lack{service.Name, instance.LacksListed, instance.LackedListed})
+		added.lacksServed = added.lacksServed.or(lack{service.Name, instance.Lacks, instance.Lacked})
 	}
 	return nil
 }

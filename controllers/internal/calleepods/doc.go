@@ -1,9 +1,9 @@
 // Package calleepods tells Kubernetes what the routers know about the pods of callees.
 //
 // A pod opts in by listing the readiness gate wamp-operator.io/registered. The operator sets that condition when the
-// pod's callee has registered a declared procedure, and never resets it: a router that restarts must not make an
-// application unready. The pod of an active callee also gets a label and a deletion cost, so that a rollout or a
-// scale-down removes standbys first.
+// pod's callee has registered what is expected of it (see obstacle), and never resets it: a router that restarts must
+// not make an application unready. The pod of an active callee also gets a label and a deletion cost, so that a rollout
+// or a scale-down removes standbys first.
 //
 // Three rules limit what a client can cause:
 //

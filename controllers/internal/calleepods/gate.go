@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -27,44 +28,75 @@ func optedIn(object *corev1.Pod) bool {
 	return slices.Contains(object.Spec.ReadinessGates, corev1.PodReadinessGate{ConditionType: ReadinessGate})
 }
 
-func gateStatus(object *corev1.Pod) corev1.ConditionStatus {
+// gateOf returns the condition ReadinessGate of a pod. It is zero if the pod has none.
+func gateOf(object *corev1.Pod) corev1.PodCondition {
 	for _, condition := range object.Status.Conditions {
 		if condition.Type == ReadinessGate {
-			return condition.Status
+			return condition
 		}
 	}
-	return ""
+	return corev1.PodCondition{}
 }
 
-// openGates sets the condition ReadinessGate of each pod where it is not True yet. It is False while the pod could
-// not replace the active instance of its service: a rollout must not remove the only pod that has a procedure.
-func (r *Reconciler) openGates(ctx context.Context, pods []*podRole) error {
-	var errs []error
-	for _, p := range pods {
-		condition := corev1.PodCondition{
-			Type:               ReadinessGate,
-			Status:             corev1.ConditionTrue,
-			Reason:             ReasonRegistered,
-			Message:            "The callee has registered.",
-			LastTransitionTime: metav1.NewTime(r.Now()),
-		}
-		if p.incomplete != "" {
-			condition.Status = corev1.ConditionFalse
-			condition.Reason = ReasonProceduresMissing
-			condition.Message = fmt.Sprintf("The callee lacks procedures that the active instance of WampService %s has. "+
-				"If this release removes them on purpose, make it active with kubectl wamp switchover --force.", p.incomplete)
-		}
-		if p.gate == corev1.ConditionTrue || p.gate == condition.Status {
-			continue
-		}
-		err := r.writeCondition(ctx, p.pod, condition)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("setting the condition %s of pod %s: %w", ReadinessGate, p.name, err))
-			continue
-		}
-		p.gate = condition.Status
+// openGates sets the condition ReadinessGate of each pod where it is not True yet. It is False while there is an
+// obstacle: a rollout must not remove the only pod that has a procedure. openGates returns the time until a gate can
+// open without any other change, or 0.
+func (r *Reconciler) openGates(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, declared declarations) (time.Duration, error) {
+	closed := slices.DeleteFunc(slices.Clone(pods), func(p *podRole) bool { return p.gate == corev1.ConditionTrue })
+	if len(closed) == 0 {
+		return 0, nil
 	}
-	return errors.Join(errs...)
+	err := r.readReleases(ctx, namespace, state, pods)
+	if err != nil {
+		return 0, err
+	}
+	var retry time.Duration
+	var errs []error
+	for _, p := range closed {
+		now := r.Now()
+		if p.procedures > p.registered {
+			p.registered = p.procedures
+			p.grewAt = now
+		}
+		message, wait := obstacle(p, pods, declared.dispensable, now)
+		retry = sooner(retry, wait)
+		errs = append(errs, r.setGate(ctx, p.pod, message))
+	}
+	return retry, errors.Join(errs...)
+}
+
+// setGate opens the gate of a pod if the obstacle is empty, and otherwise records the obstacle.
+func (r *Reconciler) setGate(ctx context.Context, p *pod, obstacle string) error {
+	condition := corev1.PodCondition{
+		Type:               ReadinessGate,
+		Status:             corev1.ConditionTrue,
+		Reason:             ReasonRegistered,
+		Message:            "The callee has registered.",
+		LastTransitionTime: metav1.NewTime(r.Now()),
+	}
+	if obstacle != "" {
+		condition.Status = corev1.ConditionFalse
+		condition.Reason = ReasonProceduresMissing
+		condition.Message = obstacle
+	}
+	if p.gate == condition.Status && p.gateMessage == condition.Message {
+		return nil
+	}
+	err := r.writeCondition(ctx, p, condition)
+	if err != nil {
+		return fmt.Errorf("setting the condition %s of pod %s: %w", ReadinessGate, p.name, err)
+	}
+	p.gate = condition.Status
+	p.gateMessage = condition.Message
+	return nil
+}
+
+// sooner returns the shorter of two waits, of which 0 means none.
+func sooner(a, b time.Duration) time.Duration {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 // writeCondition sets one condition of a pod. It does nothing if the pod is gone.

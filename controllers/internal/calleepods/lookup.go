@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
 // ReasonCalleeNotVerified is the reason of an event about a pod whose name a callee states without proof.
@@ -49,10 +50,18 @@ type pod struct {
 	node string
 	// gate is the status of the condition of ReadinessGate, or empty without that condition.
 	gate corev1.ConditionStatus
+	// gateMessage is the message of that condition.
+	gateMessage string
+	revision    revision
+	// registered is the most registrations that its callees have had, and grewAt is when they reached that number.
+	registered int
+	grewAt     time.Time
 }
 
 func newPod(object *corev1.Pod, c *callee) *pod {
-	found := &pod{name: client.ObjectKeyFromObject(object), uid: object.UID, optedIn: optedIn(object), gate: gateStatus(object)}
+	found := &pod{name: client.ObjectKeyFromObject(object), uid: object.UID, optedIn: optedIn(object), revision: revisionOf(object)}
+	found.gate = gateOf(object).Status
+	found.gateMessage = gateOf(object).Message
 	if found.optedIn || object.Name == c.Instance {
 		found.node = object.Spec.NodeName
 	}
@@ -132,7 +141,7 @@ func (s *podSearch) find(ctx context.Context, c *callee, l *lookup) (*corev1.Pod
 	if err != nil {
 		return nil, err
 	}
-	waits := named != nil && named.Status.PodIP != "" && optedIn(named) && gateStatus(named) != corev1.ConditionTrue
+	waits := named != nil && named.Status.PodIP != "" && optedIn(named) && gateOf(named).Status != corev1.ConditionTrue
 	if waits && !l.warned {
 		l.warned = true
 		conditions.Emit(s.Events, named, nil, conditions.Event{
@@ -207,8 +216,12 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 type podRole struct {
 	*pod
 	active bool
-	// incomplete is that of one of its callees.
-	incomplete string
+	// declarations, procedures and the lacks sum up those of its callees.
+	declarations             map[snapshot.ObjectKey]bool
+	procedures               int
+	lacksListed, lacksServed lack
+	// release is set by readReleases.
+	release release
 }
 
 // podsOf returns the pods of the callees that opted in, sorted by name.
@@ -221,7 +234,7 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 		}
 		role := roles[l.pod.uid]
 		if role == nil {
-			role = &podRole{pod: l.pod}
+			role = &podRole{pod: l.pod, declarations: map[snapshot.ObjectKey]bool{}}
 			roles[l.pod.uid] = role
 		}
 		// All sessions of a pod share one record, which knows if any of them has seen the gate open.
@@ -230,7 +243,12 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 		}
 		l.pod = role.pod
 		role.active = role.active || c.active
-		role.incomplete = cmp.Or(role.incomplete, c.incomplete)
+		role.procedures += c.procedures
+		role.lacksListed = role.lacksListed.or(c.lacksListed)
+		role.lacksServed = role.lacksServed.or(c.lacksServed)
+		for _, key := range c.declarations {
+			role.declarations[key] = true
+		}
 	}
 	return slices.SortedFunc(maps.Values(roles), func(a, b *podRole) int { return cmp.Compare(a.name.Name, b.name.Name) })
 }

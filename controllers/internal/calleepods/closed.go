@@ -1,0 +1,170 @@
+package calleepods
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+)
+
+// ReasonGateClosed is the reason of an event about a pod whose containers are ready while its readiness gate stays closed.
+const ReasonGateClosed = "ReadinessGateClosed"
+
+// repeatAfter is when an event is recorded again. The API server deletes events after an hour.
+const repeatAfter = 30 * time.Minute
+
+// ClosedGates records an event for each pod whose readiness gate stays closed. The Reconciler cannot do that, because it
+// knows only the pods that have registered something declared. ClosedGates lists the pods of each namespace that has an
+// object of this API, once in each Interval.
+type ClosedGates struct {
+	Pods     *Reconciler
+	Interval time.Duration
+
+	reported map[types.UID]report
+}
+
+// report is the last event about a pod.
+type report struct {
+	note string
+	at   time.Time
+}
+
+// Start implements manager.Runnable.
+func (g *ClosedGates) Start(ctx context.Context) error {
+	ticker := time.NewTicker(g.Interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+		err := g.scan(ctx)
+		if err != nil && ctx.Err() == nil {
+			ctrl.Log.Error(err, "looking for closed readiness gates")
+		}
+	}
+}
+
+func (g *ClosedGates) scan(ctx context.Context) error {
+	notes, err := g.unregisteredNotes(ctx)
+	if err != nil {
+		return err
+	}
+	reported := map[types.UID]report{}
+	for namespace, unregistered := range notes {
+		pods, err := g.runningPods(ctx, namespace)
+		if err != nil && ctx.Err() == nil {
+			ctrl.Log.Error(err, "looking for closed readiness gates", "namespace", namespace)
+		}
+		for i := range pods {
+			object := &pods[i]
+			if g.staysClosed(object) {
+				reported[object.UID] = g.report(object, unregistered)
+			}
+		}
+	}
+	g.reported = reported
+	return nil
+}
+
+// runningPods returns the running pods of a namespace, or none if it belongs to another operator.
+func (g *ClosedGates) runningPods(ctx context.Context, namespace string) ([]corev1.Pod, error) {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	owner, err := g.Pods.Resolver.Namespaces.Owner(ctx, namespace)
+	if err != nil || owner != "" {
+		return nil, err
+	}
+	var list corev1.PodList
+	// With resource version 0 the API server answers from its cache.
+	fromCache := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
+	err = g.Pods.Live.List(ctx, &list, fromCache, client.InNamespace(namespace), client.MatchingFields{"status.phase": string(corev1.PodRunning)})
+	return list.Items, err
+}
+
+// staysClosed reports whether only the gate has kept a pod unready for half an Interval.
+func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
+	if !optedIn(object) || gateOf(object).Status == corev1.ConditionTrue || object.DeletionTimestamp != nil {
+		return false
+	}
+	return slices.ContainsFunc(object.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.ContainersReady && c.Status == corev1.ConditionTrue && g.Pods.Now().Sub(c.LastTransitionTime.Time) >= g.Interval/2
+	})
+}
+
+// report records an event about a pod, unless a recent one has the same note. It returns the last event.
+func (g *ClosedGates) report(object *corev1.Pod, unregistered string) report {
+	next := report{note: gateOf(object).Message, at: g.Pods.Now()}
+	if next.note == "" {
+		next.note = unregistered
+	}
+	last := g.reported[object.UID]
+	if last.note == next.note && next.at.Sub(last.at) < repeatAfter {
+		return last
+	}
+	conditions.Emit(g.Pods.Events, object, nil, conditions.Event{
+		Type: corev1.EventTypeWarning, Reason: ReasonGateClosed, Action: "Wait",
+		Note: fmt.Sprintf("The readiness gate %s stays closed. %s", ReadinessGate, next.note),
+	})
+	return next
+}
+
+// unregisteredNotes returns, for each namespace with an object of this API, the note for a pod that has registered
+// nothing declared.
+func (g *ClosedGates) unregisteredNotes(ctx context.Context) (map[string]string, error) {
+	var clusters v1alpha1.WampClusterList
+	var realms v1alpha1.WampRealmList
+	var procedures v1alpha1.WampProcedureList
+	for _, list := range []client.ObjectList{&clusters, &realms, &procedures} {
+		err := g.Pods.Client.List(ctx, list, client.UnsafeDisableDeepCopy)
+		if err != nil {
+			return nil, fmt.Errorf("listing %T: %w", list, err)
+		}
+	}
+	services, err := g.Pods.Resolver.Services.List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	const undeclared = "This namespace has no WampService or WampProcedure: create one that declares the pod's procedures."
+	const unregistered = "The pod has registered no procedure that a WampService or WampProcedure of this namespace declares: " +
+		"check the pod's log, and that the WampService exists and has the pod's realm and procedures."
+	notes := map[string]string{}
+	for i := range clusters.Items {
+		notes[clusters.Items[i].Namespace] = undeclared
+	}
+	for i := range realms.Items {
+		notes[realms.Items[i].Namespace] = undeclared
+	}
+	// Of several declarations that are not accepted, the note names the same one each time.
+	refusals := map[string]string{}
+	declare := func(kind string, object *metav1.ObjectMeta, status []metav1.Condition) {
+		notes[object.Namespace] = unregistered
+		accepted := meta.FindStatusCondition(status, v1alpha1.ConditionAccepted)
+		if accepted != nil && accepted.Status == metav1.ConditionFalse {
+			refusal := fmt.Sprintf(" %s %s is not accepted: %s", kind, object.Name, accepted.Message)
+			refusals[object.Namespace] = max(refusals[object.Namespace], refusal)
+		}
+	}
+	for i := range procedures.Items {
+		declare(v1alpha1.KindWampProcedure, &procedures.Items[i].ObjectMeta, procedures.Items[i].Status.Conditions)
+	}
+	for i := range services {
+		declare(v1alpha1.KindWampService, &services[i].ObjectMeta, services[i].Status.Conditions)
+	}
+	for namespace, refusal := range refusals {
+		notes[namespace] += refusal
+	}
+	return notes, nil
+}

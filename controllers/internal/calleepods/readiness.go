@@ -1,0 +1,105 @@
+package calleepods
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/succession"
+)
+
+// rollbackPause is how long the pod of a rollback must have registered nothing new. There is no pod left that shows
+// how many procedures its release has.
+const rollbackPause = 3 * time.Second
+
+// lack is what a callee lacks of one WampService. It is zero if it lacks nothing.
+type lack struct {
+	service string
+	count   int
+	// named are the first of the procedures.
+	named []string
+}
+
+// or returns the lack of the first service by name, so that a message does not depend on the order of a map.
+func (l lack) or(other lack) lack {
+	if l.count == 0 || other.count > 0 && other.service < l.service {
+		return other
+	}
+	return l
+}
+
+// procedures returns the lacked procedures as a phrase. Routers before 0.5.0 only count them.
+func (l lack) procedures() string {
+	switch more := l.count - len(l.named); {
+	case len(l.named) == 0:
+		return fmt.Sprintf("%d procedures", l.count)
+	case more > 0:
+		return fmt.Sprintf("%s and %d more", strings.Join(l.named, ", "), more)
+	}
+	return strings.Join(l.named, ", ")
+}
+
+// obstacle returns why the gate of a pod stays closed, or "" if it opens. all are the pods of its namespace, and
+// dispensable the declarations that a successor need not have. If only time has to pass, wait is how much.
+//
+// A pod needs the procedures that the manifest lists, and those that its predecessors serve. A later release of its own
+// workload is no predecessor: the pod is then part of a rollback, which is meant to take away what that release added.
+func obstacle(p *podRole, all []*podRole, dispensable map[snapshot.ObjectKey]bool, now time.Time) (message string, wait time.Duration) {
+	if p.lacksListed.count > 0 {
+		return fmt.Sprintf("The callee has not registered %s, which WampService %s lists. "+
+			"If this release does not have them, set optional: true in their entries of spec.procedures.",
+			p.lacksListed.procedures(), p.lacksListed.service), 0
+	}
+	var predecessors []*podRole
+	rollback := false
+	for _, other := range all {
+		switch {
+		case p.release.workload == "" || other.release.workload != p.release.workload || other.gate != corev1.ConditionTrue:
+		case other.release.created.After(p.release.created):
+			rollback = true
+		case p.revision.kind == kindReplicaSet: // the pods of other workloads may be shards
+			predecessors = append(predecessors, other)
+		}
+	}
+	absent := absentDeclarations(p, predecessors, dispensable)
+	if len(absent) > 0 {
+		return fmt.Sprintf("The callee has not registered for %s %s, which the ready pods of its Deployment serve (%d such declarations). "+
+			"If this release drops it on purpose, delete it, or set optional: true in all entries of its spec.procedures.",
+			absent[0].Kind, absent[0].Name, len(absent)), 0
+	}
+	if rollback {
+		wait = rollbackPause - now.Sub(p.grewAt)
+		if wait > 0 {
+			return "The pod has an earlier release than the ready pods, and may still be registering.", wait
+		}
+		return "", 0
+	}
+	if p.lacksServed.count > 0 {
+		return fmt.Sprintf("The callee has not registered %s, which other instances of WampService %s serve. "+
+			"If this release removes them on purpose, add entries with optional: true to spec.procedures.",
+			p.lacksServed.procedures(), p.lacksServed.service), 0
+	}
+	return "", 0
+}
+
+// absentDeclarations returns the declarations that all predecessors have registered for and a pod has not. One that
+// only some of them have is no part of the release: a pod may register for it only while it is a leader, for example.
+func absentDeclarations(p *podRole, predecessors []*podRole, dispensable map[snapshot.ObjectKey]bool) []snapshot.ObjectKey {
+	if len(predecessors) == 0 {
+		return nil
+	}
+	registered := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
+	optional := func(key snapshot.ObjectKey) bool {
+		return dispensable[key] || slices.ContainsFunc(predecessors, func(other *podRole) bool { return !other.declarations[key] })
+	}
+	byName := func(a, b snapshot.ObjectKey) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	}
+	return succession.Missing(maps.Keys(predecessors[0].declarations), registered, optional, byName)
+}

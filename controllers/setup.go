@@ -41,6 +41,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/index"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/calleepods"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
@@ -119,6 +120,7 @@ func CacheOptions(namespaces []string) cache.Options {
 			&corev1.Pod{}:                   owned,
 			&policyv1.PodDisruptionBudget{}: owned,
 			&networkingv1.NetworkPolicy{}:   owned,
+			&corev1.Node{}:                  {Transform: placement.TrimNode},
 		},
 	}
 	if len(namespaces) > 0 {
@@ -249,6 +251,9 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		}},
 		{"CalleePods", func() error {
 			return pods.SetupWithManager(mgr, concurrency("CalleePods", 4))
+		}},
+		{"closed readiness gates", func() error {
+			return mgr.Add(&calleepods.ClosedGates{Pods: pods, Interval: cmp.Or(options.Resync, time.Minute)})
 		}},
 	} {
 		if err := r.setup(); err != nil {

@@ -208,7 +208,7 @@ func TestQualifiedNames(t *testing.T) {
 }
 
 // With a list of namespaces the operator has roles in these, and of the cluster it reads the
-// names and labels of namespaces alone.
+// namespaces and nodes alone.
 func TestNamespaces(t *testing.T) {
 	objects := render(t, "watchNamespaces={one,two}")
 	for _, namespace := range []string{"one", "two"} {
@@ -224,7 +224,8 @@ func TestNamespaces(t *testing.T) {
 	}
 	var role rbacv1.ClusterRole
 	find(t, objects, "ClusterRole", "wamp-operator-system:wamp-operator", &role)
-	if len(role.Rules) != 1 || !slices.Equal(role.Rules[0].Resources, []string{"namespaces"}) || slices.Contains(role.Rules[0].Verbs, "create") {
+	if len(role.Rules) != 2 || !slices.Equal(role.Rules[0].Resources, []string{"namespaces"}) || slices.Contains(role.Rules[0].Verbs, "create") ||
+		!slices.Equal(role.Rules[1].Resources, []string{"nodes"}) || !slices.Equal(role.Rules[1].Verbs, []string{"list", "watch"}) {
 		t.Errorf("rules %+v", role.Rules)
 	}
 	var deployment appsv1.Deployment

@@ -110,7 +110,8 @@ networkPolicy:
   # -- Create a NetworkPolicy that allows ingress only to the metrics and probe ports. Egress is not
   # restricted.
   enabled: true
-  # -- NetworkPolicy peers that may reach the metrics. If empty, all sources are allowed.
+  # -- NetworkPolicy peers that may reach the metrics. If empty, all sources are allowed. In Istio's ambient mode
+  # with the scaler enabled, list Prometheus here.
   metricsFrom: []
 
 metrics:

@@ -86,6 +86,15 @@ spec:
         summary: The WampCluster {{ $labels.namespace }}/{{ $labels.wamp_cluster }} has not been ready for 10 minutes.
         description: Routers are missing, or they do not all serve the same realms and procedures.
         runbook: kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows the conditions. Their messages say what is missing and what to do.
+    - alert: WampMajorityAtRisk
+      expr: wamp_operator_cluster_condition{type="Redundant"} == 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: The loss of one node or zone would take the majority of {{ $labels.namespace }}/{{ $labels.wamp_cluster }}.
+        description: The routers serve, but too many of them share a node or zone, or there are fewer than three. Without a majority they refuse new clients, registrations and most calls.
+        runbook: The condition Redundant (kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }}) names the node or zone, and why the operator has not moved a router.
     - alert: WampClusterStalled
       expr: wamp_operator_cluster_condition{type="Stalled"} == 1
       for: 15m

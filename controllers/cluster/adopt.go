@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/winners"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -63,7 +64,7 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 		return nil
 	}
 	name := s.name.Name
-	configMaps := []string{resource.ConfigName(name)}
+	configMaps := []string{resource.ConfigName(name), winners.ConfigMapName(name)}
 	for part := range v1alpha1.MaxSnapshotParts {
 		configMaps = append(configMaps, resource.SnapshotName(name, part))
 	}

@@ -89,7 +89,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 		return r.namespaceLabels(ctx, name)
 	}}
 	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
-	compiled := s.memory.compiler.CompileWithServices(info, realms.Items, procedures.Items, services)
+	compiled := compileWithWinners(s, info, realms.Items, procedures.Items, services)
 	secrets, err := r.secretsOf(ctx, s, compiled)
 	if err != nil {
 		return nil, err

@@ -94,7 +94,7 @@ func progressing(o observation) conditions.State {
 // complete: every router that the spec asks for is ready, and is as the spec says.
 func complete(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
-		return conditions.False(o.lost.Reason, o.readiness()+" "+o.lost.Message)
+		return conditions.False(o.lost.Reason, o.readiness()+" "+o.waiting())
 	}
 	if o.outdated > 0 || o.unobserved {
 		return conditions.False(ReasonRollingOut, o.replacing())
@@ -244,6 +244,9 @@ func ready(o observation) conditions.State {
 			return conditions.False(ReasonRollingOut, fmt.Sprintf("%d routers remain to be stopped.", len(o.pods)))
 		}
 		return conditions.True(ReasonScaledToZero, "spec.replicas is 0 and no routers are running.")
+	}
+	if o.lost != nil && o.ready() < o.desired {
+		return complete(o)
 	}
 	all := conditions.True(ReasonReady, fmt.Sprintf("%d routers act as one dealer.", o.desired))
 	return conditions.FirstNot(all, available(o), complete(o), programmed(o), consistent(o), certified(o))

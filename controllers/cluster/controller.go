@@ -16,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
@@ -69,6 +70,7 @@ type Reconciler struct {
 	applier  *ssa.Applier
 	foreign  *ssa.Foreign
 	memories memories
+	nodes    *placement.Nodes
 	// constraints on pods that OpenShift has.
 	constraints constraints
 	// elsewhere has the clusters of other operators for which there is an event, with the operators' names.
@@ -103,6 +105,9 @@ type scope struct {
 	// which an event tells.
 	decision decision
 	events   []podEvent
+	// redundant is the condition of that name, and nil until the placement has been assessed. risk is its cause, if any.
+	redundant *conditions.State
+	risk      *placement.Risk
 }
 
 // podEvent is something that the operator did to a pod, or to an object that it owns.
@@ -216,12 +221,14 @@ type phase func(context.Context, *scope) error
 
 // phases runs the phases in order. The owned objects come last: what becomes of a realm, and what
 // is heard from routers that run, does not depend on whether a Service can be made. What was
-// published is known before the first router reports that it serves it. Pods are replaced at the very
-// end: by then the StatefulSet is as the spec says.
+// published is known before the first router reports that it serves it. Pods are replaced after the
+// objects: by then the StatefulSet is as the spec says.
 func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 	phases := []phase{
 		r.adoptOrphans,
 		r.readRouters,
+		r.assessPlacement,
+		r.readWinners,
 		r.compileSnapshot,
 		r.applyKeys,
 		r.publishSnapshot,
@@ -234,6 +241,8 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 		r.checkCertificates,
 		r.checkMissingPods,
 		r.replacePods,
+		r.repairPlacement,
+		r.writeWinners,
 	}
 	if s.cluster.Spec.Paused {
 		phases = r.pausedPhases()

@@ -18,7 +18,10 @@ func (o observation) unjoined(pod string) string {
 	}
 	why := fmt.Sprintf("Router %s is waiting for other routers: %s", pod, sentence(replica.State.Waiting))
 	if dns := o.lookupFailure(); dns != "" {
-		why += " " + dns
+		return why + " " + dns
+	}
+	if o.split {
+		return why + " " + capitalized(openPorts)
 	}
 	return why
 }
@@ -29,23 +32,11 @@ const lookupPatience = 15 * time.Second
 
 // waitsLong reports whether some router has been waiting for others for long.
 func (s *scope) waitsLong() bool {
-	since := &s.memory.waitingSince
 	waits := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool {
 		replica := s.view.Replicas[pod.Name]
 		return heard(replica) && replica.State.Waiting != ""
 	})
-	if !waits {
-		*since = time.Time{}
-		return false
-	}
-	if since.IsZero() {
-		*since = s.now
-	}
-	if wait := lookupPatience - s.now.Sub(*since); wait > 0 {
-		s.requeueAfter(wait)
-		return false
-	}
-	return true
+	return s.hasLasted(&s.memory.waiting, waits, lookupPatience)
 }
 
 // lookupFailure returns why DNS has kept routers from meeting for a while; empty when they have met, or DNS is not

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
 // ReasonRouterLost is the reason of Ready and Progressing while a router or its node does not respond.
@@ -22,12 +23,13 @@ const deletionOverdue = 30 * time.Second
 // lostRouters returns the state that names the lost routers, their nodes and the remedy, or nil. It includes pods that
 // are being deleted: Kubernetes evicts the pods of a lost node, but a StatefulSet replaces them only when the node is
 // back or declared dead.
-func lostRouters(pods []corev1.Pod, now time.Time) *conditions.State {
+func lostRouters(pods []corev1.Pod, view routerstate.View, now time.Time) *conditions.State {
 	var routers, nodes []string
 	for i := range pods {
 		pod := &pods[i]
 		overdue := pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
-		if !overdue && !lostrouters.Lost(pod) {
+		cutOff := isReady(pod) && pod.DeletionTimestamp == nil && isCutOff(view, pod.Name)
+		if !overdue && !cutOff && !lostrouters.Lost(pod) {
 			continue
 		}
 		routers = append(routers, pod.Name+" on node "+pod.Spec.NodeName)
@@ -39,7 +41,7 @@ func lostRouters(pods []corev1.Pod, now time.Time) *conditions.State {
 		return nil
 	}
 	return new(conditions.False(ReasonRouterLost, fmt.Sprintf(
-		"Unreachable and out of the Service: %s. Check the node and its network: kubectl describe node %[2]s. "+
+		"Unreachable: %s. Check the node and its network: kubectl describe node %[2]s. "+
 			"If the node is shut down, its routers start elsewhere after: kubectl taint node %[2]s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
 		strings.Join(routers, ", "), strings.Join(nodes, " "))))
 }

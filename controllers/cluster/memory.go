@@ -55,9 +55,10 @@ type memory struct {
 	refreshes          map[types.UID]volumeRefreshes
 	rollout            rollout
 	founding           founding
-	disagreeSince      time.Time
-	// waitingSince is when a router began to wait for others, zero when none does.
-	waitingSince time.Time
+	conflicts          conflicts
+	// disagreeing, split and waiting last while serving routers disagree, while two routers miss each other, and while a
+	// router waits for others. repairable lasts while nothing keeps the operator from repairing the placement.
+	disagreeing, split, waiting, repairable spell
 	// failingSince is when passes began to fail, zero when the last one did not.
 	failingSince time.Time
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -9,6 +10,8 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/ambient"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -68,8 +71,21 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 // networkPolicy applies the NetworkPolicy, or removes the one that was made before.
 func (r *Reconciler) networkPolicy(ctx context.Context, s *scope) error {
 	if resource.WantsNetworkPolicy(s.cluster) {
-		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(s.cluster), &networkingv1.NetworkPolicy{})
+		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(r.withMeshLabel(ctx, s)), &networkingv1.NetworkPolicy{})
 	}
 	return r.applier.Remove(ctx, s.cluster, client.ObjectKey{
 		Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}, &networkingv1.NetworkPolicy{})
+}
+
+// withMeshLabel returns the WampCluster, with the pod label of Istio's ambient mode if its routers are in that mesh
+// for another reason, such as the label of their namespace.
+func (r *Reconciler) withMeshLabel(ctx context.Context, s *scope) *v1alpha1.WampCluster {
+	namespace, _ := r.namespaceLabels(ctx, s.name.Namespace)
+	redirected := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return ambient.Redirects(pod.Annotations) })
+	if !redirected && !ambient.Selects(namespace, s.cluster.Spec.Pod.Labels) {
+		return s.cluster
+	}
+	enrolled := s.cluster.DeepCopy()
+	enrolled.Spec.Pod.Labels = map[string]string{ambient.Label: ambient.Enrolled}
+	return enrolled
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,6 +32,8 @@ type observation struct {
 	disagreement string
 	// waitsLong: a router has been waiting for others for long.
 	waitsLong bool
+	// split reports that two routers which report to the operator have missed each other for long.
+	split bool
 	// rotation is the progress of the replacement of the gossip key. It is empty when none is under way.
 	// keyMismatch lists the routers whose keys differ from those of the Secret.
 	rotation, keyMismatch string
@@ -62,6 +65,8 @@ type podState struct {
 	trouble string
 	// stuck: the trouble does not pass until somebody changes something.
 	stuck bool
+	// stalled reports that its router was ready, has not been restarted since, and is no longer ready.
+	stalled bool
 }
 
 // listening reports whether a router that is ready has still to be heard for the first time.
@@ -112,7 +117,7 @@ func (o observation) waiting() string {
 		return o.uncertified.Message
 	}
 	if o.lost != nil {
-		return o.lost.Message
+		return cmp.Or(o.minority(), o.lost.Message)
 	}
 	first := ""
 	for _, p := range o.pods {
@@ -125,11 +130,14 @@ func (o observation) waiting() string {
 		if p.trouble != "" {
 			return "Pod " + p.name + ": " + p.trouble
 		}
-		if o.inMinority(p.name) {
-			return o.minority()
-		}
 		if why := o.unjoined(p.name); why != "" {
 			return why
+		}
+		if isInMinority(o.view.Replicas[p.name]) {
+			return o.minority()
+		}
+		if first == "" && p.stalled {
+			first = fmt.Sprintf("The router of pod %s fails its readiness probe: check its CPU, its log and node %s.", p.name, p.node)
 		}
 		if first == "" {
 			first = "Pod " + p.name + " is starting: if this persists, see kubectl describe pod and the pod's log."
@@ -166,26 +174,6 @@ func (o observation) warnings() string {
 	return ""
 }
 
-func (o observation) inMinority(pod string) bool {
-	replica := o.view.Replicas[pod]
-	return replica.Believed && replica.State != nil && replica.State.Minority
-}
-
-// minority names the routers that cannot reach the majority; empty when there are none.
-func (o observation) minority() string {
-	var names []string
-	for _, p := range o.pods {
-		if o.inMinority(p.name) {
-			names = append(names, p.name)
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d of %d routers cannot reach the majority: %s. They refuse registrations and round-robin calls until they can. Allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947.",
-		len(names), max(o.desired, int32(len(o.pods))), strings.Join(names, ", "))
-}
-
 // replacing says how far the replacement of pods is.
 func (o observation) replacing() string {
 	switch there := int32(len(o.pods)); {
@@ -214,7 +202,7 @@ func podStates(pods []corev1.Pod, began time.Time) (out []podState) {
 		text, stuck := trouble(pod)
 		out = append(out, podState{
 			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(began), trouble: text, stuck: stuck,
-			node: pod.Spec.NodeName,
+			node: pod.Spec.NodeName, stalled: isStalled(pod),
 		})
 	}
 	return out
@@ -224,6 +212,20 @@ func isReady(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 	})
+}
+
+// isStalled reports whether the containers of a pod became unready after the router had started.
+func isStalled(pod *corev1.Pod) bool {
+	for _, c := range pod.Status.Conditions {
+		if c.Type != corev1.ContainersReady || c.Status != corev1.ConditionFalse {
+			continue
+		}
+		return slices.ContainsFunc(pod.Status.ContainerStatuses, func(router corev1.ContainerStatus) bool {
+			running := router.State.Running
+			return router.Name == resource.ContainerName && running != nil && c.LastTransitionTime.Sub(running.StartedAt.Time) > gracePeriod
+		})
+	}
+	return false
 }
 
 // crashes is how often a router was started anew when that is its trouble also while it ends, or starts
@@ -284,30 +286,6 @@ func besides(pod *corev1.Pod) (text string, stuck bool) {
 // stands reports whether a container got as far as to have started.
 func stands(c corev1.ContainerStatus) bool {
 	return c.State.Waiting == nil && c.State.Terminated == nil && (c.Started == nil || *c.Started)
-}
-
-// disagreement finds what routers that clients may be connected to see differently.
-func disagreement(view routerstate.View) string {
-	var names []string
-	for name, replica := range view.Replicas {
-		if replica.Serving() {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		for _, other := range names {
-			if !slices.Contains(view.Replicas[name].State.Members, other) {
-				return fmt.Sprintf("%s is not connected to %s: allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947.", name, other)
-			}
-		}
-	}
-	for _, name := range names {
-		if first := names[0]; view.Replicas[name].State.ListHash != view.Replicas[first].State.ListHash {
-			return fmt.Sprintf("%s and %s have different callee lists: allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947, and see their logs.", first, name)
-		}
-	}
-	return ""
 }
 
 // gracePeriod is how long routers may disagree, or requests to the API server fail, before it is said: a list

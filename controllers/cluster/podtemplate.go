@@ -60,8 +60,16 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 		resource.BypassMesh(desired)
 	}
 	refused := strings.Contains(s.memory.refused.why, "security context constraint")
-	if exist && (current == nil || !resource.HasUser(current) || refused) {
-		resource.OmitUser(desired)
+	given := s.cluster.Spec.Pod.SecurityContext
+	if !exist || current != nil && resource.HasUser(current) && !refused && given == nil {
+		return nil
+	}
+	resource.OmitUser(desired)
+	if given != nil {
+		security := desired.Spec.Template.Spec.SecurityContext
+		security.RunAsUser = given.RunAsUser
+		security.RunAsGroup = given.RunAsGroup
+		security.FSGroup = given.FSGroup
 	}
 	return nil
 }

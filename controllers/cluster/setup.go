@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/secrets"
@@ -40,6 +41,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		return err
 	}
 	r.constraints.api = api
+	r.nodes = &placement.Nodes{Live: r.Live, Cache: mgr.GetCache()}
 	attached := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("wampcluster").
@@ -61,6 +63,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		WatchesRawSource(r.secrets()).
 		WatchesRawSource(r.issuers()).
 		WatchesRawSource(r.owners()).
+		WatchesRawSource(r.nodes.Source(r.withMajority)).
 		Complete(r)
 }
 
@@ -102,16 +105,18 @@ func (r *Reconciler) attachedTo(cluster types.NamespacedName) []ctrl.Request {
 	return []ctrl.Request{{NamespacedName: cluster}}
 }
 
-// ofNamespace wakes the clusters that select namespaces by label.
-func (r *Reconciler) ofNamespace(ctx context.Context, _ client.Object) (out []ctrl.Request) {
+// ofNamespace wakes the clusters that select namespaces by label, and those in the namespace, whose labels may enroll
+// them in a mesh.
+func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (out []ctrl.Request) {
 	var clusters v1alpha1.WampClusterList
 	if err := r.Client.List(ctx, &clusters); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "listing WampClusters")
 		return nil
 	}
 	for i := range clusters.Items {
-		if clusters.Items[i].Spec.AllowedNamespaces.From == v1alpha1.NamespacesFromSelector {
-			out = append(out, r.attachedTo(client.ObjectKeyFromObject(&clusters.Items[i]))...)
+		cluster := &clusters.Items[i]
+		if cluster.Spec.AllowedNamespaces.From == v1alpha1.NamespacesFromSelector || cluster.Namespace == namespace.GetName() {
+			out = append(out, r.attachedTo(client.ObjectKeyFromObject(cluster))...)
 		}
 	}
 	return out

@@ -54,6 +54,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		conditions.Typed{Type: v1alpha1.ConditionProgressing, State: progressing(o)},
 		conditions.Typed{Type: v1alpha1.ConditionProgrammed, State: programmed(o)},
 		conditions.Typed{Type: v1alpha1.ConditionConsistent, State: consistent(o)},
+		conditions.Typed{Type: v1alpha1.ConditionRedundant, State: redundant(s)},
 		conditions.Typed{Type: v1alpha1.ConditionResourcesSufficient, State: resourcesSufficient(o)},
 		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o)},
 		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o)},
@@ -98,6 +99,9 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	if e, new := waitingEvent(s.cluster.Status.Conditions, next.Conditions); new {
 		conditions.Emit(r.Events, s.cluster, nil, e)
 	}
+	if e, arose := riskEvent(s.cluster.Status.Conditions, next.Conditions); arose {
+		conditions.Emit(r.Events, s.cluster, nil, e)
+	}
 	return nil
 }
 
@@ -134,10 +138,14 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,
 
-		lost:   lostRouters(s.pods, s.now),
+		lost:   lostRouters(s.pods, s.view, s.now),
 		paused: s.cluster.Spec.Paused,
 	}
 	awaitPodReferences(s, o.pods)
+	for i := range o.pods {
+		// Kubernetes keeps the pods of a lost node ready for 50 s.
+		o.pods[i].ready = o.pods[i].ready && !isCutOff(s.view, o.pods[i].name)
+	}
 	if s.memory.compiled != nil {
 		o.hash = s.memory.compiled.Hash
 	}
@@ -148,6 +156,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	o.decision = s.decision
 	o.disagreement = s.patiently(disagreement(s.view))
 	o.waitsLong = s.waitsLong()
+	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupPatience)
 	if o.listening() && s.cluster.Status.SnapshotHash == o.hash && s.cluster.Status.ObservedGeneration == s.cluster.Generation {
 		o.last = map[string]conditions.State{}
 		for _, c := range s.cluster.Status.Conditions {
@@ -190,16 +199,7 @@ func byTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int)
 
 // patiently lets a disagreement pass until it has lasted.
 func (s *scope) patiently(disagreement string) string {
-	m := s.memory
-	if disagreement == "" {
-		m.disagreeSince = s.now
-		return ""
-	}
-	if m.disagreeSince.IsZero() {
-		m.disagreeSince = s.now
-	}
-	if wait := gracePeriod - s.now.Sub(m.disagreeSince); wait > 0 {
-		s.requeueAfter(wait)
+	if !s.hasLasted(&s.memory.disagreeing, disagreement != "", gracePeriod) {
 		return ""
 	}
 	return disagreement

@@ -208,6 +208,10 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))},
 	}, Spec: set.Spec.Template.Spec}
 	pod.Labels[appsv1.StatefulSetRevisionLabel] = revision
+	if k.nodeOf != nil {
+		pod.Spec.NodeName = k.nodeOf(pod.Name)
+		pod.Spec.TerminationGracePeriodSeconds = new(int64(0)) // no kubelet ends the deletion
+	}
 	if err := admin.Create(ctx, pod); err != nil {
 		return nil, err
 	}

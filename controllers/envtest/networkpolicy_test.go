@@ -2,8 +2,10 @@ package envtest
 
 import (
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,7 +35,7 @@ func TestNetworkPolicy(t *testing.T) {
 
 	// What somebody opens by hand is closed again.
 	w.patch(policy, `{"spec":{"ingress":[{}]}}`)
-	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(4))
+	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(3))
 	w.Expect(admin.Delete(w.ctx, policy)).To(Succeed())
 	w.Eventually(there).Should(Succeed())
 
@@ -69,4 +71,26 @@ func TestNetworkPolicyThatIsRefused(t *testing.T) {
 	w.create(cluster)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(
 		be(metav1.ConditionFalse, "Refused"), HaveField("Message", ContainSubstring("10.0.0.0/99"))))
+}
+
+// The policy has address blocks only while the routers are in an ambient mesh.
+func TestNetworkPolicyFollowsTheMesh(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.resync = time.Hour
+	w.startOperator()
+	cluster := w.cluster("demo", 0)
+	w.create(cluster)
+	policy := func() (string, error) {
+		var stored networkingv1.NetworkPolicy
+		err := admin.Get(w.ctx, w.key("demo-router"), &stored)
+		return stored.Spec.String(), err
+	}
+	mesh := And(ContainSubstring("fd16:"), ContainSubstring("15008"))
+	noMesh := Not(Or(ContainSubstring("CIDR"), ContainSubstring("15008")))
+	w.Eventually(policy).Should(noMesh)
+	w.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}, `{"metadata":{"labels":{"istio.io/dataplane-mode":"ambient"}}}`)
+	w.Eventually(policy).Should(mesh)
+	w.patch(cluster, `{"spec":{"pod":{"labels":{"istio.io/dataplane-mode":"none"}}}}`)
+	w.Eventually(policy).Should(noMesh)
 }

@@ -164,7 +164,7 @@ type world struct {
 	readIssuers time.Duration
 	// standby makes the operator take part in a leader election, for which the test holds the Lease.
 	standby bool
-	// nodeOf names the node of a pod of startPod; pods have no node when it is nil.
+	// nodeOf names the node of a router pod; pods have no node when it is nil.
 	nodeOf func(pod string) string
 	// metrics of the operator that runs.
 	metrics *prometheus.Registry

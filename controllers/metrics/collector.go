@@ -125,7 +125,8 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, attached at
 	s.gauge(routersDesc, float64(status.ProgrammedReplicas), "programmed")
 	for _, kind := range []string{
 		v1alpha1.ConditionAvailable, v1alpha1.ConditionProgressing, v1alpha1.ConditionProgrammed,
-		v1alpha1.ConditionConsistent, v1alpha1.ConditionResourcesSufficient, v1alpha1.ConditionStalled, v1alpha1.ConditionReady,
+		v1alpha1.ConditionConsistent, v1alpha1.ConditionRedundant, v1alpha1.ConditionResourcesSufficient,
+		v1alpha1.ConditionStalled, v1alpha1.ConditionReady,
 	} {
 		value := 0.0
 		if meta.IsStatusConditionTrue(status.Conditions, kind) {

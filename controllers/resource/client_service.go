@@ -35,6 +35,10 @@ func ClientService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigur
 	if shape.LoadBalancerClass != "" {
 		spec.WithLoadBalancerClass(shape.LoadBalancerClass)
 	}
+	if shape.TrafficDistribution != "" {
+		spec.WithTrafficDistribution(shape.TrafficDistribution)
+	}
+	spec.WithLoadBalancerSourceRanges(shape.LoadBalancerSourceRanges...)
 	return withFamilies(corev1ac.Service(ClientServiceName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).
 		WithAnnotations(objectAnnotations(cluster)).

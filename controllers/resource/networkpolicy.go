@@ -8,6 +8,7 @@ import (
 	networkingv1ac "k8s.io/client-go/applyconfigurations/networking/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/ambient"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
@@ -25,6 +26,9 @@ func WantsNetworkPolicy(cluster *v1alpha1.WampCluster) bool {
 // that too; clients have theirs. The probes of the kubelet come from the node, which no
 // NetworkPolicy keeps out. What routers connect to is not limited: spec.egress has host names,
 // which a NetworkPolicy cannot express, so the routers enforce it.
+//
+// The rules for Istio's ambient mode are added only if the labels of the router pods enroll them in it. They have an
+// IPv6 block, because of which some network plugins ignore the whole policy.
 func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyApplyConfiguration {
 	routers := networkingv1ac.NetworkPolicyPeer().
 		WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name)))
@@ -44,6 +48,16 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 	// A rule without peers lets everybody in.
 	clients.WithFrom(peers(cluster.Spec.NetworkPolicy.Clients)...)
 
+	admin := networkingv1ac.NetworkPolicyIngressRule().
+		WithPorts(policyPort(corev1.ProtocolTCP, PortAdmin)).
+		WithFrom(operator...).
+		WithFrom(monitoring...)
+	var mesh []*networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration
+	if ambient.Selects(nil, objectLabels(cluster, cluster.Spec.Pod.Labels)) {
+		admin.WithFrom(ambientProbes()...)
+		mesh = append(mesh, ambientTunnel(cluster, append(operator, routers)))
+	}
+
 	return networkingv1ac.NetworkPolicy(NetworkPolicyName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).
 		WithAnnotations(objectAnnotations(cluster)).
@@ -58,22 +72,18 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 						policyPort(corev1.ProtocolUDP, PortGossip),
 						policyPort(corev1.ProtocolTCP, PortLinks)).
 					WithFrom(routers),
-				networkingv1ac.NetworkPolicyIngressRule().
-					WithPorts(policyPort(corev1.ProtocolTCP, PortAdmin)).
-					WithFrom(operator...).
-					WithFrom(monitoring...).
-					WithFrom(ambientProbes()...),
+				admin,
 				clients,
-				ambientTunnel(cluster, append(operator, routers)),
-			))
+			).
+			WithIngress(mesh...))
 }
 
 // portHBONE is the port of a pod to which Istio's ambient mode tunnels all TCP connections from the mesh.
 const portHBONE = 15008
 
-// ambientTunnel admits the tunnel of Istio's ambient mode. Without that mesh nothing listens on the port. A
-// NetworkPolicy cannot see which port a tunnel leads to, so where spec.networkPolicy.clients is set, the tunnel is
-// open only to listed peers, and not to all pods as the admin port is by default.
+// ambientTunnel admits the tunnel of Istio's ambient mode. A NetworkPolicy cannot see which port a tunnel leads to, so
+// where spec.networkPolicy.clients is set, the tunnel is open only to listed peers, and not to all pods as the admin
+// port is by default.
 func ambientTunnel(cluster *v1alpha1.WampCluster, own []*networkingv1ac.NetworkPolicyPeerApplyConfiguration) *networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration {
 	rule := networkingv1ac.NetworkPolicyIngressRule().WithPorts(policyPort(corev1.ProtocolTCP, portHBONE))
 	shape := cluster.Spec.NetworkPolicy

@@ -50,7 +50,7 @@ func TestNetworkPolicyKeepsTheClusterToItself(t *testing.T) {
 		}
 	}
 	slices.Sort(ports)
-	if want := []string{"TCP 15008", "TCP 7946", "TCP 7947", "TCP 8080", "TCP 9090", "UDP 7946"}; !slices.Equal(ports, want) {
+	if want := []string{"TCP 7946", "TCP 7947", "TCP 8080", "TCP 9090", "UDP 7946"}; !slices.Equal(ports, want) {
 		t.Errorf("ports %v, want %v", ports, want)
 	}
 }
@@ -61,7 +61,7 @@ func TestNetworkPolicyDefaults(t *testing.T) {
 	cluster.Spec.Listener.Port = 9000
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	admin := rule(t, policy, PortAdmin).From
-	if len(admin) != 5 || admin[2].NamespaceSelector == nil || len(admin[2].NamespaceSelector.MatchLabels) > 0 || admin[2].PodSelector != nil {
+	if len(admin) != 3 || admin[2].NamespaceSelector == nil || len(admin[2].NamespaceSelector.MatchLabels) > 0 || admin[2].PodSelector != nil {
 		t.Errorf("the admin port is open to %+v", admin)
 	}
 	if clients := rule(t, policy, 9000); clients.From != nil {
@@ -111,6 +111,7 @@ func TestNetworkPolicyMode(t *testing.T) {
 // admit pods that spec.networkPolicy.clients keeps out.
 func TestNetworkPolicyInAmbientMode(t *testing.T) {
 	cluster := demo()
+	cluster.Spec.Pod.Labels = map[string]string{"istio.io/dataplane-mode": "ambient"}
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	if from := rule(t, policy, portHBONE).From; from != nil {
 		t.Errorf("without a list of clients the tunnel is open only to %s", toJSON(t, from))

@@ -3,6 +3,7 @@ package resource
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"maps"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,7 +35,7 @@ func podTemplate(cluster *v1alpha1.WampCluster, image string, parts int) *corev1
 		WithAutomountServiceAccountToken(false).
 		WithEnableServiceLinks(false).
 		WithTerminationGracePeriodSeconds(terminationGracePeriod(cluster)).
-		WithSecurityContext(podSecurity()).
+		WithSecurityContext(overridden(podSecurity(), shape.SecurityContext)).
 		WithContainers(container(cluster, image)).
 		WithVolumes(volumes(cluster, parts)...).
 		WithTopologySpreadConstraints(topologySpread(cluster)...).
@@ -50,6 +51,12 @@ func podTemplate(cluster *v1alpha1.WampCluster, image string, parts int) *corev1
 	}
 	if shape.PriorityClassName != "" {
 		spec.WithPriorityClassName(shape.PriorityClassName)
+	}
+	if shape.RuntimeClassName != "" {
+		spec.WithRuntimeClassName(shape.RuntimeClassName)
+	}
+	if shape.HostUsers != nil {
+		spec.WithHostUsers(*shape.HostUsers)
 	}
 	return corev1ac.PodTemplateSpec().WithLabels(labels).WithAnnotations(annotations).WithSpec(spec)
 }
@@ -71,10 +78,7 @@ func container(cluster *v1alpha1.WampCluster, image string) *corev1ac.ContainerA
 			port(PortNameLinks, corev1.ProtocolTCP, PortLinks),
 		).
 		WithResources(resources(cluster)).
-		WithSecurityContext(corev1ac.SecurityContext().
-			WithAllowPrivilegeEscalation(false).
-			WithReadOnlyRootFilesystem(true).
-			WithCapabilities(corev1ac.Capabilities().WithDrop("ALL"))).
+		WithSecurityContext(overridden(containerSecurity(), cluster.Spec.Pod.ContainerSecurityContext)).
 		// A router has a minute to start. Liveness is slow on purpose: killing a router that
 		// is merely busy would drop the calls of all its clients.
 		WithStartupProbe(probe("/healthz").WithPeriodSeconds(1).WithFailureThreshold(60)).
@@ -90,7 +94,7 @@ func container(cluster *v1alpha1.WampCluster, image string) *corev1ac.ContainerA
 	return c
 }
 
-// podSecurity and the container's security context meet the Restricted Pod Security Standard.
+// podSecurity and containerSecurity meet the Restricted Pod Security Standard.
 func podSecurity() *corev1ac.PodSecurityContextApplyConfiguration {
 	return corev1ac.PodSecurityContext().
 		WithRunAsNonRoot(true).
@@ -98,6 +102,23 @@ func podSecurity() *corev1ac.PodSecurityContextApplyConfiguration {
 		WithRunAsGroup(routerUser).
 		WithFSGroup(routerUser).
 		WithSeccompProfile(corev1ac.SeccompProfile().WithType(corev1.SeccompProfileTypeRuntimeDefault))
+}
+
+func containerSecurity() *corev1ac.SecurityContextApplyConfiguration {
+	return corev1ac.SecurityContext().
+		WithAllowPrivilegeEscalation(false).
+		WithReadOnlyRootFilesystem(true).
+		WithCapabilities(corev1ac.Capabilities().WithDrop("ALL"))
+}
+
+// overridden returns defaults with each field replaced that is set in given, which may be nil.
+func overridden[Configuration, Given any](defaults *Configuration, given *Given) *Configuration {
+	if given == nil {
+		return defaults
+	}
+	fields := *ssa.Convert[map[string]json.RawMessage](defaults)
+	maps.Copy(fields, *ssa.Convert[map[string]json.RawMessage](given))
+	return ssa.Convert[Configuration](fields)
 }
 
 // resources are modest requests and no limits: a throttled router is slow for all its clients.

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var reasonConstant = regexp.MustCompile(`(?m)^\s*Reason[A-Za-z]+\s*=\s*"([A-Za-z]+)"`)
+var reasonConstant = regexp.MustCompile(`(?m)^\s*[Rr]eason[A-Za-z]+\s*=\s*"([A-Za-z]+)"`)
 
 // ordinary are reasons of the operator's decisions that the condition Progressing shows as RollingOut.
 var ordinary = []string{"RouterStopping", "PodMissing", "RouterStarting", "RoutersSettling"}

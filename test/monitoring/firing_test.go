@@ -102,6 +102,7 @@ var faults = map[string]string{
 	"WampOperatorReconcileErrors":  `controller_runtime_reconcile_errors_total{job="wamp-operator", namespace="sys", controller="wampcluster"} 0+4x60`,
 	"WampClusterDown":              `wamp_router_ready{` + where + `, pod="demo-0"} 0x60`,
 	"WampClusterNotReady":          `wamp_operator_cluster_condition{` + where + `, type="Ready"} 0x60`,
+	"WampMajorityAtRisk":           `wamp_operator_cluster_condition{` + where + `, type="Redundant"} 0x60`,
 	"WampClusterStalled":           `wamp_operator_cluster_condition{` + where + `, type="Stalled"} 1x60`,
 	"WampRoutersUnheard":           `wamp_operator_router_streams{` + where + `, state="broken"} 1x60`,
 	"WampRoutersServeOldDocuments": `wamp_operator_cluster_routers{` + where + `, state="ready"} 3x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="programmed"} 2x60`,

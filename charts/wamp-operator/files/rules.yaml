@@ -26,6 +26,13 @@
 - apiGroups:
   - ""
   resources:
+  - nodes
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - delete
@@ -65,6 +72,13 @@
   - list
   - patch
   - watch
+- apiGroups:
+  - apps
+  resources:
+  - controllerrevisions
+  - replicasets
+  verbs:
+  - get
 - apiGroups:
   - apps
   resources:

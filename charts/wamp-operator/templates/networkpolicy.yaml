@@ -18,8 +18,11 @@ spec:
   - ports:
     - port: metrics
       protocol: TCP
+    {{- /* A tunnel reaches every port, so one that is open to all would bypass scaler.from. */}}
+    {{- if or .Values.networkPolicy.metricsFrom (not (.Values.scaler).enabled) }}
     - port: 15008 # the tunnel of Istio's ambient mode
       protocol: TCP
+    {{- end }}
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}

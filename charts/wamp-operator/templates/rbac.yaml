@@ -26,7 +26,7 @@ roleRef:
 ---
 {{- end }}
 {{- end }}
-# The labels of namespaces, for clusters that let namespaces in by label.
+# The labels of namespaces, for clusters that let namespaces in by label, and nodes, for the placement of routers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -36,6 +36,9 @@ rules:
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list, watch]
 {{- else }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,0 +1,112 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// This file explains why routers are not one cluster. Ports are named as the cause only for routers that both report
+// to the operator and both miss the other. A router that is stalled, or whose node is lost, stops reporting, so its
+// last report still lists the routers that have dropped it.
+
+const (
+	openPorts = "allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947."
+	// refusedInMinority states what a router without a majority does.
+	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls of exclusive services and procedures."
+)
+
+// misses reports whether a router does not have another among its members. Both must have reported.
+func misses(view routerstate.View, name, other string) bool {
+	return !slices.Contains(view.Replicas[name].State.Members, other)
+}
+
+// routersWith returns the sorted names of the routers for which has is true.
+func routersWith(view routerstate.View, has func(routerstate.Replica) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(view.Replicas)), func(name string) bool { return !has(view.Replicas[name]) })
+}
+
+// disagreement returns what the routers that clients may be connected to see differently, or "".
+func disagreement(view routerstate.View) string {
+	names := routersWith(view, routerstate.Replica.Serving)
+	for _, name := range names {
+		for _, other := range names {
+			switch {
+			case !misses(view, name, other):
+			case misses(view, other, name):
+				return fmt.Sprintf("%s is not connected to %s: %s", name, other, openPorts)
+			default:
+				return fmt.Sprintf("%[1]s is not connected to %[2]s, which may be stalled or down: check the node, the CPU and the log of %[2]s.", name, other)
+			}
+		}
+	}
+	for _, name := range names {
+		if view.Replicas[name].State.ListHash != view.Replicas[names[0]].State.ListHash {
+			return fmt.Sprintf("%s and %s have different callee lists, although they are connected: check their CPU and their logs.", names[0], name)
+		}
+	}
+	return ""
+}
+
+// isSplit reports whether two routers report to the operator and miss each other. New routers do so until they meet.
+func isSplit(view routerstate.View) bool {
+	names := routersWith(view, heard)
+	for i, name := range names {
+		for _, other := range names[:i] {
+			if misses(view, name, other) && misses(view, other, name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func isInMinority(replica routerstate.Replica) bool {
+	return replica.Believed && replica.State != nil && replica.State.Minority
+}
+
+// isCutOff reports whether a router is the reason why others are in a minority: they miss it, and the operator gets
+// no answer from it either. A refused connection is an answer: the node is alive, and its kubelet reports the router.
+func isCutOff(view routerstate.View, name string) bool {
+	replica := view.Replicas[name]
+	if replica.Connected || replica.Trouble == "" || strings.Contains(replica.Trouble, "refused") {
+		return false
+	}
+	reporting := routersWith(view, heard)
+	hasContact := func(other string) bool { return !isInMinority(view.Replicas[other]) || !misses(view, other, name) }
+	return len(reporting) > 0 && !slices.ContainsFunc(reporting, hasContact)
+}
+
+// minority names the routers that cannot reach the majority, with the cause and the remedy. It is empty if there are none.
+func (o observation) minority() string {
+	var names, absent []string
+	for _, p := range o.pods {
+		switch replica := o.view.Replicas[p.name]; {
+		case isInMinority(replica):
+			names = append(names, p.name)
+		case !heard(replica):
+			absent = append(absent, p.name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	var cause string
+	switch {
+	case o.lost != nil:
+		cause = o.lost.Message
+	case o.split:
+		cause = "The routers run, but do not reach each other: " + openPorts
+	case len(absent) > 0:
+		cause = fmt.Sprintf("No report from %s: if this persists, see kubectl get pods -o wide, and check their nodes.", strings.Join(absent, ", "))
+	case int32(len(o.pods)) < o.desired:
+		cause = podsMissing(len(o.pods), int(o.desired), o.cluster, o.refusal)
+	default:
+		cause = "If this persists, check the nodes and the logs of the other routers."
+	}
+	return fmt.Sprintf("%d of %d routers cannot reach the majority: %s. %s %s",
+		len(names), max(o.desired, int32(len(o.pods))), strings.Join(names, ", "), refusedInMinority, cause)
+}

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+)
+
+// Ports are named only for routers that run and cannot connect.
+func TestAdviceFitsTheCause(t *testing.T) {
+	alone := func(o *observation, i int) {
+		o.pods[i].ready = false
+		o.replica(o.pods[i].name, func(r *routerstate.Replica) {
+			r.State.Minority = true
+			r.State.Ready = false
+			r.State.Members = []string{o.pods[i].name}
+		})
+	}
+	allAlone := func(o *observation) {
+		for i := range o.pods {
+			alone(o, i)
+		}
+	}
+	members := func(o *observation, lists ...string) {
+		for i, list := range lists {
+			o.replica(o.pods[i].name, func(r *routerstate.Replica) { r.State.Members = strings.Fields(list) })
+		}
+		o.disagreement = disagreement(o.view)
+	}
+	const all = "demo-0 demo-1 demo-2"
+	for name, test := range map[string]struct {
+		change func(*observation)
+		words  string
+	}{
+		"routers have yet to meet": {allAlone, "If this persists"},
+		"routers never meet": {func(o *observation) {
+			allAlone(o)
+			o.split = isSplit(o.view)
+		}, "ports 7946"},
+		"two routers start": {func(o *observation) {
+			alone(o, 0)
+			for _, i := range []int{1, 2} {
+				o.pods[i].ready = false
+				delete(o.view.Replicas, o.pods[i].name)
+			}
+			o.split = isSplit(o.view)
+		}, "No report from demo-1, demo-2"},
+		"a router has just stalled": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", all) }, "demo-2, which may be stalled"},
+		"a stalled router is not ready": {func(o *observation) {
+			o.pods[2] = podState{name: "demo-2", node: "node3", stalled: true}
+			delete(o.view.Replicas, "demo-2")
+		}, "fails its readiness probe"},
+		"a split": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", "demo-2") }, "ports 7946"},
+		"lists differ": {func(o *observation) {
+			o.replica("demo-1", func(r *routerstate.Replica) { r.State.ListHash = "other" })
+			members(o, all, all, all)
+		}, "although they are connected"},
+	} {
+		message := ready(three(test.change)).Message
+		if !strings.Contains(message, test.words) || strings.Contains(message, "7946") != strings.Contains(test.words, "7946") {
+			t.Errorf("%s: %q, want %q", name, message, test.words)
+		}
+	}
+}
+
+// The grace period begins with the difference, however long the routers have agreed before.
+func TestBriefDifferenceIsNotReported(t *testing.T) {
+	s := &scope{memory: &memory{}, now: time.Now()}
+	for _, step := range []struct {
+		after      time.Duration
+		seen, want string
+	}{
+		{0, "", ""},
+		{time.Minute, "differ", ""},
+		{time.Second, "", ""},
+		{time.Minute, "differ", ""},
+		{gracePeriod, "differ", "differ"},
+	} {
+		s.now = s.now.Add(step.after)
+		got := s.patiently(step.seen)
+		if got != step.want {
+			t.Fatalf("%+v: reported %q", step, got)
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/winners"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+// conflicts is what is remembered of the winners of conflicts; see package winners.
+type conflicts struct {
+	// stored is the text of the ConfigMap when it was last read, and empty if there was none.
+	stored string
+	// record is the result of the last compilation.
+	record winners.Record
+}
+
+// readWinners reads the record of winners. It causes a compilation if someone else has changed the record, or if the
+// time to wait for restored winners is over.
+func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
+	m := &s.memory.conflicts
+	current := &corev1.ConfigMap{}
+	name := types.NamespacedName{Namespace: s.name.Namespace, Name: winners.ConfigMapName(s.name.Name)}
+	err := r.Client.Get(ctx, name, current)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("reading ConfigMap %s: %w", name, err)
+	}
+	stored := ""
+	if err == nil && (metav1.IsControlledBy(current, s.cluster) || isOrphan(current, s.cluster)) {
+		stored = current.Data[winners.File]
+	}
+	overdue := len(m.record.Awaited(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
+	if stored != m.stored || overdue {
+		m.stored = stored
+		s.memory.dirty.Store(true)
+	}
+	return nil
+}
+
+func restoreDeadline(cluster *v1alpha1.WampCluster) time.Time {
+	return cluster.CreationTimestamp.Add(winners.RestoreWindow)
+}
+
+// compileWithWinners compiles a snapshot in which the winners of earlier conflicts have their original age. It changes
+// the creationTimestamp of these objects, and updates the record in memory.
+func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, services []v1alpha1.WampService) *snapshot.Snapshot {
+	objects := make(map[winners.Key]winners.Object, len(realms)+len(procedures)+len(services))
+	add := func(kind string, meta *metav1.ObjectMeta, realm string) {
+		objects[winners.Key{Kind: kind, Namespace: meta.Namespace, Name: meta.Name}] = winners.Object{Meta: meta, Realm: realm}
+	}
+	for i := range realms {
+		add(v1alpha1.KindWampRealm, &realms[i].ObjectMeta, realms[i].Spec.Realm)
+	}
+	for i := range procedures {
+		add(v1alpha1.KindWampProcedure, &procedures[i].ObjectMeta, procedures[i].Spec.Realm)
+	}
+	for i := range services {
+		add(v1alpha1.KindWampService, &services[i].ObjectMeta, services[i].Spec.Realm)
+	}
+	record := winners.Parse(s.memory.conflicts.stored).Restore(s.cluster, objects, s.now)
+
+	// A realm is kept for a winner that has yet to be restored. Otherwise its clients would reach the loser meanwhile.
+	reserved := map[string]winners.Entry{}
+	for _, entry := range record.Awaited(s.cluster) {
+		if entry.Kind != v1alpha1.KindWampRealm {
+			continue
+		}
+		if info.RealmNamespaces == nil {
+			info.RealmNamespaces = map[string]string{}
+		}
+		info.RealmNamespaces[entry.Realm] = entry.Namespace
+		reserved[entry.Realm] = entry
+	}
+	compiled := s.memory.compiler.CompileWithServices(info, realms, procedures, services)
+
+	var won []winners.Key
+	for key, decided := range compiled.Entries {
+		if decided.Accepted.Reason != snapshot.ReasonConflict {
+			continue
+		}
+		loser := objects[winners.Key{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}]
+		awaited, isReserved := reserved[loser.Realm]
+		winner, named := winners.NamedIn(decided.Accepted.Message)
+		switch {
+		case isReserved && key.Kind == v1alpha1.KindWampRealm:
+			decided.Accepted.Message = fmt.Sprintf(
+				"The realm %q belonged to WampRealm %s/%s before the restore, and is kept for it until %s: restore that WampRealm, or remove its entry from ConfigMap %s/%s.",
+				awaited.Realm, awaited.Namespace, awaited.Name, restoreDeadline(s.cluster).UTC().Format(time.RFC3339),
+				s.name.Namespace, winners.ConfigMapName(s.name.Name))
+			compiled.Entries[key] = decided
+		case named:
+			won = append(won, winner)
+		}
+	}
+	s.memory.conflicts.record = record.With(s.cluster, objects, won)
+	return compiled
+}
+
+// writeWinners stores the record of winners. A WampCluster that has never had a conflict has no such ConfigMap.
+func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
+	m := &s.memory.conflicts
+	// While a compilation is due, the record in memory may be older than the stored one.
+	if s.memory.dirty.Load() || len(m.record) == 0 && m.stored == "" {
+		return nil
+	}
+	text, err := m.record.Encode()
+	if err != nil {
+		return err
+	}
+	// The ConfigMap has the labels, annotations and owner of an empty part of the snapshot.
+	desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").
+		WithName(winners.ConfigMapName(s.name.Name)).
+		WithData(map[string]string{winners.File: text})
+	return r.applier.Apply(ctx, s.cluster, desired, &corev1.ConfigMap{})
+}

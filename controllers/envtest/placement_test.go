@@ -1,0 +1,113 @@
+package envtest
+
+import (
+	"maps"
+	"sync/atomic"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// node creates a ready node. Nodes have no namespace, so its name and its label "test" have that of the world.
+func (w *world) node(name string) *corev1.Node {
+	w.t.Helper()
+	node := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-" + name, Labels: map[string]string{"test": w.namespace}},
+		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+	}
+	w.create(node)
+	w.patch(node, `{"spec":{"taints":null}}`) // the API server taints a new node as not ready
+	return node
+}
+
+// crowded starts a cluster with partitionPolicy Majority whose routers demo-1 and demo-2 share a node. While spreads
+// is set, a new demo-2 starts on a third node, which crowded does not create.
+func (w *world) crowded(spreads *atomic.Bool) *v1alpha1.WampCluster {
+	w.node("a")
+	w.node("b")
+	w.nodeOf = func(pod string) string {
+		switch {
+		case pod == "demo-0":
+			return w.namespace + "-a"
+		case pod == "demo-2" && spreads.Load():
+			return w.namespace + "-c"
+		}
+		return w.namespace + "-b"
+	}
+	w.startKubernetes()
+	cluster := w.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	cluster.Spec.PlacementRepair = v1alpha1.PlacementRepairNone
+	cluster.Spec.Pod.NodeSelector = map[string]string{"test": w.namespace}
+	w.create(cluster)
+	w.ready(cluster)
+	return cluster
+}
+
+func TestPlacementIsRepaired(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	var spreads atomic.Bool
+	cluster := w.crowded(&spreads)
+	redundant := w.condition(cluster, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(And(be(metav1.ConditionFalse, "MajorityOnOneNode"),
+		HaveField("Message", And(ContainSubstring("node "+w.namespace+"-b"), ContainSubstring("need 3 nodes")))))
+	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_cluster_condition Redundant", 0.0))
+	before, _ := w.pods("demo", 3)
+
+	w.node("c")
+	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("spec.placementRepair")))
+	spreads.Store(true)
+	w.patch(cluster, `{"spec":{"placementRepair":null}}`)
+	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "Spread"))
+	after, _ := w.pods("demo", 3)
+	w.Expect(after["demo-2"]).NotTo(Equal(before["demo-2"]))
+	before["demo-2"] = after["demo-2"]
+	w.Expect(maps.Equal(before, after)).To(BeTrue(), "one router is replaced")
+	w.Eventually(func() []string { return w.notes(cluster, "MovingRouter") }).Should(ConsistOf(ContainSubstring("demo-2")))
+}
+
+// If the scheduler puts the router back, the next repair waits, also for an operator that has restarted.
+func TestRepairsBackOff(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.crowded(&atomic.Bool{})
+	w.node("c")
+	w.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
+	redundant := w.condition(cluster, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("replaces demo-2 after")))
+
+	w.stop()
+	w.patch(w.set("demo")(), `{"metadata":{"annotations":{"wamp-operator.io/placement-repairs":"{\"repairs\":6}"}}}`)
+	w.startOperator()
+	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("has given up")))
+}
+
+// The pods of a lost node stay ready, and no router is left that could be a witness against them.
+func TestLostMajorityNamesTheNode(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.nodeOf = func(pod string) string {
+		return map[string]string{"demo-0": "kept", "demo-1": "dead", "demo-2": "dead"}[pod]
+	}
+	cluster := w.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	w.create(cluster)
+	w.startPods("demo", 3)
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+
+	w.routers.of("demo-1").setSilent(true)
+	w.routers.of("demo-2").setSilent(true)
+	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) {
+		s.Members = []string{"demo-0"}
+		s.Minority = true
+		s.Ready = false
+	})
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "RouterLost"), HaveField("Message", And(
+		ContainSubstring("demo-1 on node dead, demo-2 on node dead"), ContainSubstring("kubectl taint node dead"),
+		ContainSubstring("refuse registrations"), Not(ContainSubstring("7946"))))))
+}

@@ -1,0 +1,145 @@
+package placement
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+// +kubebuilder:rbac:groups="",resources=nodes,verbs=list;watch
+
+// The pauses before Nodes checks again whether it may list nodes: after a refusal, and after any other error.
+const (
+	forbiddenInterval = time.Minute
+	retryInterval     = time.Second
+)
+
+// Nodes watches the nodes if the operator's role allows that. A manager that watches a kind which it cannot list never
+// starts, and users who manage roles themselves may upgrade the operator first.
+type Nodes struct {
+	// Live reads from the API server.
+	Live  client.Reader
+	Cache cache.Cache
+
+	// checked is set once the cache is filled or the API server has refused, and cached in the first case only.
+	checked atomic.Bool
+	cached  atomic.Bool
+}
+
+// Checked reports whether it is known yet if nodes can be read.
+func (n *Nodes) Checked() bool { return n.checked.Load() }
+
+// ByName returns all nodes, or nil if they cannot be read. The nodes share memory with the cache.
+func (n *Nodes) ByName(ctx context.Context) (map[string]*corev1.Node, error) {
+	if !n.cached.Load() {
+		return nil, nil
+	}
+	var list corev1.NodeList
+	err := n.Cache.List(ctx, &list, client.UnsafeDisableDeepCopy)
+	if err != nil {
+		return nil, fmt.Errorf("listing nodes: %w", err)
+	}
+	nodes := make(map[string]*corev1.Node, len(list.Items))
+	for i := range list.Items {
+		nodes[list.Items[i].Name] = &list.Items[i]
+	}
+	return nodes, nil
+}
+
+// Source returns a source that enqueues the result of affected whenever the result of Assess may have changed. It does
+// not delay the start of its controller.
+func (n *Nodes) Source(affected func(context.Context) []ctrl.Request) source.Source {
+	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
+		enqueue := handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, _ client.Object) []ctrl.Request { return affected(ctx) })
+		go n.watch(ctx, source.Kind[client.Object](n.Cache, &corev1.Node{}, enqueue, nodeChanged), queue, affected)
+		return nil
+	})
+}
+
+// watch starts nodes as soon as the API server allows it.
+func (n *Nodes) watch(ctx context.Context, nodes source.SyncingSource, queue workqueue.TypedRateLimitingInterface[ctrl.Request], affected func(context.Context) []ctrl.Request) {
+	markChecked := func() {
+		n.checked.Store(true)
+		for _, request := range affected(ctx) {
+			queue.Add(request)
+		}
+	}
+	for {
+		err := n.Live.List(ctx, &corev1.NodeList{}, client.Limit(1))
+		if err == nil {
+			break
+		}
+		pause := retryInterval
+		if apierrors.IsForbidden(err) {
+			pause = forbiddenInterval
+			markChecked()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+	err := nodes.Start(ctx, queue)
+	if err == nil {
+		err = nodes.WaitForSync(ctx)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "watching nodes")
+	}
+	n.cached.Store(err == nil)
+	markChecked()
+}
+
+// nodeChanged passes the changes that Assess depends on, and not the heartbeats of kubelets.
+var nodeChanged = predicate.Funcs{
+	CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList },
+	UpdateFunc: func(e event.UpdateEvent) bool {
+		before := e.ObjectOld.(*corev1.Node)
+		after := e.ObjectNew.(*corev1.Node)
+		sameTaints := slices.EqualFunc(before.Spec.Taints, after.Spec.Taints, func(a, b corev1.Taint) bool { return a.ToString() == b.ToString() })
+		return isOpen(before) != isOpen(after) || !sameTaints || !maps.Equal(before.Labels, after.Labels)
+	},
+}
+
+// TrimNode is a cache transform that keeps only the fields of a node that Assess reads.
+func TrimNode(object any) (any, error) {
+	node, isNode := object.(*corev1.Node)
+	if !isNode {
+		return object, nil
+	}
+	trimmed := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{
+			Name:              node.Name,
+			UID:               node.UID,
+			ResourceVersion:   node.ResourceVersion,
+			DeletionTimestamp: node.DeletionTimestamp,
+			Labels:            node.Labels,
+		},
+		Spec: corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable, Taints: node.Spec.Taints},
+	}
+	for _, c := range node.Status.Conditions {
+		if c.Type == corev1.NodeReady {
+			trimmed.Status.Conditions = []corev1.NodeCondition{{Type: c.Type, Status: c.Status}}
+		}
+	}
+	return trimmed, nil
+}

@@ -1,0 +1,124 @@
+package placement
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// nodesOf returns ready nodes from a list such as "a b/east", in which a zone follows the slash.
+func nodesOf(list string) map[string]*corev1.Node {
+	nodes := map[string]*corev1.Node{}
+	for entry := range strings.FieldsSeq(list) {
+		name, zone, _ := strings.Cut(entry, "/")
+		nodes[name] = &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pool": "general", corev1.LabelTopologyZone: zone}},
+			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+		}
+	}
+	return nodes
+}
+
+func TestAssess(t *testing.T) {
+	type nodes = map[string]*corev1.Node
+	const byHost, byZone = corev1.LabelHostname, corev1.LabelTopologyZone
+	taint := func(n nodes) { n["c"].Spec.Taints = []corev1.Taint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}} }
+	for _, test := range []struct {
+		name, routers, nodes, spread string
+		change                       func(nodes)
+		// want is the domain at risk with the pod to move, or with a part of the obstacle.
+		want, obstacle string
+	}{
+		{name: "one router on each node", routers: "a b c", nodes: "a b c", spread: byHost},
+		{name: "five routers on three nodes", routers: "a b c a b", nodes: "a b c", spread: byHost},
+		{name: "a free node", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a: r1"},
+		{name: "half of four routers", routers: "a b c a", nodes: "a b c d", spread: byHost, want: "node a: r3"},
+		{name: "three of five routers", routers: "a a a b c", nodes: "a b c", spread: byHost, want: "node a: r2"},
+		{name: "two nodes", routers: "a a a", nodes: "a b", spread: byHost, want: "node a", obstacle: "need 3 nodes"},
+		{name: "a cordoned node", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "need 3 nodes",
+			change: func(n nodes) { n["c"].Spec.Unschedulable = true }},
+		{name: "a node that is not ready", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "need 3 nodes",
+			change: func(n nodes) { n["c"].Status.Conditions = nil }},
+		{name: "a tainted node", routers: "a a b", nodes: "a b c", spread: byHost, change: taint, want: "node a", obstacle: "need 3 nodes"},
+		{name: "a node of another pool", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "need 3 nodes",
+			change: func(n nodes) { n["c"].Labels["pool"] = "batch" }},
+		{name: "the crowded node is cordoned", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "drain or uncordon",
+			change: func(n nodes) { n["a"].Spec.Unschedulable = true }},
+		{name: "no constraint", routers: "a a b", nodes: "a b c", spread: "rack", want: "node a", obstacle: byHost},
+		{name: "one zone", routers: "a b c", nodes: "a/x b/x c/x", spread: byHost},
+		{name: "two zones", routers: "a b c", nodes: "a/x b/x c/y d/y", spread: byZone, want: "zone x", obstacle: "need 3 zones"},
+		{name: "a free zone", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byZone, want: "zone x: r1"},
+		{name: "no constraint for zones", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byHost, want: "zone x", obstacle: byZone},
+		{name: "nodes cannot be read", routers: "a a b", spread: byHost, want: "node a", obstacle: "ClusterRole"},
+	} {
+		var routers []*corev1.Pod
+		for i, node := range strings.Fields(test.routers) {
+			routers = append(routers, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("r", i)}, Spec: corev1.PodSpec{
+				NodeName:                  node,
+				NodeSelector:              map[string]string{"pool": "general"},
+				TopologySpreadConstraints: []corev1.TopologySpreadConstraint{{TopologyKey: test.spread}},
+			}})
+		}
+		var all nodes
+		if test.nodes != "" {
+			all = nodesOf(test.nodes)
+		}
+		if test.change != nil {
+			test.change(all)
+		}
+		var got, obstacle string
+		risk := Assess(len(routers), routers, all)
+		if risk != nil {
+			got = fmt.Sprint(risk.Level, " ", risk.Domain)
+			obstacle = risk.Obstacle
+		}
+		if risk != nil && risk.Move != nil {
+			got += ": " + risk.Move.Name
+		}
+		if got != test.want || !strings.Contains(obstacle, test.obstacle) {
+			t.Errorf("%s: got %q (%s), want %q (%s)", test.name, got, obstacle, test.want, test.obstacle)
+		}
+	}
+}
+
+// Repairs that never help become rarer and end, also if the operator restarts after each.
+func TestRepairsEnd(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	annotations := map[string]string{}
+	var pauses []string
+	for i := range 2 * MaxRepairs {
+		pod := types.UID(fmt.Sprint(i))
+		history := ParseHistory(annotations)
+		next, allowed := history.Next(pod)
+		if !allowed {
+			break
+		}
+		if next.After(now) {
+			pauses = append(pauses, next.Sub(now).String())
+			now = next
+		}
+		history = history.With(pod, now)
+		again, allowed := history.Next(pod)
+		if !allowed || !again.IsZero() || history.With(pod, now.Add(time.Second)) != history {
+			t.Errorf("the second eviction of pod %s counts as another repair", pod)
+		}
+		encoded, err := json.Marshal(history)
+		if err != nil {
+			t.Fatal(err)
+		}
+		annotations[Annotation] = string(encoded)
+	}
+	if got, want := strings.Join(pauses, " "), "30s 1m0s 2m0s 4m0s 8m0s"; got != want {
+		t.Errorf("pauses %s, want %s", got, want)
+	}
+	history := ParseHistory(annotations)
+	if history.Expired(now.Add(time.Minute)) || !history.Expired(now.Add(time.Hour)) {
+		t.Error("the history does not expire an hour after the last repair")
+	}
+}

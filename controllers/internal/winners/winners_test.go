@@ -1,0 +1,69 @@
+package winners
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestRestore(t *testing.T) {
+	original := metav1.NewTime(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	restored := metav1.NewTime(original.AddDate(0, 1, 0))
+	key := Key{v1alpha1.KindWampRealm, "shop", "shop"}
+	record := Record{{Key: key, Realm: "shop", Created: original, UID: "first", ClusterUID: "first"}}
+	for _, test := range []struct {
+		name            string
+		cluster, object types.UID
+		realm           string
+		age             time.Duration
+		keepsAge        bool
+		awaited         int
+	}{
+		{name: "nothing has changed", cluster: "first", object: "first", realm: "shop", age: 2 * RestoreWindow, keepsAge: true},
+		{name: "the winner was deleted", cluster: "first"},
+		{name: "the winner was created again", cluster: "first", object: "second", realm: "shop"},
+		{name: "both were restored", cluster: "second", object: "second", realm: "shop", keepsAge: true},
+		{name: "the winner has yet to be restored", cluster: "second", awaited: 1},
+		{name: "the winner is never restored", cluster: "second", age: RestoreWindow},
+		{name: "a namesake for another realm", cluster: "second", object: "second", realm: "bank", awaited: 1},
+		{name: "only the WampCluster is new", cluster: "second", object: "first", realm: "shop", age: 2 * RestoreWindow, keepsAge: true},
+	} {
+		cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: test.cluster, CreationTimestamp: restored}}
+		object := &metav1.ObjectMeta{UID: test.object, CreationTimestamp: restored}
+		objects := map[Key]Object{}
+		if test.object != "" {
+			objects[key] = Object{Meta: object, Realm: test.realm}
+		}
+		kept := record.Restore(cluster, objects, restored.Add(test.age))
+		awaited := len(kept.Awaited(cluster))
+		if object.CreationTimestamp.Equal(&original) != test.keepsAge || awaited != test.awaited || len(kept) > awaited != test.keepsAge {
+			t.Errorf("%s: the object was created %v, and the record is %+v", test.name, object.CreationTimestamp, kept)
+		}
+	}
+}
+
+// A tenant with many conflicts can neither overflow the ConfigMap nor push the winner of a realm out of it.
+func TestRecordIsBounded(t *testing.T) {
+	uid := types.UID(strings.Repeat("u", 36))
+	objects := map[Key]Object{}
+	var won []Key
+	add := func(key Key) {
+		objects[key] = Object{Meta: &metav1.ObjectMeta{UID: uid, CreationTimestamp: metav1.Now()}, Realm: strings.Repeat("r", 255)}
+		won = append(won, key)
+	}
+	for i := range 2 * maxEntries {
+		add(Key{v1alpha1.KindWampProcedure, strings.Repeat("n", 63), fmt.Sprintf("%0253d", i)})
+	}
+	realm := Key{v1alpha1.KindWampRealm, "shop", "shop"}
+	add(realm)
+	text, err := Record{}.With(&v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: uid}}, objects, won).Encode()
+	if err != nil || len(text) > 1<<20-16<<10 || Parse(text)[0].Key != realm {
+		t.Errorf("%d bytes (error %v), beginning with %.80s", len(text), err, text)
+	}
+}

@@ -24,6 +24,7 @@ spec:
   principals:
   - {authid: greeter, role: service, ticket: {secretRef: {name: example-tickets, key: greeter}}}
   - {authid: web, role: caller, ticket: {secretRef: {name: example-tickets, key: web}}}
+  - {authid: admin, role: admin, ticket: {secretRef: {name: example-tickets, key: admin}}}
   roles:
   - name: service
     permissions:
@@ -31,6 +32,10 @@ spec:
     - {uri: wamp.service.on_active, allow: [subscribe]}
   - name: caller
     permissions:
+    - {uri: com.example., match: prefix, allow: [call, subscribe]}
+  - name: admin # for the commands wamp and kubectl wamp: switchover, rebalance, callees, top and others
+    permissions:
+    - {uri: wamp., match: prefix, allow: [call, subscribe]}
     - {uri: com.example., match: prefix, allow: [call, subscribe]}
 ---
 apiVersion: wamp-operator.io/v1alpha1

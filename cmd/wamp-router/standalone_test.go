@@ -50,15 +50,16 @@ func startStandalone(t *testing.T, nameOf func(hostname string) string) []string
 		for host, address := range gossip {
 			local = append(local, host+":7946", address)
 		}
-		files := map[string]string{}
-		for _, volume := range service.Volumes {
-			parts := strings.Split(volume, ":")
-			if parts[0] == "./secrets" {
-				files[parts[1]+"/admin-token"] = "token\n"
-				files[parts[1]+"/cluster-key"] = strings.Repeat("A", 43) + "=\n"
-			} else {
-				files[parts[1]] = strings.NewReplacer(local...).Replace(example(t, parts[0]))
-			}
+		if len(service.Volumes) != 1 || !strings.HasPrefix(service.Volumes[0], ".:") {
+			t.Fatalf("volumes %q, want the folder: a mounted file does not change when it is replaced", service.Volumes)
+		}
+		folder := strings.Split(service.Volumes[0], ":")[1]
+		files := map[string]string{
+			folder + "/secrets/admin-token": "token\n",
+			folder + "/secrets/cluster-key": strings.Repeat("A", 43) + "=\n",
+		}
+		for _, name := range []string{"router.yaml", "peers.yaml", "../wamp.yaml"} {
+			files[folder+"/"+filepath.Base(name)] = strings.NewReplacer(local...).Replace(example(t, name))
 		}
 		root := t.TempDir()
 		for path, content := range files {

@@ -26,7 +26,7 @@ func TestManifestForProduction(t *testing.T) {
 	w := newWorld(t)
 	certificate := w.tlsSecret("example-tls", "example")
 	certificate.Type = corev1.SecretTypeTLS
-	tickets := map[string]string{"greeter": "ticket of the service", "web": "ticket of the caller"}
+	tickets := map[string]string{"greeter": "ticket of the service", "web": "ticket of the caller", "admin": "ticket of the administrator"}
 	w.create(certificate, &corev1.Secret{ObjectMeta: w.meta("example-tickets"), StringData: tickets})
 	for _, object := range documents(t, filepath.Join("..", "..", "examples", "production.yaml")) {
 		w.Expect(apply(t, object, w.namespace)).To(Succeed())
@@ -92,6 +92,11 @@ func TestManifestForProduction(t *testing.T) {
 		return instance, err
 	}
 	w.Expect(greet("world")).To(Equal("one"))
+
+	administrator, err := dial(last, wamp.Ticket("admin", tickets["admin"]), "")
+	w.Expect(err).NotTo(HaveOccurred())
+	_, err = administrator.Call(w.ctx, "wamp.session.list")
+	w.Expect(err).NotTo(HaveOccurred(), "the administrator lists the sessions")
 
 	_, err = dial(last, nil, "")
 	w.Expect(err).To(MatchError(ContainSubstring("wamp.error.")), "an anonymous client")

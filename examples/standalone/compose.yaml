@@ -1,12 +1,13 @@
 # Three routers on one machine. In this folder:
 #
+#   cp ../wamp.yaml .
 #   mkdir secrets
 #   openssl rand -hex 32 > secrets/admin-token
 #   openssl rand -base64 32 > secrets/cluster-key
 #   docker compose up --build
 #   wamp status --admin localhost:8081,localhost:8091,localhost:8101 --admin-token-file secrets/admin-token
 #
-# The routers run as user 65532, which must be able to read the two files.
+# The routers run as user 65532, which must be able to read these files. They serve a saved wamp.yaml without a restart.
 name: wamp
 
 x-router: &router
@@ -15,10 +16,7 @@ x-router: &router
     args: {PROGRAM: wamp-router}
   command: [serve, --config, /etc/wamp/router.yaml]
   volumes:
-  - ./router.yaml:/etc/wamp/router.yaml:ro
-  - ./peers.yaml:/etc/wamp/peers.yaml:ro
-  - ./secrets:/etc/wamp/secrets:ro
-  - ../wamp.yaml:/etc/wamp/wamp.yaml:ro
+  - .:/etc/wamp:ro # a mount of a single file would keep its old content when an editor or git replaces it
   read_only: true
   restart: unless-stopped
   stop_grace_period: 30s # longer than drainTimeout

@@ -14,13 +14,13 @@ const tickets = `
 apiVersion: v1
 kind: Secret
 metadata: {name: example-tickets}
-stringData: {greeter: first ticket, web: second ticket}
+stringData: {greeter: first ticket, web: second ticket, admin: third ticket}
 `
 
 // Routers serve the manifest of production.md, and its roles allow what the example programs do and no more.
 func TestManifestForProduction(t *testing.T) {
 	t.Parallel()
-	if !strings.Contains(read(t, "production.md"), "example-tickets --from-file=greeter --from-file=web") {
+	if !strings.Contains(read(t, "production.md"), "example-tickets --from-file=greeter --from-file=web --from-file=admin") {
 		t.Error("production.md does not create the Secret that this test assumes")
 	}
 	docs, err := config.ParseDocuments("production.yaml", []byte(read(t, "../examples/production.yaml")+tickets))
@@ -46,6 +46,11 @@ func TestManifestForProduction(t *testing.T) {
 		{"caller", auth.Call, "com.example.greet", true},
 		{"caller", auth.Register, "com.example.greet", false},
 		{"caller", auth.Call, "wamp.registration.switchover", false},
+		{"admin", auth.Call, "wamp.registration.switchover", true},
+		{"admin", auth.Call, "wamp.session.rebalance", true},
+		{"admin", auth.Call, "wamp.session.kill_by_authid", true},
+		{"admin", auth.Subscribe, "wamp.registration.on_register", true},
+		{"admin", auth.Register, "com.example.greet", false},
 	} {
 		if got := realm.Role(c.role).Allows(c.action, c.uri); got != c.want {
 			t.Errorf("role %s, action %v, URI %s: allowed is %t, want %t", c.role, c.action, c.uri, got, c.want)

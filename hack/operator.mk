@@ -53,3 +53,21 @@ chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on
 .PHONY: test-operator
 test-operator: kube-tool ## Run the part of make test that is about the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
+
+# Like deploy, these targets use kubectl's current context.
+KUBECTL ?= kubectl
+
+# The CRDs are marked as those of the release that deploy installs. Helm would refuse them otherwise.
+.PHONY: install
+install: ## Install the CRDs into kubectl's current cluster
+	$(KUBECTL) apply --server-side --force-conflicts --field-manager=helm -k $(CRD_DIR)
+	@$(KUBECTL) label --overwrite -k $(CRD_DIR) app.kubernetes.io/managed-by=Helm >/dev/null
+	@$(KUBECTL) annotate --overwrite -k $(CRD_DIR) meta.helm.sh/release-name=wamp-operator meta.helm.sh/release-namespace=$(NAMESPACE) >/dev/null
+
+.PHONY: uninstall
+uninstall: ## Remove the CRDs from kubectl's current cluster, and with them all WampClusters and their routers
+	$(KUBECTL) delete --ignore-not-found -k $(CRD_DIR)
+
+.PHONY: undeploy
+undeploy: ## Remove the operator that deploy has installed (NAMESPACE=); CRDs and routers stay
+	$(or $(HELM),helm) uninstall wamp-operator --namespace $(NAMESPACE) --ignore-not-found --wait

@@ -37,7 +37,7 @@ HELM_FLAGS ?=
 DEPLOY_KUBECONFIG = $(or $(KUBECONFIG:~/%=$(HOME)/%),$(HOME)/.kube/config)
 
 .PHONY: deploy
-deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind, or any with IMAGE_REGISTRY= (NAMESPACE=, HELM_FLAGS=)
+deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind, k3d, minikube, or any with IMAGE_REGISTRY= (NAMESPACE=, HELM_FLAGS=)
 	@cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/deploy' ./cmd/deploy
 	@KUBECONFIG='$(DEPLOY_KUBECONFIG)' bin/deploy -repo . -kube $(KUBE) -images $(IMAGE_DIR)/deploy -image-registry '$(IMAGE_REGISTRY)' \
 		-kubeconfig '$(filter-out $(KUBE_KUBECONFIG),$(DEPLOY_KUBECONFIG))' -namespace '$(NAMESPACE)' -- $(HELM_FLAGS)

@@ -22,8 +22,8 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 	}
 	current = strings.TrimSpace(current)
 	d.Step("Deploying to the context " + current)
-	if _, kind := kindCluster(current); !kind && !c.Local() && d.Images.Repository == "" {
-		return fmt.Errorf("the nodes of %s need a registry: make deploy IMAGE_REGISTRY=registry.example.com/wamp (a kind cluster needs none, if kind is in PATH)", current)
+	if imageLoader(current) == nil && !c.Local() && d.Images.Repository == "" {
+		return fmt.Errorf("the nodes of %s need a registry: make deploy IMAGE_REGISTRY=registry.example.com/wamp (a cluster of kind, k3d or minikube needs none, if that program is in PATH)", current)
 	}
 	if err := d.chooseArch(ctx); err != nil {
 		return err

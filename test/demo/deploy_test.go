@@ -17,7 +17,7 @@ func deploy(t *testing.T, current, architectures, program string) (string, error
 	for name, script := range map[string]string{
 		"kubectl": `case $1 in config) echo ` + current + `;; get) echo ` + architectures + `;; esac`,
 		"go":      `for i in operator router; do echo ` + program + ` >` + dir + `/wamp-$i.tar; done`,
-		"kind":    "", "helm": "",
+		"kind":    "", "k3d": "", "minikube": "", "helm": "",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho "+name+` "$@" >>`+log+"\n"+script+"\n"), 0o755); err != nil {
 			t.Fatal(err)
@@ -49,6 +49,19 @@ func TestDeployToKind(t *testing.T) {
 	}
 	if tags[0] != tags[1] || tags[1] == tags[2] {
 		t.Errorf("tags of two equal programs and another one: %v", tags)
+	}
+}
+
+func TestDeployToK3dAndMinikube(t *testing.T) {
+	for current, loads := range map[string]string{
+		"k3d-my-lab": "k3d image import --cluster my-lab",
+		"minikube":   "minikube image load --profile minikube",
+	} {
+		commands, err := deploy(t, current, "amd64", "one")
+		want := regexp.MustCompile(`\n` + loads + ` \S+operator.tar \S+router.tar\nhelm upgrade`)
+		if err != nil || !want.MatchString(commands) {
+			t.Errorf("%s: error %v after:\n%s", current, err, commands)
+		}
 	}
 }
 

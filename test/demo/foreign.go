@@ -61,7 +61,7 @@ func (i *Images) Push(ctx context.Context) error {
 // provide gets the images to the nodes, or says how.
 func (d *Demo) provide(ctx context.Context) error {
 	if d.Images.Repository == "" {
-		loaded, err := d.loadKind(ctx)
+		loaded, err := d.loadImages(ctx)
 		if err == nil && !loaded {
 			d.Text(d.needsImages())
 		}
@@ -74,32 +74,46 @@ func (d *Demo) provide(ctx context.Context) error {
 	return nil
 }
 
-// kindCluster returns kind's name for the cluster of a context, and whether images can be loaded into it.
-func kindCluster(current string) (string, bool) {
-	cluster, ok := strings.CutPrefix(current, "kind-")
-	_, err := exec.LookPath("kind")
-	return cluster, ok && err == nil
+// imageLoader returns the command that loads image archives, which follow as arguments, into the nodes of the cluster of a
+// context. It is nil unless kind, k3d or minikube has made the cluster, and is in PATH.
+func imageLoader(current string) []string {
+	var command []string
+	maker, cluster, _ := strings.Cut(current, "-")
+	switch {
+	case maker == "kind" && cluster != "":
+		command = []string{"kind", "load", "image-archive", "--name", cluster}
+	case maker == "k3d" && cluster != "":
+		command = []string{"k3d", "image", "import", "--cluster", cluster}
+	case maker == "minikube":
+		command = []string{"minikube", "image", "load", "--profile", current}
+	default:
+		return nil
+	}
+	_, err := exec.LookPath(command[0])
+	if err != nil {
+		return nil
+	}
+	return command
 }
 
-// loadKind loads the images into the nodes of a cluster that kind has made; false: it is another one, or
-// kind is not on this machine.
-func (d *Demo) loadKind(ctx context.Context) (loaded bool, err error) {
+// loadImages loads the images into the nodes, and reports false if the cluster has no imageLoader.
+func (d *Demo) loadImages(ctx context.Context) (loaded bool, err error) {
 	current, err := d.Cluster.Kubectl(ctx, "config", "current-context")
 	if err != nil {
 		return false, err
 	}
-	cluster, ok := kindCluster(strings.TrimSpace(current))
-	if !ok {
+	current = strings.TrimSpace(current)
+	command := imageLoader(current)
+	if command == nil {
 		return false, nil
 	}
-	args := []string{"load", "image-archive", "--name", cluster}
 	for _, name := range d.Images.names() {
-		args = append(args, d.Images.archive(name))
+		command = append(command, d.Images.archive(name))
 	}
-	if _, err := d.Cluster.run(d.Cluster.Command(ctx, "kind", args...)); err != nil {
+	if _, err := d.Cluster.run(d.Cluster.Command(ctx, command[0], command[1:]...)); err != nil {
 		return false, err
 	}
-	d.Good("loaded the images into the nodes of the kind cluster %s", cluster)
+	d.Good("loaded the images into the nodes of %s", current)
 	return true, nil
 }
 

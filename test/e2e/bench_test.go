@@ -34,6 +34,9 @@ var longSteps = map[string][]string{
 	"The node of a callee is lost": {calleeNodeTakeover},
 	"Starts without DNS":           {foundWithoutDNS},
 	"A node is lost":               {nodeTakeover, nodeWhole},
+
+	"Three nodes are drained and one dies":     {placementTime, placementAnswer},
+	"Three nodes roll under many declarations": {manyFailed},
 }
 
 // step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/previous"
 )
@@ -19,6 +20,11 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: demo}
 spec: {replicas: 3}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: billing}
+spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: billing., match: prefix}]}
 ---
 `
 
@@ -44,6 +50,7 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	must(t, s.Cluster.Apply(ctx, s.namespace, upgradeManifest+trafficManifest(s.cluster)))
 	s.whole(t, ctx, 3, 90*time.Second)
 	before := s.lives(t, ctx)
+	stored := s.stored(t, ctx)
 	b.Good("three routers of the previous version are one dealer")
 
 	b.Step("helm upgrade with the router image pinned, rollback and upgrade again, under load")
@@ -70,6 +77,9 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	s.figure(t, upgradeRestarts, restarted(before, s.lives(t, ctx)))
 	s.whole(t, ctx, 3, 30*time.Second)
 	calls.end(t, ctx, upgradeFailed)
+	if now := s.stored(t, ctx); now != stored {
+		t.Errorf("the stored resources have changed from\n%s\nto\n%s", stored, now)
+	}
 
 	b.Step("The routers of this version take the place of the previous ones, under load")
 	calls = s.traffic(t, ctx, nil)
@@ -86,6 +96,13 @@ func upgrade(t *testing.T, ctx context.Context, b *bench) {
 	must(t, err)
 	_, err = b.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
 	must(t, err)
+}
+
+// stored returns the identity and the spec of each resource in the namespace.
+func (s *site) stored(t *testing.T, ctx context.Context) string {
+	t.Helper()
+	return s.kubectl(t, ctx, "get", "wampclusters,wamprealms,wampprocedures,wampservices", "-o",
+		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.metadata.generation} {.spec}{"\n"}{end}`)
 }
 
 // helm installs a chart, or upgrades to it, with these values and no others.

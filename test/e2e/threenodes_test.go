@@ -1,0 +1,178 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var threeNodes = []string{first, further, "node3"}
+
+// onThreeNodes are the steps that need a node for each router. They come last, because they replace the Kubernetes.
+func onThreeNodes(t *testing.T, b *bench) {
+	started := false
+	start := func(t *testing.T, ctx context.Context) *site {
+		if !started {
+			started = true
+			_, err := b.Cluster.Kube(ctx, "down")
+			must(t, err)
+			b.Cluster.Nodes = len(threeNodes)
+			b.examplesApplied = false
+			must(t, b.Prepare(ctx))
+			must(t, b.Install(ctx))
+		}
+		return b.exampleSite(t, ctx)
+	}
+	// The next run starts with two nodes.
+	t.Cleanup(func() {
+		if started {
+			_, err := b.Cluster.Kube(context.WithoutCancel(t.Context()), "down")
+			must(t, err)
+		}
+	})
+	b.local(t, "Three nodes are drained and one dies", func(t *testing.T, ctx context.Context) { drainAllThenKill(t, ctx, start(t, ctx)) })
+	b.local(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })
+}
+
+// drainAllThenKill drains each node in turn, as an upgrade of Kubernetes does, which leaves two routers on one node.
+// After the operator's repair it kills the node with the most routers.
+func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
+	s.Step("Each of three nodes is drained, and then the one with the most routers dies")
+	for i, instance := range []string{"active", "standby"} {
+		s.startExample(t, ctx, "go", "service", instance)
+		s.exampleCallees(t, ctx, i+1)
+	}
+	var callers []*exampleProgram
+	for i := range 6 {
+		callers = append(callers, s.startCaller(t, ctx, "go", fmt.Sprint("caller-", i)))
+	}
+	for _, node := range threeNodes {
+		s.do(t, ctx, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s")
+		s.whole(t, ctx, 3, time.Minute)
+		s.do(t, ctx, "uncordon", node)
+	}
+	began := time.Now()
+	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
+	s.whole(t, ctx, 3, time.Minute)
+	s.took(t, placementTime, time.Since(began))
+	s.exampleCallees(t, ctx, 2)
+	s.answered(t, ctx, time.Now(), callers...)
+
+	routers := map[string]int{}
+	for _, pod := range s.pods(t, ctx) {
+		routers[pod.Spec.NodeName]++
+	}
+	if len(routers) != 3 {
+		t.Errorf("routers on each node: %v", routers)
+	}
+	// The first node has the way to this machine, and cannot be killed.
+	doomed := slices.MaxFunc(threeNodes[1:], func(a, b string) int { return routers[a] - routers[b] })
+	s.Command("go run ./hack/kube kill-node " + doomed)
+	died := time.Now()
+	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
+	must(t, err)
+	s.endpoints(t, ctx, 2)
+	s.answered(t, ctx, time.Now().Add(time.Second), callers...)
+	var longest time.Duration
+	for _, caller := range callers {
+		longest = max(longest, caller.longestSilence(died))
+	}
+	s.took(t, placementAnswer, longest)
+
+	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
+	must(t, err)
+	s.whole(t, ctx, 3, 2*time.Minute)
+}
+
+const (
+	manyServices   = 500
+	manyProcedures = 2000
+)
+
+// manyDeclarations returns a manifest of services and procedures with their realm, and a URI of each.
+func manyDeclarations() (manifest string, uris []string) {
+	const document = "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: many-%d}, spec: {clusterRef: {name: example}, realm: many, %s}}\n"
+	var out strings.Builder
+	fmt.Fprintf(&out, document, "WampRealm", 0, "anonymous: {role: all}, roles: [{name: all, permissions: [{uri: many., match: prefix, allow: [call, register]}]}]")
+	for i := range manyServices {
+		uris = append(uris, fmt.Sprintf("many.service%d.run", i))
+		fmt.Fprintf(&out, document, "WampService", i, fmt.Sprintf("procedures: [{uri: many.service%d., match: prefix}]", i))
+	}
+	for i := range manyProcedures {
+		uris = append(uris, fmt.Sprint("many.procedure", i))
+		fmt.Fprintf(&out, document, "WampProcedure", i, fmt.Sprintf("uri: many.procedure%d, invoke: roundrobin, hold: 10s", i))
+	}
+	return out.String(), uris
+}
+
+// rollManyDeclarations restarts the routers while two callees serve all declarations, and callers call each in turn.
+func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
+	s.Step(fmt.Sprintf("The routers restart under %d WampServices and %d WampProcedures", manyServices, manyProcedures))
+	manifest, uris := manyDeclarations()
+	create := s.Cluster.Command(ctx, "kubectl", "create", "-n", s.namespace, "-f", "-")
+	create.Stdin = strings.NewReader(manifest)
+	out, err := create.CombinedOutput()
+	if err != nil {
+		t.Fatalf("creating the declarations: %v\n%.2000s", err, out)
+	}
+	s.eventually(t, ctx, time.Minute, "routers that serve all declarations", func() (bool, string) {
+		seen := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", "jsonpath={.status.services} {.status.procedures} {.status.programmedReplicas}")
+		var services, procedures, programmed int
+		_, _ = fmt.Sscan(seen, &services, &procedures, &programmed)
+		return services >= manyServices && procedures >= manyProcedures && programmed == 3, seen
+	})
+	dial := func(instance string) *client.Client {
+		c, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "many", Instance: instance})
+		must(t, err)
+		t.Cleanup(c.Close)
+		return c
+	}
+	for _, instance := range []string{"one", "two"} {
+		callee := dial(instance)
+		for _, uri := range uris {
+			_, err := callee.Register(ctx, uri, func(context.Context, *client.Invocation) (any, error) { return instance, nil })
+			must(t, err)
+		}
+	}
+
+	var calls, failed atomic.Int64
+	var callers sync.WaitGroup
+	calling, stop := context.WithCancel(ctx)
+	defer callers.Wait()
+	defer stop()
+	for range 3 {
+		caller := dial("")
+		callers.Go(func() {
+			for calling.Err() == nil {
+				// The stride is prime, so that each stretch of calls has services and procedures.
+				uri := uris[int(calls.Add(1))*499%len(uris)]
+				_, err := caller.Call(ctx, uri)
+				if err != nil && failed.Add(1) <= 20 {
+					t.Logf("%s: %v", uri, err)
+				}
+				calm(calling, 10*time.Millisecond)
+			}
+		})
+	}
+	before := s.lives(t, ctx)
+	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"pod":{"annotations":{"restart":"1"}}}}`)
+	s.eventually(t, ctx, 3*time.Minute, "three new routers", func() (bool, string) {
+		n := restarted(before, s.lives(t, ctx))
+		return n == 3, fmt.Sprint(n, " are replaced")
+	})
+	s.whole(t, ctx, 3, time.Minute)
+	stop()
+	callers.Wait()
+	s.Say("%d calls", calls.Load())
+	s.figure(t, manyFailed, float64(failed.Load()))
+	if calls.Load() < trafficLeast {
+		t.Errorf("there were only %d calls, want %d or more", calls.Load(), trafficLeast)
+	}
+}

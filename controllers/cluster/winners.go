@@ -20,7 +20,9 @@ import (
 type conflicts struct {
 	// stored is the text of the ConfigMap when it was last read, and empty if there was none.
 	stored string
-	// record is the result of the last compilation.
+	// written is the text that this operator has last written.
+	written string
+	// record is the current record. It is ahead of the ConfigMap until writeWinners has stored it.
 	record winners.Record
 }
 
@@ -39,8 +41,12 @@ func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
 		stored = current.Data[winners.File]
 	}
 	overdue := len(m.record.Awaited(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
-	if stored != m.stored || overdue {
-		m.stored = stored
+	edited := stored != m.stored && stored != m.written
+	m.stored = stored
+	if edited {
+		m.record = winners.Parse(stored)
+	}
+	if edited || overdue {
 		s.memory.dirty.Store(true)
 	}
 	return nil
@@ -66,7 +72,7 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 	for i := range services {
 		add(v1alpha1.KindWampService, &services[i].ObjectMeta, services[i].Spec.Realm)
 	}
-	record := winners.Parse(s.memory.conflicts.stored).Restore(s.cluster, objects, s.now)
+	record := s.memory.conflicts.record.Restore(s.cluster, objects, s.now)
 
 	// A realm is kept for a winner that has yet to be restored. Otherwise its clients would reach the loser meanwhile.
 	reserved := map[string]winners.Entry{}
@@ -108,14 +114,14 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 // writeWinners stores the record of winners. A WampCluster that has never had a conflict has no such ConfigMap.
 func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
-	// While a compilation is due, the record in memory may be older than the stored one.
-	if s.memory.dirty.Load() || len(m.record) == 0 && m.stored == "" {
+	if len(m.record) == 0 && m.stored == "" {
 		return nil
 	}
 	text, err := m.record.Encode()
 	if err != nil {
 		return err
 	}
+	m.written = text
 	// The ConfigMap has the labels, annotations and owner of an empty part of the snapshot.
 	desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").
 		WithName(winners.ConfigMapName(s.name.Name)).

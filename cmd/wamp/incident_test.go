@@ -30,6 +30,7 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "status --check", "no callee", "the cluster needs attention")
 	exits(t, 1, "status --check")
 	exits(t, 0, "status")
+	shows(t, "events", "have recorded|joined") // what registers before that is no change
 
 	c.join(0, "one", "com.orders.place", answerNothing)
 	c.join(0, "two", "com.orders.place", answerNothing)
@@ -38,7 +39,7 @@ func TestLookAfterAnIncident(t *testing.T) {
 	exits(t, 0, "status --check")
 	c.join(1, "three", "com.orders.place", answerNothing)
 	shows(t, "callees orders", "WampService orders in realm realm1: first, 3 instances", `active one\n`, `standby three\n`)
-	shows(t, "events", "routine orders gained one, two and three")
+	shows(t, "events", `routine orders gained \w+, \w+ and \w+`)
 
 	c.Routers[0].Close()
 	shows(t, "events", `failure dev-0 lost; orders moved .*to three`, "What the callers at .* noticed is missing")

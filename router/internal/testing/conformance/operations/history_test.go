@@ -153,6 +153,7 @@ func TestSeriesCoversFifteenMinutes(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + routertest.Service("orders", "")}, func(t *testing.T, c *routertest.Cluster) {
 		startInstance(t, c, 0, "one", "orders.place")
+		time.Sleep(time.Second) // the router begins to record shortly after it serves
 		callFor(c.Join(0), "orders.place", 20*time.Second)
 		if recent := decodeAdmin[inspection.Series](t, c, 0, "/v1/series").Recent; len(recent) != 1 || recent[0].Service != "orders" || recent[0].Calls != 100 {
 			t.Errorf("recent calls: %+v, want 100 of orders", recent)

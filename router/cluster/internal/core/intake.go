@@ -36,12 +36,14 @@ type intake struct {
 
 	mu      sync.Mutex
 	waiting turns.Queues[request]
+	// bySession counts the requests in waiting, so that a session without any causes no search. It has no zero.
+	bySession map[wamp.ID]int
 	// rooms has a channel for each realm, which contains a token for each of its waiting requests.
 	rooms map[string]chan struct{}
 }
 
 func newIntake() intake {
-	return intake{wake: make(chan struct{}, 1), rooms: map[string]chan struct{}{}}
+	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, rooms: map[string]chan struct{}{}}
 }
 
 // add appends a request. It blocks while too many of the realm are waiting.
@@ -54,6 +56,7 @@ func (q *intake) add(ctx context.Context, realm string, r request) {
 	}
 	q.mu.Lock()
 	q.waiting.Push(realm, r)
+	q.bySession[r.session]++
 	q.mu.Unlock()
 	q.signal()
 }
@@ -94,6 +97,10 @@ func (q *intake) take(n int) (taken []request) {
 	for len(taken) < n && !q.waiting.Empty() {
 		r, _ := q.waiting.Pop()
 		<-r.room
+		q.bySession[r.session]--
+		if q.bySession[r.session] == 0 {
+			delete(q.bySession, r.session)
+		}
 		taken = append(taken, r)
 	}
 	return taken
@@ -103,6 +110,10 @@ func (q *intake) take(n int) (taken []request) {
 func (q *intake) takeSession(session wamp.ID) []request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.bySession[session] == 0 {
+		return nil
+	}
+	delete(q.bySession, session)
 	taken := q.waiting.Remove(func(r request) bool { return r.session == session })
 	for _, r := range taken {
 		<-r.room

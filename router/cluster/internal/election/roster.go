@@ -250,10 +250,14 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	}
 	el.allDue = el.allDue || next.most != el.most
 	el.comparison = next
+	unrestricted := map[string]bool{}
 	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
 		s := el.seats[session]
 		before := s.forbidden
-		s.forbidden = m.findForbidden(el.key, session, before)
+		s.forbidden = Key{}
+		if !m.mayRegisterAll(el.key, session, unrestricted) {
+			s.forbidden = m.findForbidden(el.key, session, before)
+		}
 		if s.forbidden != before {
 			el.markDue(session)
 			m.logForbidden(el.key, session, s.forbidden)
@@ -275,15 +279,34 @@ func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
 	return !ok || m.rules == nil || m.rules.MayRegister(procedure.Realm, info.AuthRole, procedure.Match, procedure.URI)
 }
 
+// mayRegisterAll reports whether the role of a session may register all that a service declares and that is not optional.
+// byRole keeps the answers, since most instances have the same role.
+func (m *Machine) mayRegisterAll(key Key, session wamp.ID, byRole map[string]bool) bool {
+	s := m.declared[key]
+	info, ok := m.table.Sessions.Get(session)
+	if s == nil || m.rules == nil || !ok {
+		return true
+	}
+	may, known := byRole[info.AuthRole]
+	if !known {
+		forbids := m.forbids(session)
+		may = !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
+		byRole[info.AuthRole] = may
+	}
+	return may
+}
+
+// forbids returns a function that reports whether a procedure is not optional, and the role of a session may not register it.
+func (m *Machine) forbids(session wamp.ID) func(Key) bool {
+	return func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
+}
+
 // findForbidden returns a procedure of a service that is not optional and that the role of a session may not register, or
 // the zero value. It considers the one found before, those that are listed, and those of instances that may register
 // all that the session has. So of two roles that each have only a part, neither bars the other.
 func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
-	forbids := func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
-	if s == nil || m.rules == nil || !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids) {
-		return Key{}
-	}
+	forbids := m.forbids(session)
 	if before != (Key{}) && s.scope.contains(before) && forbids(before) {
 		return before
 	}

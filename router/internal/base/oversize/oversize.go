@@ -4,8 +4,8 @@ package oversize
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 
-	"github.com/fxamacker/cbor/v2"
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -65,7 +65,7 @@ func leadingNumbers(format wamp.Format, head []byte) (numbers []uint64) {
 		case wamp.MessagePack:
 			n, rest, err = msgp.ReadUint64Bytes(rest)
 		case wamp.CBOR:
-			rest, err = cbor.UnmarshalFirst(rest, &n)
+			n, rest, err = readCBORUint(rest)
 		default:
 			number, after, complete := bytes.Cut(rest, []byte(","))
 			if !complete {
@@ -79,4 +79,23 @@ func leadingNumbers(format wamp.Format, head []byte) (numbers []uint64) {
 		}
 		numbers = append(numbers, n)
 	}
+}
+
+// readCBORUint reads an unsigned integer (RFC 8949, section 3). A library for that would be a dependency of the Go client.
+func readCBORUint(b []byte) (n uint64, rest []byte, err error) {
+	const oneByte, eightBytes = 24, 27
+	if len(b) == 0 || b[0] > eightBytes {
+		return 0, nil, io.ErrUnexpectedEOF
+	}
+	if b[0] < oneByte {
+		return uint64(b[0]), b[1:], nil
+	}
+	end := 1 + 1<<(b[0]-oneByte)
+	if len(b) < end {
+		return 0, nil, io.ErrUnexpectedEOF
+	}
+	for _, digit := range b[1:end] {
+		n = n<<8 | uint64(digit)
+	}
+	return n, b[end:], nil
 }

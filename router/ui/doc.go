@@ -7,4 +7,6 @@
 // routers too: GET /v1/history has the incidents, and GET /v1/series the charts.
 //
 // All names come from clients. The page writes them as text.
+//
+// This package is importable only for compatibility: its released names keep working, and none are added.
 package ui

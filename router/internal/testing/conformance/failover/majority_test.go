@@ -61,7 +61,8 @@ func TestMajorityByDocument(t *testing.T) {
 	if _, err := c.Register("com.example.late", nil, nil); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "partitionPolicy is Majority") {
 		t.Errorf("a registration in the minority: %v", err)
 	}
-	if _, err := c.Call("com.example.rotate"); wamptest.URI(err) != wamp.ErrUnavailable {
+	// The minority sends a caller away that it has refused, so this one is not used again.
+	if _, err := suite.Join(t, dev, 0).Call("com.example.rotate"); wamptest.URI(err) != wamp.ErrUnavailable {
 		t.Errorf("a rotation in the minority: %v", err)
 	}
 	if _, err := c.Call("com.example.first"); err != nil {

@@ -1,5 +1,7 @@
 package v1alpha1
 
+import "strings"
+
 // RouterFeature names a part of the API that not every release of the router supports.
 type RouterFeature string
 
@@ -21,6 +23,15 @@ const MaxMissingProcedures = 20
 
 // MaxLackedProcedures is how many lacked procedures a RouterInstanceState and an InstanceStatus name.
 const MaxLackedProcedures = 5
+
+// URIList is a list of URIs, separated by spaces. Unlike a slice, it keeps the structs that have it comparable.
+type URIList string
+
+// NewURIList returns the list of some URIs.
+func NewURIList(uris ...string) URIList { return URIList(strings.Join(uris, " ")) }
+
+// URIs returns the elements of the list.
+func (l URIList) URIs() []string { return strings.Fields(string(l)) }
 
 // RouterServiceState is one WampService in the state stream. Its size does not depend on the number of procedures.
 type RouterServiceState struct {
@@ -68,10 +79,10 @@ type RouterInstanceState struct {
 	// Lacks is the number of procedures that are served and that this instance has not registered. Served are those of
 	// the active instance; with roundrobin and random, those of all instances that are not drained. Optional procedures
 	// do not count. Lacked are the first of their URIs, sorted, at most MaxLackedProcedures.
-	Lacks  int      `json:"lacks,omitempty"`
-	Lacked []string `json:"lacked,omitempty"`
+	Lacks  int     `json:"lacks,omitempty"`
+	Lacked URIList `json:"lacked,omitempty"`
 	// LacksListed and LackedListed are the same for the procedures that an exact entry of spec.procedures names,
 	// whether or not they are served.
-	LacksListed  int      `json:"lacksListed,omitempty"`
-	LackedListed []string `json:"lackedListed,omitempty"`
+	LacksListed  int     `json:"lacksListed,omitempty"`
+	LackedListed URIList `json:"lackedListed,omitempty"`
 }

@@ -233,11 +233,9 @@ type InstanceStatus struct {
 	// procedures do not count.
 	// +optional
 	Lacks int32 `json:"lacks,omitempty"`
-	// lackedProcedures lists the first five of these procedures.
+	// lackedProcedures has the URIs of the first five of these procedures, separated by spaces.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=5
-	LackedProcedures []string `json:"lackedProcedures,omitempty"`
+	LackedProcedures URIList `json:"lackedProcedures,omitempty"`
 }
 
 // WampServiceStatus is the observed state of a WampService. Individual calls and renewals of a lease do not update it.

@@ -150,13 +150,14 @@ func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeS
 	remaining := slices.DeleteFunc(slices.Clone(service.Status.InstanceList), func(i v1alpha1.InstanceStatus) bool { return !remains(i.CalleeStatus) })
 	// The instance with the most procedures takes over. An active instance that remains lacks none.
 	best := slices.MinFunc(remaining, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Lacks, b.Lacks) })
-	lost := slices.Clone(best.LackedProcedures)
+	lost := best.LackedProcedures.URIs()
 	unnamed := int(best.Lacks) - len(lost)
 	if !service.Spec.Invoke.HasActiveCallee() {
 		// In a pool, any remaining instance may have the procedure. The status names only the first that each lacks.
 		lost = slices.DeleteFunc(lost, func(uri string) bool {
 			return slices.ContainsFunc(remaining, func(i v1alpha1.InstanceStatus) bool {
-				return int(i.Lacks) == len(i.LackedProcedures) && !slices.Contains(i.LackedProcedures, uri)
+				lacked := i.LackedProcedures.URIs()
+				return int(i.Lacks) == len(lacked) && !slices.Contains(lacked, uri)
 			})
 		})
 	}

@@ -95,7 +95,7 @@ func TestListsKnowServices(t *testing.T) {
 
 func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
 	instance := func(name string, lacks int32, lacked ...string) v1alpha1.InstanceStatus {
-		return v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: name}, Lacks: lacks, LackedProcedures: lacked}
+		return v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: name}, Lacks: lacks, LackedProcedures: v1alpha1.NewURIList(lacked...)}
 	}
 	for name, test := range map[string]struct {
 		invoke v1alpha1.InvocationPolicy

@@ -667,13 +667,9 @@ spec:
                         see failover.
                       type: string
                     lackedProcedures:
-                      description: lackedProcedures lists the first five of these
-                        procedures.
-                      items:
-                        type: string
-                      maxItems: 5
-                      type: array
-                      x-kubernetes-list-type: atomic
+                      description: lackedProcedures has the URIs of the first five
+                        of these procedures, separated by spaces.
+                      type: string
                     lacks:
                       description: |-
                         lacks is the number of procedures that other instances serve and this instance has not registered. Optional

@@ -67,21 +67,21 @@ func TestGateOfAPool(t *testing.T) {
 	state.Active = 0
 	for i := range state.Instances[1:] {
 		state.Instances[i+1].Lacks = 1
-		state.Instances[i+1].Lacked = []string{"com.billing.refund"}
+		state.Instances[i+1].Lacked = "com.billing.refund"
 	}
 	state.Instances[1].LacksListed = 1
-	state.Instances[1].LackedListed = []string{"com.billing.charge"}
+	state.Instances[1].LackedListed = "com.billing.charge"
 	w.reportService(state)
 	w.Eventually(w.gate(current)).Should(HavePrefix("True"))
 	w.Eventually(w.gate(undone)).Should(MatchRegexp(`^False: .*com.billing.charge, which WampService billing lists`))
 
 	state.Instances[1].LacksListed = 0
-	state.Instances[1].LackedListed = nil
+	state.Instances[1].LackedListed = ""
 	w.reportService(state)
 	w.Eventually(w.gate(undone)).Should(HavePrefix("True"))
 	w.Expect(w.gate(next)()).To(MatchRegexp(`^False: .*com.billing.refund, which other instances`))
 	w.Eventually(func() []string { return w.notes(next, "ReadinessGateClosed") }).Should(ContainElement(ContainSubstring("com.billing.refund")))
-	w.Eventually(w.serviceStatus(billing)).Should(HaveField("InstanceList", ContainElement(HaveField("LackedProcedures", ConsistOf("com.billing.refund")))))
+	w.Eventually(w.serviceStatus(billing)).Should(HaveField("InstanceList", ContainElement(HaveField("LackedProcedures", v1alpha1.NewURIList("com.billing.refund")))))
 }
 
 // A pod that has registered one of its declarations is not ready before it has the others.

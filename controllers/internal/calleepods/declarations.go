@@ -124,8 +124,8 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, service 
 		instance := &live.Instances[i]
 		added := all.add(cluster, key, &instance.RouterCalleeState, active)
 		added.procedures += instance.Procedures
-		added.lacksListed = added.lacksListed.or(lack{service.Name, instance.LacksListed, instance.LackedListed})
-		added.lacksServed = added.lacksServed.or(lack{service.Name, instance.Lacks, instance.Lacked})
+		added.lacksListed = added.lacksListed.or(lack{service.Name, instance.LacksListed, instance.LackedListed.URIs()})
+		added.lacksServed = added.lacksServed.or(lack{service.Name, instance.Lacks, instance.Lacked.URIs()})
 	}
 	return nil
 }

@@ -451,10 +451,7 @@ var schemaYAML = typed.YAMLObject(`types:
         scalar: string
     - name: lackedProcedures
       type:
-        list:
-          elementType:
-            scalar: string
-          elementRelationship: atomic
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.URIList
     - name: lacks
       type:
         scalar: numeric
@@ -1073,6 +1070,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: percent
       type:
         scalar: numeric
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.URIList
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampCluster
   map:
     fields:

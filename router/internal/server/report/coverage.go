@@ -67,10 +67,10 @@ func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster
 func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance) {
 	served := c.without(maps.Keys(c.served), i.procedures)
 	state.Lacks = len(served)
-	state.Lacked = served[:min(len(served), v1alpha1.MaxLackedProcedures)]
+	state.Lacked = v1alpha1.NewURIList(served[:min(len(served), v1alpha1.MaxLackedProcedures)]...)
 	listed := c.without(slices.Values(c.listed), i.procedures)
 	state.LacksListed = len(listed)
-	state.LackedListed = listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]
+	state.LackedListed = v1alpha1.NewURIList(listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]...)
 }
 
 // missing returns the sorted URIs of the procedures that are listed or registered, and not served. With allServed, each

@@ -3,6 +3,7 @@
 package v1alpha1
 
 import (
+	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -17,8 +18,8 @@ type InstanceStatusApplyConfiguration struct {
 	// lacks is the number of procedures that other instances serve and this instance has not registered. Optional
 	// procedures do not count.
 	Lacks *int32 `json:"lacks,omitempty"`
-	// lackedProcedures lists the first five of these procedures.
-	LackedProcedures []string `json:"lackedProcedures,omitempty"`
+	// lackedProcedures has the URIs of the first five of these procedures, separated by spaces.
+	LackedProcedures *apiv1alpha1.URIList `json:"lackedProcedures,omitempty"`
 }
 
 // InstanceStatusApplyConfiguration constructs a declarative configuration of the InstanceStatus type for use with
@@ -123,12 +124,10 @@ func (b *InstanceStatusApplyConfiguration) WithLacks(value int32) *InstanceStatu
 	return b
 }
 
-// WithLackedProcedures adds the given value to the LackedProcedures field in the declarative configuration
-// and returns the receiver, so that objects can be build by chaining "With" function invocations.
-// If called multiple times, values provided by each call will be appended to the LackedProcedures field.
-func (b *InstanceStatusApplyConfiguration) WithLackedProcedures(values ...string) *InstanceStatusApplyConfiguration {
-	for i := range values {
-		b.LackedProcedures = append(b.LackedProcedures, values[i])
-	}
+// WithLackedProcedures sets the LackedProcedures field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LackedProcedures field is set to the value of the last call.
+func (b *InstanceStatusApplyConfiguration) WithLackedProcedures(value apiv1alpha1.URIList) *InstanceStatusApplyConfiguration {
+	b.LackedProcedures = &value
 	return b
 }

@@ -39,8 +39,8 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 				time.Sleep(time.Second)
 				state := s.state(2)
 				successor := state.Instances[1]
-				got := fmt.Sprint(successor.Lacked, successor.LackedListed, state.Missing)
-				if got != test.want || successor.Lacks != len(successor.Lacked) || state.Instances[0].Lacks != 0 {
+				got := fmt.Sprint(successor.Lacked.URIs(), successor.LackedListed.URIs(), state.Missing)
+				if got != test.want || successor.Lacks != len(successor.Lacked.URIs()) || state.Instances[0].Lacks != 0 {
 					t.Errorf("got %s, want %s: %+v", got, test.want, state)
 				}
 			})

@@ -40,6 +40,8 @@ export interface ServiceOptions {
   redialAfter?: number;
   /** With false, addresses are tried in their order instead of a random one. */
   spread?: boolean;
+  /** The size in bytes of the largest message that is sent. It should be the routers' limit; the default is 16 MiB. */
+  maxMessageSize?: number;
   /** The default writes to standard error. */
   logger?: Logger;
 }
@@ -47,6 +49,8 @@ export interface ServiceOptions {
 export interface ProcedureOptions {
   match?: Match;
   invoke?: Policy;
+  /** The most calls that the routers give this handler at once. */
+  concurrency?: number;
 }
 
 export interface SubscribeOptions {

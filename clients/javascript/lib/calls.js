@@ -1,13 +1,14 @@
-// Makes calls, and repeats them where that is safe.
+// Makes calls and publications, and repeats them where that is safe.
 'use strict';
 const { randomBytes } = require('node:crypto');
 const { checkOptions, checkPayload, checkUri, isDuration } = require('./checks');
-const { CallError, SessionLostError, notConnected, text } = require('./errors');
+const { CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, notConnected, text } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 const { REFUSALS } = require('./session');
 
-/** @import { CallOptions } from '..' */
+/** @import { CallOptions, Kwargs } from '..' */
 /** @import { Connection } from './connection' */
+/** @import { LocalSession } from './local' */
 /** @import { Session } from './session' */
 
 const DEFAULT_TIMEOUT = 10_000;
@@ -36,6 +37,9 @@ class Call {
     if (timeout !== null && !isDuration(timeout)) {
       throw new TypeError(`timeout: ${text(timeout)} is not a positive number of milliseconds`);
     }
+    if (typeof (options.transactionHash ?? '') !== 'string') {
+      throw new TypeError(`transactionHash: ${text(options.transactionHash)} is not a string`);
+    }
     this.uri = uri;
     this.args = args;
     this.kwargs = kwargs;
@@ -48,8 +52,9 @@ class Call {
   /**
    * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
    * @param {Connection} connection
+   * @param {(uri: string) => LocalSession | undefined} local an attempt goes to the routers unless this returns a session
    */
-  async perform(connection) {
+  async perform(connection, local) {
     const deadline = performance.now() + this.timeout;
     let repeatUntil = deadline;
     let backoff = FIRST_BACKOFF;
@@ -57,7 +62,7 @@ class Call {
     let failure;
     for (;;) {
       const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-      const session = await connection.wait(patience, this.canceled);
+      const session = local(this.uri) ?? (await connection.wait(patience, this.canceled));
       if (!session || this.canceled.isSet) throw failure ?? notConnected(connection.failure);
       try {
         return await this.#attempt(session, deadline);
@@ -80,14 +85,14 @@ class Call {
    * @param {boolean} marksRefusals
    */
   mayRepeat(error, marksRefusals) {
-    if (this.progressed) return false;
+    if (this.progressed || error.error === PAYLOAD_SIZE_EXCEEDED) return false;
     if (error.notExecuted) return true;
     const perhapsRefused = REFUSALS.includes(error.error) && !marksRefusals;
     return this.idempotent && (error instanceof SessionLostError || error.error === 'wamp.error.canceled' || perhapsRefused);
   }
 
   /**
-   * @param {Session} session
+   * @param {Session | LocalSession} session
    * @param {number} deadline
    */
   async #attempt(session, deadline) {
@@ -111,6 +116,29 @@ class Call {
 }
 
 /**
+ * Publishes an event. If the session closes before the event is sent, it waits for the next session.
+ * @param {Connection} connection
+ * @param {string} topic
+ * @param {any[]} args
+ * @param {Kwargs | undefined} kwargs
+ */
+async function publish(connection, topic, args, kwargs) {
+  const deadline = performance.now() + DEFAULT_TIMEOUT;
+  while (performance.now() < deadline) {
+    const session = await connection.wait(deadline - performance.now());
+    if (!session) break;
+    try {
+      await session.request((wamp) => wamp.publish(topic, args, kwargs, { acknowledge: true }));
+      return;
+    } catch (error) {
+      if (!(error instanceof SessionLostError && error.notExecuted)) throw error;
+    }
+    await waitAny([session.ended], deadline - performance.now());
+  }
+  throw notConnected(connection.failure);
+}
+
+/**
  * Returns the option timeout in the router's unit. It is never 0, which means no timeout.
  * @param {number} milliseconds
  * @param {string | undefined} unit
@@ -119,4 +147,4 @@ function wireTimeout(milliseconds, unit) {
   return Math.max(1, Math.ceil(unit === 's' ? milliseconds / 1000 : milliseconds));
 }
 
-module.exports = { Call, DEFAULT_TIMEOUT, wireTimeout };
+module.exports = { Call, DEFAULT_TIMEOUT, publish, wireTimeout };

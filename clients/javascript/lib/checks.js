@@ -39,6 +39,15 @@ function checkOptions(options, known) {
   for (const name of Object.keys(options)) checkChoice('option', name, known);
 }
 
+/**
+ * @param {string} name
+ * @param {number | undefined} value undefined for an option that is left out
+ */
+function checkPositiveInteger(name, value) {
+  if (value === undefined) return;
+  if (!Number.isSafeInteger(value) || value <= 0) throw new TypeError(`${name}: ${text(value)} is not a positive integer`);
+}
+
 /** @param {unknown} handler */
 function checkFunction(handler) {
   if (typeof handler !== 'function') throw new TypeError(`expected a function, got ${text(handler)}`);
@@ -60,4 +69,4 @@ function isDuration(milliseconds) {
   return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_MILLISECONDS;
 }
 
-module.exports = { checkChoice, checkFunction, checkOptions, checkPayload, checkUri, isDuration, isUri };
+module.exports = { checkChoice, checkFunction, checkOptions, checkPayload, checkPositiveInteger, checkUri, isDuration, isUri };

@@ -9,6 +9,8 @@ const { Session } = require('./session');
 const MAX_CONNECT_TIMEOUT = 10_000;
 const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
+// The last requests of a stopping service wait this long for a session: enough to change to another router.
+const FINISHING_TIMEOUT = 2000;
 const SILENCE_WITH_HEARTBEATS = 2000;
 // A router without heartbeats is silent for as long as a large message to it is under way.
 const SILENCE_WITHOUT_HEARTBEATS = 30_000;
@@ -25,6 +27,7 @@ class Connection {
   /** The latest session, which may not have joined yet. @type {Session | undefined} */
   #session;
   #joined = new Flag();
+  #finishing = new Flag();
   #leaving = new Flag();
   /** The last failure of each address since the last session. @type {Map<string, string>} */
   #logged = new Map();
@@ -54,11 +57,27 @@ class Connection {
    */
   async wait(timeout, canceled = new Flag()) {
     const deadline = performance.now() + timeout;
-    while (!this.session && performance.now() < deadline && !canceled.isSet && !this.#leaving.isSet) {
-      this.#joined.clear();
-      await waitAny([this.#joined, this.#leaving, canceled], deadline - performance.now());
+    if (!this.session) {
+      await this.#waitUntil(deadline, [this.#finishing, this.#leaving, canceled]);
+      await this.#waitUntil(Math.min(deadline, performance.now() + FINISHING_TIMEOUT), [this.#leaving, canceled]);
     }
     return this.session;
+  }
+
+  /** Limits each wait for a session, so that a service without a router stops soon. */
+  shortenWaits() {
+    this.#finishing.set();
+  }
+
+  /**
+   * @param {number} deadline
+   * @param {Flag[]} interrupts
+   */
+  async #waitUntil(deadline, interrupts) {
+    while (!this.session && performance.now() < deadline && !interrupts.some((flag) => flag.isSet)) {
+      this.#joined.clear();
+      await waitAny([this.#joined, ...interrupts], deadline - performance.now());
+    }
   }
 
   /** Connects and reconnects until leave is called. */

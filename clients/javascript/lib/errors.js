@@ -4,6 +4,9 @@ const { inspect } = require('node:util');
 
 /** @import { Kwargs } from '..' */
 
+const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
+const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
+
 class ApplicationError extends Error {
   /**
    * @param {string} error the URI
@@ -44,6 +47,29 @@ class SessionLostError extends CallError {
   }
 }
 
+/** A message cannot be sent. */
+class PayloadError extends Error {
+  /**
+   * @param {string} error INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED
+   * @param {string} reason
+   */
+  constructor(error, reason) {
+    super(reason);
+    this.error = error;
+  }
+
+  /** Returns the error for a call or publication with such arguments. */
+  forCaller() {
+    const message = `the arguments cannot be sent: ${this.message}`;
+    return this.error === INVALID_PAYLOAD ? new TypeError(message) : new CallError(this.error, [message], {}, true);
+  }
+
+  /** Returns the text for a call with such an answer. */
+  forAnswer() {
+    return `the answer of a handler cannot be sent: ${this.message}`;
+  }
+}
+
 /** @param {string} cause */
 function notConnected(cause) {
   return new CallError('wamp.error.not_connected', [cause], {}, true);
@@ -67,4 +93,6 @@ function trace(error) {
   return (error instanceof Error && error.stack) || text(error);
 }
 
-module.exports = { ApplicationError, CallError, SessionLostError, notConnected, text, trace };
+module.exports = {
+  ApplicationError, CallError, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError, SessionLostError, notConnected, text, trace,
+};

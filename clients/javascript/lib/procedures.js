@@ -4,9 +4,10 @@ const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promi
 const { isGeneratorObject } = require('node:util').types;
 const autobahn = require('autobahn');
 const { isUri } = require('./checks');
-const { ApplicationError, CallError, text, trace } = require('./errors');
+const { ApplicationError, CallError, PayloadError, text, trace } = require('./errors');
 
 /** @import { Handler, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
+/** @import { LocalSession } from './local' */
 /** @import { Session } from './session' */
 /** @typedef {import('node:async_hooks').AsyncLocalStorage<{term: number} | undefined>} Current */
 
@@ -61,11 +62,7 @@ class Procedure {
         signal: /** @type {AbortController} */ (session.invocations.get(request)).signal,
         details,
       };
-      const answer = this.#current.run(invocation, () => this.#answer(session, args, kwargs, invocation, call.progress));
-      const forget = () => this.running.delete(answer);
-      this.running.add(answer);
-      answer.then(forget, forget);
-      return answer;
+      return this.begin(session, args, kwargs, invocation, call.progress);
     };
     this.#opening = session.request((wamp) => wamp.register(this.uri, endpoint, this.#options)).then((registration) => {
       this.#registration = registration;
@@ -81,7 +78,23 @@ class Procedure {
   }
 
   /**
-   * @param {Session} session
+   * Starts the handler, and returns its result or rejects with Autobahn's Error.
+   * @param {Session | LocalSession} session
+   * @param {any[]} args
+   * @param {Kwargs} kwargs
+   * @param {Invocation} invocation
+   * @param {((args: any[], kwargs?: Kwargs) => void) | null} progress
+   */
+  begin(session, args, kwargs, invocation, progress) {
+    const answer = this.#current.run(invocation, () => this.#answer(session, args, kwargs, invocation, progress));
+    const forget = () => this.running.delete(answer);
+    this.running.add(answer);
+    answer.then(forget, forget);
+    return answer;
+  }
+
+  /**
+   * @param {Session | LocalSession} session
    * @param {any[]} args
    * @param {Kwargs} kwargs
    * @param {Invocation} invocation
@@ -92,7 +105,14 @@ class Procedure {
       const result = await this.#handler(args, kwargs, invocation);
       return isGeneratorObject(result) ? await stream(session, result, invocation.signal, progress) : result;
     } catch (error) {
-      throw this.#failure(error, invocation);
+      let failure;
+      try {
+        failure = this.#failure(error, invocation);
+      } catch {
+        this.#logger.error(`the handler of ${invocation.procedure} failed with an error that cannot be described`);
+        failure = new autobahn.Error('wamp.error.runtime_error', ['the handler failed']);
+      }
+      throw failure;
     }
   }
 
@@ -102,6 +122,10 @@ class Procedure {
    * @param {Invocation} invocation
    */
   #failure(error, invocation) {
+    if (error instanceof PayloadError) {
+      this.#logger.error(error.forAnswer());
+      return new autobahn.Error(error.error, [error.forAnswer()]);
+    }
     // Such a URI describes the handler's own call. The caller must not take it for the fate of this one.
     const nested = error instanceof CallError && error.error.startsWith('wamp.');
     if (!nested && (error instanceof ApplicationError || error instanceof autobahn.Error) && isUri(error.error)) {
@@ -118,7 +142,7 @@ class Procedure {
 
 /**
  * Sends each item as a partial result. A caller that takes none gets an array of all items.
- * @param {Session} session
+ * @param {Session | LocalSession} session
  * @param {AsyncIterable<any> | Iterable<any>} items
  * @param {AbortSignal} signal
  * @param {((args: any[], kwargs?: Kwargs) => void) | null} progress

@@ -2,13 +2,14 @@
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Call, DEFAULT_TIMEOUT } = require('./calls');
-const { checkChoice, checkFunction, checkOptions, checkPayload, checkUri } = require('./checks');
+const { Call, publish } = require('./calls');
+const { checkChoice, checkFunction, checkOptions, checkPayload, checkPositiveInteger, checkUri } = require('./checks');
 const { Connection } = require('./connection');
 const { SessionLostError, notConnected } = require('./errors');
 const { Subscription } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
 const { Jobs } = require('./jobs');
+const { LocalSession } = require('./local');
 const { Procedure } = require('./procedures');
 const { run, stoppingFlags } = require('./run');
 const { readSettings } = require('./settings');
@@ -24,6 +25,7 @@ const STOPPED_PAUSE = 100;
 /** @implements {api.Service} */
 class Service {
   #logger;
+  #maxMessageSize;
   #connection;
   /** @type {import('./procedures').Current} */
   #current = new AsyncLocalStorage();
@@ -35,12 +37,14 @@ class Service {
   #declaredJobs = [];
   /** @type {Jobs | undefined} */
   #jobs;
-  /** The open calls and publications. @type {Set<Promise<unknown>>} */
+  /** The open calls, streams and publications. @type {Set<Promise<unknown>>} */
   #requests = new Set();
   /** @type {Promise<void> | undefined} */
   #running;
   #ready = new Flag();
   #stopping = new Flag();
+  /** True from the moment at which a stopping service begins to unregister. */
+  #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
   #closed = false;
 
@@ -50,6 +54,7 @@ class Service {
     const settings = readSettings(options, process.env);
     this.instance = settings.instance;
     this.#logger = settings.logger;
+    this.#maxMessageSize = settings.maxMessageSize;
     this.#connection = new Connection(settings, (session) => this.#serve(session));
     stoppingFlags.set(this, this.#stopping);
   }
@@ -76,7 +81,8 @@ class Service {
    */
   procedure(uri, handler, options = {}) {
     checkFunction(handler);
-    checkOptions(options, ['match', 'invoke']);
+    checkOptions(options, ['match', 'invoke', 'concurrency']);
+    checkPositiveInteger('concurrency', options.concurrency);
     if (options.invoke !== undefined) checkChoice('invoke', options.invoke, ['single', 'first', 'last', 'roundrobin', 'random']);
     this.#declare(this.#procedures, new Procedure(uri, handler, options, this.#current, this.#logger));
   }
@@ -106,7 +112,7 @@ class Service {
    */
   async call(uri, args = [], options = {}) {
     const call = new Call(uri, args, options);
-    return this.#openRequest(() => call.perform(this.#connection));
+    return this.#perform(call);
   }
 
   /**
@@ -123,8 +129,7 @@ class Service {
       items.push(item);
       arrived.set();
     });
-    if (!this.#running || this.#closed) await this.#refuse();
-    const result = call.perform(this.#connection);
+    const result = this.#perform(call);
     const ended = settled(result);
     try {
       while (items.length > 0 || !ended.isSet) {
@@ -148,11 +153,7 @@ class Service {
     checkUri(topic);
     checkOptions(options, ['kwargs']);
     checkPayload(args, options.kwargs ?? {});
-    await this.#openRequest(async () => {
-      const session = await this.#connection.wait(DEFAULT_TIMEOUT);
-      if (!session) throw notConnected(this.#connection.failure);
-      await session.request((wamp) => wamp.publish(topic, args, options.kwargs, { acknowledge: true }));
-    });
+    await this.#openRequest(() => publish(this.#connection, topic, args, options.kwargs));
   }
 
   /** @param {() => unknown} [main] */
@@ -185,12 +186,31 @@ class Service {
     await (this.#jobs?.run() ?? waitAny([this.#stopping]));
     await this.#finishHandlers();
     this.#closed = true;
+    this.#connection.shortenWaits();
     await Promise.allSettled(this.#requests);
     await this.#connection.leave();
     await connecting;
   }
 
+  /** @param {Call} call */
+  #perform(call) {
+    return this.#openRequest(() => call.perform(this.#connection, (uri) => this.#localSession(uri)));
+  }
+
+  /**
+   * Returns a session for a handler's call to a procedure that this service has unregistered, or undefined.
+   * @param {string} uri
+   */
+  #localSession(uri) {
+    if (!this.#unregistered) return undefined;
+    const outer = this.#current.getStore();
+    const procedure = this.#procedures.get(`exact ${uri}`);
+    const inHandler = outer && 'procedure' in outer; // a job has its lease there
+    return procedure && inHandler ? new LocalSession(procedure, outer.term, this.#maxMessageSize) : undefined;
+  }
+
   async #finishHandlers() {
+    this.#unregistered = true;
     for (const subscription of this.#subscriptions.values()) subscription.close();
     const session = this.#connection.session;
     if (session) await Promise.all([...this.#procedures.values()].map((procedure) => procedure.close(session)));

@@ -5,7 +5,7 @@
 'use strict';
 const autobahn = require('autobahn');
 const { WebSocket } = require('ws');
-const { CallError, SessionLostError, text, trace } = require('./errors');
+const { CallError, INVALID_PAYLOAD, PayloadError, SessionLostError, text, trace } = require('./errors');
 const { Flag } = require('./flag');
 const { decode, encode } = require('./json');
 
@@ -15,6 +15,7 @@ const { decode, encode } = require('./json');
 const REFUSALS = ['wamp.error.no_such_procedure', 'wamp.error.no_available_callee', 'wamp.error.unavailable'];
 
 const HELLO = 1;
+const ABORT = 3;
 const ERROR = 8;
 const UNSUBSCRIBED = 35;
 const EVENT = 36;
@@ -47,10 +48,11 @@ class Session {
 
   /** The router has executed none of the calls that were open at the end. */
   #drained = false;
-  /** @type {Set<(error: Error) => void>} */
+  /** @type {Set<() => void>} */
   #requests = new Set();
   #lastCall = 0;
   #logger;
+  #maxMessageSize;
   #socket;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
@@ -66,6 +68,7 @@ class Session {
     const authenticator = login.authenticator();
     const tls = address.startsWith('wss:') ? { ...settings.tls(), servername: settings.serverName } : {};
     this.#logger = logger;
+    this.#maxMessageSize = settings.maxMessageSize;
     this.#socket = new WebSocket(address, ['wamp.2.json'], { ...tls, perMessageDeflate: false, maxPayload: 0 });
 
     const transport = {
@@ -111,7 +114,7 @@ class Session {
     clearInterval(this.#watch);
     this.#socket.terminate();
     this.autobahn._id = null; // makes isOpen false, as Autobahn's Connection does
-    for (const fail of this.#requests) fail(new SessionLostError(cause, this.#drained));
+    for (const fail of this.#requests) fail();
     this.#requests.clear();
     for (const invocation of this.invocations.values()) invocation.abort();
     this.invocations.clear();
@@ -144,17 +147,24 @@ class Session {
   /**
    * Settles like the request that send makes, or rejects when the session ends. Autobahn leaves it pending then.
    * @param {(session: any) => PromiseLike<any>} send
+   * @param {boolean} isCall a router that has drained states nothing about other requests
    * @returns {Promise<any>}
    */
-  request(send) {
+  request(send, isCall = false) {
     return new Promise((resolve, reject) => {
       if (this.#socket.readyState !== WebSocket.OPEN) {
         reject(new SessionLostError(this.cause || 'the connection is closing', true));
         return;
       }
-      const answer = send(this.autobahn);
+      let answer;
+      try {
+        answer = send(this.autobahn);
+      } catch (error) {
+        reject(error instanceof PayloadError ? error.forCaller() : error);
+        return;
+      }
       // An answer that arrived together with GOODBYE is delivered first: its promise has settled already.
-      const fail = (/** @type {Error} */ error) => queueMicrotask(() => reject(error));
+      const fail = () => queueMicrotask(() => reject(new SessionLostError(this.cause, isCall && this.#drained)));
       this.#requests.add(fail);
       answer.then(
         (result) => {
@@ -182,7 +192,7 @@ class Session {
       const answer = session.call(uri, args, Object.keys(kwargs).length > 0 ? kwargs : undefined, options);
       answer.onProgress = onProgress;
       return answer;
-    });
+    }, true);
     const id = this.#lastCall;
     return { result, cancel: () => this.#send([CANCEL, id, {}]) };
   }
@@ -201,6 +211,10 @@ class Session {
     try {
       const message = decode(data);
       const [type, request] = message;
+      if (type === ABORT) { // Autobahn expects it only before WELCOME
+        this.autobahn.onleave(message[2], message[1]);
+        return;
+      }
       if (type === INTERRUPT) {
         this.invocations.get(request)?.abort();
         return;
@@ -226,7 +240,7 @@ class Session {
       this.#answer(type === ERROR ? message[2] : message[1], message);
       return;
     }
-    this.#socket.send(encode(message));
+    this.#socket.send(encode(message, this.#maxMessageSize));
   }
 
   /**
@@ -237,10 +251,11 @@ class Session {
   #answer(request, message) {
     let encoded;
     try {
-      encoded = encode(message);
+      encoded = encode(message, this.#maxMessageSize);
     } catch (error) {
-      this.#logger.error(`the answer of a handler cannot be sent: ${text(error)}`);
-      encoded = encode([ERROR, INVOCATION, request, {}, 'wamp.error.invalid_payload', ['the answer of the handler is not valid JSON']]);
+      const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
+      this.#logger.error(failure.forAnswer());
+      encoded = JSON.stringify([ERROR, INVOCATION, request, {}, failure.error, [failure.forAnswer()]]);
     }
     this.#socket.send(encoded);
     this.invocations.delete(request);

@@ -3,7 +3,7 @@
 const { readFileSync } = require('node:fs');
 const { hostname } = require('node:os');
 const { createSecureContext } = require('node:tls');
-const { checkOptions, isDuration } = require('./checks');
+const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { text } = require('./errors');
 const { Login } = require('./login');
 
@@ -12,7 +12,7 @@ const { Login } = require('./login');
 
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
-  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'logger',
+  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'logger',
 ];
 
 /** @param {string} level */
@@ -28,6 +28,7 @@ const defaultLogger = { info: toStderr('INFO'), warn: toStderr('WARNING'), error
  */
 function readSettings(options, env) {
   checkOptions(options, OPTIONS);
+  checkPositiveInteger('maxMessageSize', options.maxMessageSize);
   const files = {
     ca: options.caFile || env.WAMP_CA_FILE,
     cert: options.certFile || env.WAMP_CERT_FILE,
@@ -46,6 +47,7 @@ function readSettings(options, env) {
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? 500,
     spread: options.spread ?? true,
+    maxMessageSize: options.maxMessageSize ?? 16 << 20,
     logger: options.logger ?? defaultLogger,
   };
 }

@@ -2,7 +2,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { Result } = require('..');
-const { CALL, CANCEL, ERROR, GOODBYE, PUBLISH, RESULT, setUp, until } = require('./router');
+const { ABORT, CALL, CANCEL, ERROR, GOODBYE, PUBLISH, PUBLISHED, RESULT, setUp, until } = require('./router');
 
 const UNAVAILABLE = 'wamp.error.unavailable';
 const MARK = { refused_by_router: true };
@@ -125,6 +125,35 @@ test('a refused publication rejects', async (t) => {
   await assert.rejects(publishing, { error: 'wamp.error.not_authorized' });
 });
 
+test('a publication that is open at a drain may have been delivered', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const publishing = service.publish('com.t');
+  await peer.expect(PUBLISH);
+  peer.send(GOODBYE, {}, 'wamp.close.drained');
+  await assert.rejects(publishing, { error: 'wamp.error.session_lost', notExecuted: false });
+});
+
+test('a publication on a closing connection waits for the next session', async (t) => {
+  const { service, join } = await setUp(t);
+  await join();
+  await service.ready();
+  const publishing = service.publish('com.t');
+  service.session._socket.close(); // publish has chosen this session, and has not sent yet
+  const peer = await join();
+  peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1);
+  await publishing;
+});
+
+test('ABORT ends the session with its reason', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const call = service.call('com.p', [], { timeout });
+  await peer.expect(CALL);
+  peer.send(ABORT, { message: 'limit is 1024' }, 'wamp.error.protocol_violation');
+  await assert.rejects(call, /wamp.error.protocol_violation: limit is 1024/);
+});
+
 test('mistakes are reported, and nothing is sent', async (t) => {
   const { service, join } = await setUp(t);
   await assert.rejects(service.call('com.p'), /not started/);
@@ -132,7 +161,12 @@ test('mistakes are reported, and nothing is sent', async (t) => {
   await service.ready();
   await assert.rejects(service.call('com.p', 'world'), /must be an array/);
   await assert.rejects(service.call('com.p', [], { amount: 1 }), /"amount" is not one of/);
-  await assert.rejects(service.call('com.p', [1n]), /BigInt/);
+  await assert.rejects(service.call('com.p', [1n]), { name: 'TypeError', message: /BigInt/ });
+  await assert.rejects(service.call('com.p', [], { transactionHash: 7 }), /transactionHash: 7/);
+  const large = 'é'.repeat(8 << 20);
+  const tooLarge = { error: 'wamp.error.payload_size_exceeded', notExecuted: true };
+  await assert.rejects(service.call('com.p', [large], { timeout }), tooLarge);
+  await assert.rejects(service.publish('com.t', [large]), tooLarge);
   service.call('com.q').catch(() => {});
   await peer.expect(CALL, 'com.q');
 });

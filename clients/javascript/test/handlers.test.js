@@ -35,7 +35,10 @@ test('whatever a handler throws or returns fails only its call', async (t) => {
     [() => Promise.reject(new ApplicationError('no URI')), 'wamp.error.runtime_error'],
     [() => Promise.reject(new ApplicationError('com.own', [circular])), 'wamp.error.invalid_payload'],
     [() => circular, 'wamp.error.invalid_payload'],
-    [function* () { yield 1n; }, 'wamp.error.runtime_error'],
+    [function* () { yield 1n; }, 'wamp.error.invalid_payload'],
+    [() => 'x'.repeat(16 << 20), 'wamp.error.payload_size_exceeded'],
+    [function* () { yield 'x'.repeat(16 << 20); }, 'wamp.error.payload_size_exceeded'],
+    [() => Promise.reject(Object.defineProperty(new Error(), 'stack', { get: assert.fail })), 'wamp.error.runtime_error'],
   ];
   service.procedure('com.p', ([i]) => cases[i][0]());
   const peer = await join();
@@ -55,6 +58,14 @@ test("the router's error for a nested call is not passed on as it is", async (t)
   peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, 'wamp.error.canceled');
   const error = await peer.expect(ERROR);
   assert.deepEqual([error[4], error[6]], ['wamp.error.runtime_error', { cause: 'wamp.error.canceled' }]);
+});
+
+test('concurrency is registered', async (t) => {
+  const { service, join } = await setUp(t);
+  assert.throws(() => service.procedure('com.p', () => {}, { concurrency: 0 }), /concurrency: 0/);
+  service.procedure('com.p', () => {}, { concurrency: 3 });
+  const peer = await join();
+  assert.equal((await peer.expect(REGISTER))[2].concurrency, 3);
 });
 
 test('a generator streams until it is interrupted', async (t) => {

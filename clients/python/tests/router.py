@@ -14,6 +14,7 @@ from wamp_service import Service
 
 HELLO = 1
 WELCOME = 2
+ABORT = 3
 GOODBYE = 6
 ERROR = 8
 PUBLISH = 16

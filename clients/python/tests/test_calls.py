@@ -3,7 +3,7 @@ from typing import Any
 
 from wamp_service import CallError
 
-from .router import CALL, CANCEL, ERROR, GOODBYE, PUBLISH, RESULT, RouterTest, soon
+from .router import ABORT, CALL, CANCEL, ERROR, GOODBYE, PUBLISH, PUBLISHED, RESULT, RouterTest, soon
 
 UNAVAILABLE = "wamp.error.unavailable"
 MARK = {"refused_by_router": True}
@@ -123,6 +123,45 @@ class CallsTest(RouterTest):
         publishing = asyncio.create_task(self.service.publish("com.t", topic="a keyword like any other"))
         peer.send(ERROR, PUBLISH, (await peer.expect(PUBLISH))[1], {}, "wamp.error.not_authorized")
         self.assertEqual((await self.failure(publishing)).error, "wamp.error.not_authorized")
+
+    async def test_publication_that_is_open_at_a_drain_may_have_been_delivered(self) -> None:
+        peer = await self.join()
+        publishing = asyncio.create_task(self.service.publish("com.t"))
+        await peer.expect(PUBLISH)
+        peer.send(GOODBYE, {}, "wamp.close.drained")
+        error = await self.failure(publishing)
+        self.assertEqual((error.error, error.not_executed), ("wamp.error.session_lost", False))
+
+    async def test_publication_on_a_closing_connection_waits_for_the_next_session(self) -> None:
+        await self.join()
+        await soon(self.service.ready())
+        assert self.service.session
+        publishing = asyncio.create_task(self.service.publish("com.t"))
+        self.service.session.disconnect()
+        peer = await self.join()
+        peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1)
+        await soon(publishing)
+
+    async def test_abort_ends_the_session_with_its_reason(self) -> None:
+        peer = await self.join()
+        call = self.call()
+        await peer.expect(CALL)
+        peer.send(ABORT, {"message": "limit is 1024"}, "wamp.error.protocol_violation")
+        self.assertIn("wamp.error.protocol_violation: limit is 1024", str(await self.failure(call)))
+
+    async def test_bad_arguments_fail_only_their_request(self) -> None:
+        peer = await self.join()
+        large = "x" * (16 << 20)
+        for request in [self.call(large=large), asyncio.create_task(self.service.publish("com.t", large))]:
+            error = await self.failure(request)
+            self.assertEqual((error.error, error.not_executed), ("wamp.error.payload_size_exceeded", True))
+        with self.assertRaisesRegex(TypeError, "not valid JSON"):
+            await self.call(value=object())
+        with self.assertRaisesRegex(TypeError, "transaction_hash: 7"):
+            await self.call(transaction_hash=7)
+        call = self.call()
+        peer.send(RESULT, (await peer.expect(CALL))[1], {}, [7])
+        self.assertEqual(await soon(call), 7)
 
     async def test_call_without_a_connection_was_not_executed(self) -> None:
         with self.assertRaisesRegex(RuntimeError, "not started"):

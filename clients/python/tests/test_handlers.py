@@ -1,5 +1,6 @@
 import asyncio
 import itertools
+import sys
 import threading
 from collections.abc import Iterator
 from typing import Any
@@ -58,6 +59,43 @@ class HandlersTest(RouterTest):
         peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, "wamp.error.canceled")
         error = await peer.expect(ERROR)
         self.assertEqual((error[4], error[6]), ("wamp.error.runtime_error", {"cause": "wamp.error.canceled"}))
+
+    async def test_exit_and_an_error_without_a_text_fail_only_their_call(self) -> None:
+        class UnprintableError(Exception):
+            def __str__(self) -> str:
+                raise ValueError("no text")
+
+        @self.service.procedure("com.p")
+        def handler(exits: bool) -> None:
+            if exits:
+                sys.exit(2)
+            raise UnprintableError
+
+        peer = await self.join()
+        await peer.accept_registration()
+        for request, exits in enumerate([True, False], 1):
+            peer.send(INVOCATION, request, 1, {}, [exits])
+            self.assertEqual((await peer.expect(ERROR))[4], "wamp.error.runtime_error")
+
+    async def test_large_answer_fails_only_its_call(self) -> None:
+        @self.service.procedure("com.p")
+        def handler(size: int) -> Iterator[str]:
+            yield "x" * size
+
+        peer = await self.join()
+        await peer.accept_registration()
+        for request, progress in enumerate([False, True], 1):
+            peer.send(INVOCATION, request, 1, {"receive_progress": progress}, [16 << 20])
+            self.assertEqual((await peer.expect(ERROR))[4], "wamp.error.payload_size_exceeded")
+        peer.send(INVOCATION, 3, 1, {}, [1])
+        self.assertEqual((await peer.expect(YIELD))[3], [["x"]])
+
+    async def test_concurrency_is_registered(self) -> None:
+        with self.assertRaisesRegex(ValueError, "concurrency: 0"):
+            self.service.procedure("com.p", concurrency=0)
+        self.service.procedure("com.p", concurrency=3)(print)
+        peer = await self.join()
+        self.assertEqual((await peer.expect(REGISTER))[2]["concurrency"], 3)
 
     async def test_generator_streams_until_it_is_interrupted(self) -> None:
         closed = threading.Event()

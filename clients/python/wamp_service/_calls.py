@@ -1,4 +1,4 @@
-"""Makes calls, and repeats them where that is safe."""
+"""Makes calls and publications, and repeats them where that is safe."""
 
 import asyncio
 import math
@@ -13,8 +13,10 @@ from autobahn.wamp import message
 from autobahn.wamp.types import CallResult
 
 from ._connection import Connection
-from ._errors import CANCELED, NOT_CONNECTED, TIMEOUT, CallError, SessionLostError
+from ._errors import CANCELED, NOT_CONNECTED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, SessionLostError
+from ._local import LocalSession
 from ._session import REFUSALS, Session
+from ._tasks import wait_any
 from ._uris import check_uri
 
 DEFAULT_TIMEOUT = 10.0
@@ -40,17 +42,23 @@ class Call:
         check_uri(self.uri)
         if self.timeout is not None and not 0 < self.timeout < math.inf:
             raise ValueError(f"timeout: {self.timeout!r} is not a positive number of seconds")
+        if not isinstance(self.transaction_hash, str | None):
+            raise TypeError(f"transaction_hash: {self.transaction_hash!r} is not a string")
         self.transaction_hash = self.transaction_hash or secrets.token_hex(16)
 
 
-async def perform(connection: Connection, call: Call) -> Any:
-    """Returns the result of a call. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure."""
+async def perform(connection: Connection, call: Call, local: Callable[[str], LocalSession | None]) -> Any:
+    """Returns the result of a call. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
+
+    An attempt goes to the routers unless local returns a session for its URI.
+    """
     deadline = None if call.timeout is None else time.monotonic() + call.timeout
     repeat_until = deadline
     backoff = _FIRST_BACKOFF
     failure = None
     while True:
-        session = await connection.wait(repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT)
+        patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
+        session = local(call.uri) or await connection.wait(patience)
         if not session:
             raise failure or CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
         try:
@@ -67,8 +75,29 @@ async def perform(connection: Connection, call: Call) -> Any:
         backoff = min(2 * backoff, _MAX_BACKOFF)
 
 
+async def publish(connection: Connection, topic: str, args: Sequence[Any], kwargs: dict[str, Any]) -> None:
+    """Publishes an event. If the session closes before the event is sent, it waits for the next session."""
+
+    def build(request: int) -> Any:
+        return message.Publish(request, topic, args=list(args), kwargs=kwargs, acknowledge=True)
+
+    deadline = time.monotonic() + DEFAULT_TIMEOUT
+    while time.monotonic() < deadline:
+        session = await connection.wait(deadline - time.monotonic())
+        if not session:
+            break
+        try:
+            await session.request(build)
+            return
+        except SessionLostError as error:
+            if not error.not_executed:
+                raise
+        await wait_any(session.ended, timeout=deadline - time.monotonic())
+    raise CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
+
+
 def may_repeat(call: Call, error: CallError, marks_refusals: bool) -> bool:
-    if call.progressed:
+    if call.progressed or error.error == PAYLOAD_SIZE_EXCEEDED:
         return False
     if error.not_executed:
         return True
@@ -76,7 +105,7 @@ def may_repeat(call: Call, error: CallError, marks_refusals: bool) -> bool:
     return call.idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
 
 
-async def _attempt(session: Session, call: Call, deadline: float | None) -> Any:
+async def _attempt(session: Session | LocalSession, call: Call, deadline: float | None) -> Any:
     remaining = None if deadline is None else deadline - time.monotonic()
     request = 0
 

@@ -17,6 +17,8 @@ from ._transport import Protocol, dial
 _MAX_CONNECT_TIMEOUT = 10.0
 _JOIN_TIMEOUT = 15.0
 _LEAVE_TIMEOUT = 2.0
+# The last requests of a stopping service wait this long for a session: enough to change to another router.
+_FINISHING_TIMEOUT = 2.0
 _SILENCE_WITH_HEARTBEATS = 2.0
 # A router without heartbeats is silent for as long as a large message to it is under way.
 _SILENCE_WITHOUT_HEARTBEATS = 30.0
@@ -36,6 +38,7 @@ class Connection:
         self._connect_timeout = self._first_timeout
         self._session: Session | None = None
         self._joined = asyncio.Event()
+        self._finishing = asyncio.Event()
         self._leaving = False
         self._logged: dict[str, str] = {}  # the last failure of each address since the last session
         self.failure = "no router has answered yet"
@@ -48,10 +51,18 @@ class Connection:
     async def wait(self, timeout: float) -> Session | None:
         """Returns the open session, or None if there is none within the timeout."""
         deadline = time.monotonic() + timeout
-        while not self.session and time.monotonic() < deadline:
-            self._joined.clear()
-            await wait_any(self._joined, timeout=deadline - time.monotonic())
+        await self._wait_until(deadline, self._finishing)
+        await self._wait_until(min(deadline, time.monotonic() + _FINISHING_TIMEOUT))
         return self.session
+
+    def shorten_waits(self) -> None:
+        """Limits each wait for a session, so that a service without a router stops soon."""
+        self._finishing.set()
+
+    async def _wait_until(self, deadline: float, *interrupts: asyncio.Event) -> None:
+        while not self.session and time.monotonic() < deadline and not any(event.is_set() for event in interrupts):
+            self._joined.clear()
+            await wait_any(self._joined, *interrupts, timeout=deadline - time.monotonic())
 
     async def run(self) -> None:
         """Runs until it is canceled, or until leave has ended the session."""

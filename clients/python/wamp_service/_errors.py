@@ -9,6 +9,8 @@ CANCELED = "wamp.error.canceled"
 TIMEOUT = "wamp.error.timeout"
 NOT_CONNECTED = "wamp.error.not_connected"
 SESSION_LOST = "wamp.error.session_lost"
+INVALID_PAYLOAD = "wamp.error.invalid_payload"
+PAYLOAD_SIZE_EXCEEDED = "wamp.error.payload_size_exceeded"
 
 
 class CallError(ApplicationError):
@@ -41,3 +43,16 @@ class SessionLostError(CallError):
 
     def __init__(self, cause: str, not_executed: bool) -> None:
         super().__init__(SESSION_LOST, [cause], not_executed=not_executed)
+
+
+class PayloadError(Exception):
+    """A message cannot be sent. `error` is INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED."""
+
+    def __init__(self, error: str, reason: str) -> None:
+        super().__init__(reason)
+        self.error = error
+
+    def for_caller(self) -> Exception:
+        """Returns the exception for a call or publication with such arguments."""
+        text = f"the arguments cannot be sent: {self}"
+        return TypeError(text) if self.error == INVALID_PAYLOAD else CallError(self.error, [text], not_executed=True)

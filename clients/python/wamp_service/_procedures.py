@@ -10,18 +10,20 @@ from dataclasses import dataclass
 from typing import Any
 
 from autobahn.wamp import message
-from autobahn.wamp.exception import ApplicationError, SerializationError
+from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
-from ._errors import CANCELED, CallError
+from ._errors import CANCELED, CallError, PayloadError
+from ._local import LocalSession
 from ._session import Session
 from ._tasks import in_thread, invoke, log
 from ._uris import is_uri
 
 _RUNTIME_ERROR = "wamp.error.runtime_error"
 _INVALID_ARGUMENT = "wamp.error.invalid_argument"
-_INVALID_PAYLOAD = "wamp.error.invalid_payload"
 _END = object()
+# The text of an encoder's error can quote the value, whatever its size.
+_MAX_TEXT = 300
 
 
 @dataclass(frozen=True)
@@ -70,7 +72,7 @@ class Procedure:
         def on_registered(registered: Any) -> None:
             self._session = session
             self._registration = registered.registration
-            session.callees[self._registration] = lambda msg, details: self._begin(session, msg, details)
+            session.callees[self._registration] = lambda msg, details: self.begin(session, msg, details)
 
         answer = session.request(lambda request: message.Register(request, self.uri, **self._options), on_registered)
         self._opening = answer
@@ -83,7 +85,8 @@ class Procedure:
             with contextlib.suppress(CallError):
                 await session.request(lambda request: message.Unregister(request, self._registration))
 
-    def _begin(self, session: Session, msg: Any, details: dict[str, Any]) -> None:
+    def begin(self, session: Session | LocalSession, msg: Any, details: dict[str, Any]) -> None:
+        """Starts the handler for an INVOCATION, or for the CALL of a LocalSession."""
         invocation = Invocation(msg.procedure or self.uri, details.get("_term", 0), msg.transaction_hash, details)
         task = asyncio.create_task(self._answer(session, msg, invocation))
         self.running.add(task)
@@ -100,7 +103,7 @@ class Procedure:
 
         task.add_done_callback(on_done)
 
-    async def _answer(self, session: Session, msg: Any, invocation: Invocation) -> None:
+    async def _answer(self, session: Session | LocalSession, msg: Any, invocation: Invocation) -> None:
         self._current.set(invocation)
         try:
             result = await invoke(self._threads, self._handler, msg.args or (), msg.kwargs or {})
@@ -112,11 +115,10 @@ class Procedure:
             reply = self._failure(msg, invocation, error)
         try:
             session.send(reply)
-        except SerializationError as error:
-            log.error("the answer of %s cannot be sent: %s", invocation.procedure, error)
-            session.send(_error(msg, _INVALID_PAYLOAD, [f"the answer of {invocation.procedure} is not valid JSON"]))
+        except PayloadError as error:
+            session.send(self._failure(msg, invocation, error))
 
-    async def _stream(self, session: Session, msg: Any, generator: Any) -> Any:
+    async def _stream(self, session: Session | LocalSession, msg: Any, generator: Any) -> Any:
         """Sends each item as a partial result. A caller that takes none gets a list of all items."""
         items = generator if inspect.isasyncgen(generator) else self._in_threads(generator)
         collected = []
@@ -128,7 +130,7 @@ class Procedure:
                     session.send(_yield(msg, item, progress=True))
                 else:
                     collected.append(item)
-                await session.protocol.writable.wait()
+                await session.wait_until_writable()
                 await asyncio.sleep(0)  # a generator that never waits must not block renewals of the lease
         return message.Yield(msg.request) if msg.receive_progress else _yield(msg, collected)
 
@@ -143,6 +145,10 @@ class Procedure:
             await in_thread(self._threads, generator.close)
 
     def _failure(self, msg: Any, invocation: Invocation, error: Exception) -> Any:
+        if isinstance(error, PayloadError):
+            text = f"the answer of {invocation.procedure} cannot be sent: {error}"
+            log.error("%s", text)
+            return _error(msg, error.error, [text[:_MAX_TEXT]])
         if isinstance(error, CallError) and error.error.startswith("wamp."):
             # The URI describes the handler's own call. The caller must not take it for the fate of this one.
             log.error("the handler of %s failed", invocation.procedure, exc_info=error)

@@ -12,14 +12,14 @@ from contextvars import ContextVar
 from typing import Any, Literal, TypeVar
 
 from autobahn.asyncio.wamp import ApplicationSession
-from autobahn.wamp import message
 
 from . import _settings
-from ._calls import DEFAULT_TIMEOUT, Call, perform
+from ._calls import DEFAULT_TIMEOUT, Call, perform, publish
 from ._connection import Connection
 from ._errors import NOT_CONNECTED, CallError, SessionLostError
 from ._events import Event, Subscription
 from ._jobs import Job, Jobs, Lease
+from ._local import LocalSession
 from ._procedures import Invocation, Procedure
 from ._session import Session
 from ._tasks import cancel, log, wait_any
@@ -43,6 +43,7 @@ class Service:
     An argument that is left out is read from the environment: WAMP_ADDRESS, WAMP_REALM, INSTANCE, WAMP_AUTHID and so
     on. A bad setting raises ValueError. Times are in seconds. With spread=False, addresses are tried in their order.
     `tls` replaces the three files of TLS. `threads` is the number of synchronous handlers that can run at once.
+    `max_message_size` is the size in bytes of the largest message that is sent; it should be the routers' limit.
 
     The jobs of a Service share one lease, so create a Service for each WampService that has jobs.
     """
@@ -66,6 +67,7 @@ class Service:
         redial_after: float | None = None,
         spread: bool = True,
         threads: int = 32,
+        max_message_size: int = 16 << 20,
     ) -> None:
         settings = _settings.Settings(
             addresses=_settings.addresses(address),
@@ -77,10 +79,12 @@ class Service:
             silence_timeout=_settings.seconds(silence_timeout, "silence_timeout", "WAMP_SILENCE_TIMEOUT"),
             redial_after=_settings.seconds(redial_after, "redial_after", "WAMP_REDIAL_AFTER") or 0.5,
             spread=spread,
+            max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
         )
         settings.tls()  # reports bad files now
         self.instance = settings.instance
         """The name of this instance in the status of its WampService."""
+        self._max_message_size = settings.max_message_size
         self._connection = Connection(settings, self._serve)
         # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
         self._threads = ThreadPoolExecutor(threads, "wamp-handler")
@@ -89,26 +93,30 @@ class Service:
         self._subscriptions: dict[tuple[str, str], Subscription] = {}
         self._declared_jobs: list[Job] = []
         self._jobs: Jobs | None = None
-        self._requests: set[asyncio.Future[None]] = set()  # one for each open call and publication
+        self._requests: set[asyncio.Future[Any]] = set()  # one for each open call, stream and publication
         self._running: asyncio.Task[None] | None = None
         self._ready = asyncio.Event()
         self._stopping = asyncio.Event()
+        self._unregistered = False  # from the moment at which a stopping service begins to unregister
         self._closed = False  # jobs and handlers have finished, and new calls are refused
 
     def procedure(
-        self, uri: str, *, match: Match = "exact", invoke: Policy | None = None
+        self, uri: str, *, match: Match = "exact", invoke: Policy | None = None, concurrency: int | None = None
     ) -> Callable[[Handler], Handler]:
         """Returns a decorator that registers a handler in each session.
 
         A handler that is not async runs in a thread. A generator streams its items as partial results. Raise
-        ApplicationError to answer with an error URI of your own.
+        ApplicationError to answer with an error URI of your own. concurrency is the most calls that the routers give
+        this handler at once.
         """
         check_uri(uri, match)
         if invoke not in (None, "single", "first", "last", "roundrobin", "random"):
             raise ValueError(f"invoke: {invoke!r} is not single, first, last, roundrobin or random")
+        if concurrency is not None:
+            _settings.positive_integer(concurrency, "concurrency")
 
         def declare(handler: Handler) -> Handler:
-            options = {"match": match, "invoke": invoke}
+            options = {"match": match, "invoke": invoke, "concurrency": concurrency}
             self._declare(self._procedures, Procedure(uri, handler, options, self._threads, self._current))
             return handler
 
@@ -167,7 +175,7 @@ class Service:
         """
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
         async with self._open_request():
-            return await perform(self._connection, call)
+            return await perform(self._connection, call, self._local_session)
 
     async def stream(
         self,
@@ -187,7 +195,9 @@ class Service:
         items: asyncio.Queue[Any] = asyncio.Queue()
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash, items.put_nowait)
         await self._check_running()
-        calling = asyncio.create_task(perform(self._connection, call))
+        calling = asyncio.create_task(perform(self._connection, call, self._local_session))
+        self._requests.add(calling)
+        calling.add_done_callback(self._requests.discard)
         calling.add_done_callback(items.put_nowait)
         try:
             while True:
@@ -203,15 +213,8 @@ class Service:
     async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
         """Publishes an event and waits until a router has accepted it, or raises CallError. It is not repeated."""
         check_uri(topic)
-
-        def build(request: int) -> Any:
-            return message.Publish(request, topic, args=list(args), kwargs=kwargs, acknowledge=True)
-
         async with self._open_request():
-            session = await self._connection.wait(DEFAULT_TIMEOUT)
-            if not session:
-                raise CallError(NOT_CONNECTED, [self._connection.failure], not_executed=True)
-            await session.request(build)
+            await publish(self._connection, topic, args, kwargs)
 
     def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a coroutine, such as call or publish, for a synchronous handler or job, and returns its result."""
@@ -296,6 +299,7 @@ class Service:
             await (self._jobs.run() if self._jobs else self._stopping.wait())
             await self._finish_handlers()
             self._closed = True
+            self._connection.shorten_waits()
             if self._requests:
                 await asyncio.wait(self._requests)
             await self._connection.leave()
@@ -304,7 +308,16 @@ class Service:
             await cancel(connecting)
             self._threads.shutdown(wait=False)
 
+    def _local_session(self, uri: str) -> LocalSession | None:
+        """Returns a session for a handler's call to a procedure that this service has unregistered, or None."""
+        outer = self._current.get()
+        procedure = self._procedures.get((uri, "exact"))
+        if not self._unregistered or not procedure or not isinstance(outer, Invocation):
+            return None
+        return LocalSession(procedure.begin, outer.term, self._max_message_size)
+
     async def _finish_handlers(self) -> None:
+        self._unregistered = True
         for subscription in self._subscriptions.values():
             subscription.close()
         session = self._connection.session

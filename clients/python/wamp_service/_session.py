@@ -9,12 +9,11 @@ from typing import Any
 from autobahn.asyncio.wamp import ApplicationSession
 from autobahn.exception import Disconnected
 from autobahn.wamp import message
-from autobahn.wamp.exception import TransportLost
 from autobahn.wamp.types import ComponentConfig
 
-from ._errors import CallError, SessionLostError
+from ._errors import CallError, PayloadError, SessionLostError
 from ._settings import Settings
-from ._transport import Protocol
+from ._transport import Protocol, encode
 
 REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", "wamp.error.unavailable")
 DRAINED = "wamp.close.drained"
@@ -37,6 +36,7 @@ class _Request:
     answer: "asyncio.Future[Any]"
     # Called with each answer but an error, before the next message is dispatched.
     on_answer: Callable[[Any], None] | None
+    is_call: bool
 
 
 class Session(ApplicationSession):
@@ -89,7 +89,7 @@ class Session(ApplicationSession):
         if details.reason == details.REASON_TRANSPORT_LOST:
             self.end("the connection was lost")
         else:
-            self.end(f"{details.reason}: {details.message}" if details.message else details.reason)
+            self.end(_cause(details))
 
     def onDisconnect(self) -> None:
         self.end("the connection was closed")
@@ -103,25 +103,33 @@ class Session(ApplicationSession):
         self.ended.set()
         for request in self._requests.values():
             if not request.answer.done():
-                request.answer.set_exception(SessionLostError(cause, not_executed=self.drained))
+                # A router that has drained states nothing about publications.
+                request.answer.set_exception(SessionLostError(cause, not_executed=self.drained and request.is_call))
         self._requests.clear()
 
     def send(self, msg: Any) -> bool:
-        """Sends a message, and reports false if the session has ended. It raises SerializationError."""
-        if self.ended.is_set():
+        """Sends a message, and reports false if the session has ended. It raises PayloadError."""
+        if self.ended.is_set() or not self.protocol.isOpen():
             return False
         try:
-            self.protocol.send(msg)
-        except (Disconnected, TransportLost):
+            self.protocol.sendMessage(encode(msg, self._settings.max_message_size))
+        except Disconnected:
             return False
         return True
+
+    async def wait_until_writable(self) -> None:
+        await self.protocol.writable.wait()
 
     def request(self, build: Callable[[int], Any], on_answer: Callable[[Any], None] | None = None) -> Any:
         """Sends the message that build returns for a request id, and returns a future for the final answer."""
         msg = build(self._request_id_gen.next())
+        try:
+            sent = self.send(msg)
+        except PayloadError as error:
+            raise error.for_caller() from None
         answer = asyncio.get_running_loop().create_future()
-        if self.send(msg):
-            self._requests[msg.request] = _Request(answer, on_answer)
+        if sent:
+            self._requests[msg.request] = _Request(answer, on_answer, isinstance(msg, message.Call))
         else:
             answer.set_exception(SessionLostError(self.cause or "the connection is closing", not_executed=True))
         return answer
@@ -145,6 +153,8 @@ class Session(ApplicationSession):
             self.revoked.set()
         elif isinstance(msg, message.Goodbye) and self.session_id is None:
             self.end(msg.reason)  # it has arrived together with WELCOME, which Autobahn handles later
+        elif isinstance(msg, message.Abort):
+            self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
         elif not self.ended.is_set():
             with contextlib.suppress(Disconnected):
                 super().onMessage(msg)
@@ -167,3 +177,8 @@ class Session(ApplicationSession):
     def _is_refusal(self, error: Any) -> bool:
         marked = (error.kwargs or {}).get("refused_by_router") is True
         return marked and error.error in REFUSALS and self.abilities.get("x_marks_refusals") is True
+
+
+def _cause(end: Any) -> str:
+    """Returns the reason and the text of a GOODBYE or ABORT."""
+    return f"{end.reason}: {end.message}" if end.message else str(end.reason)

@@ -23,6 +23,7 @@ class Settings:
     silence_timeout: float | None  # None leaves the choice to what the router announces
     redial_after: float
     spread: bool
+    max_message_size: int
 
 
 def variable(name: str) -> str | None:
@@ -66,6 +67,12 @@ def seconds(given: float | None, argument: str, name: str) -> float | None:
     if not 0 < number < math.inf:
         raise ValueError(f"{name if given is None else argument}: {value!r} is not a positive number of seconds")
     return number
+
+
+def positive_integer(given: int, argument: str) -> int:
+    if type(given) is not int or given <= 0:
+        raise ValueError(f"{argument}: {given!r} is not a positive integer")
+    return given
 
 
 def login(authid: str | None, method: str | None, ticket_file: str | None, secret_file: str | None) -> Login:

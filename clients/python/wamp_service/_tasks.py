@@ -45,7 +45,7 @@ async def invoke(
 
 async def in_thread(threads: Executor, function: Callable[[], Any]) -> Any:
     """Runs a function in a thread. A thread cannot be interrupted, so a cancellation waits for its end."""
-    work = threads.submit(contextvars.copy_context().run, _without_stop_iteration, function)
+    work = threads.submit(contextvars.copy_context().run, _with_ordinary_errors, function)
     result = asyncio.wrap_future(work)
     try:
         return await asyncio.shield(result)
@@ -57,9 +57,9 @@ async def in_thread(threads: Executor, function: Callable[[], Any]) -> Any:
         raise
 
 
-def _without_stop_iteration(function: Callable[[], Any]) -> Any:
-    """Converts StopIteration, which would leave the future pending forever."""
+def _with_ordinary_errors(function: Callable[[], Any]) -> Any:
+    """Converts StopIteration, which would leave the future pending, and SystemExit, which would end the event loop."""
     try:
         return function()
-    except StopIteration as error:
-        raise RuntimeError("function raised StopIteration") from error
+    except (StopIteration, SystemExit) as error:
+        raise RuntimeError(f"function raised {error!r}") from error

@@ -8,6 +8,7 @@ from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocket
 from autobahn.wamp import message
 from autobahn.wamp.serializer import JsonObjectSerializer, Serializer
 
+from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
 from ._settings import Settings
 
 # The silence timeout is divided into this many checks.
@@ -40,6 +41,22 @@ class _Serializer(Serializer):
     def __init__(self) -> None:
         self.json = _Json()
         super().__init__(self.json)
+
+
+def encode(msg: Any, max_size: int) -> bytes:
+    """Returns a message as JSON, or raises PayloadError. A router ends the session for a message above its limit."""
+    try:
+        payload: bytes = _Json().serialize(msg.marshal())
+    except Exception as error:
+        raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+    if len(payload) > max_size:
+        raise PayloadError(PAYLOAD_SIZE_EXCEEDED, f"the message has {len(payload)} bytes, and the limit is {max_size}")
+    return payload
+
+
+def decode(payload: bytes) -> Any:
+    """Returns the message that encode has written."""
+    return _Serializer().unserialize(payload)[0]
 
 
 class Protocol(WampWebSocketClientProtocol):

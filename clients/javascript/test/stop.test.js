@@ -1,0 +1,99 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { once } = require('node:events');
+const { test } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { ApplicationError } = require('..');
+const { CALL, GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, setUp, until } = require('./router');
+
+const timeout = 600_000;
+
+/** Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered. */
+async function answerWhileStopping(service, join, outer) {
+  let unregistered = false;
+  service.procedure('com.outer', async () => {
+    await until(() => unregistered);
+    return outer();
+  });
+  const peer = await join();
+  await peer.acceptRegistration(1);
+  await peer.acceptRegistration(2);
+  await service.ready();
+  peer.send(INVOCATION, 1, 2, { _term: 11 });
+  service.stop();
+  for (let i = 0; i < 2; i++) peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1]);
+  unregistered = true;
+  const answer = await peer.expect(YIELD);
+  await peer.expect(GOODBYE);
+  return answer[3][0];
+}
+
+async function collect(stream) {
+  const items = [];
+  for await (const item of stream) items.push(item);
+  return items;
+}
+
+test('an own procedure runs locally in the term of the outer call', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.inner', ([value], { depth }, invocation) => {
+    if (depth) return service.call('com.inner', [value], { transactionHash: 'h' });
+    return [typeof value, service.term, invocation.transactionHash];
+  });
+  const result = await answerWhileStopping(service, join, () => service.call('com.inner', [new Date()], { kwargs: { depth: 1 } }));
+  assert.deepEqual(result, ['string', 11, 'h']);
+});
+
+test('a local call fails like any other', async (t) => {
+  const { service, join } = await setUp(t);
+  const cases = [
+    [() => Promise.reject(new ApplicationError('com.own')), 'com.own', timeout],
+    [() => Promise.reject(new Error('handler broke')), 'wamp.error.runtime_error', timeout],
+    [() => 1n, 'wamp.error.invalid_payload', timeout],
+    [(signal) => once(signal, 'abort'), 'wamp.error.timeout', 10],
+  ];
+  service.procedure('com.inner', ([i], _, invocation) => cases[i][0](invocation.signal));
+  const fail = ([, , limit], i) => service.call('com.inner', [i], { timeout: limit }).catch((error) => error.error);
+  assert.deepEqual(await answerWhileStopping(service, join, () => Promise.all(cases.map(fail))), cases.map(([, uri]) => uri));
+});
+
+test('an own procedure streams locally', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.inner', function* () {
+    yield 1;
+    yield service.term;
+  });
+  assert.deepEqual(await answerWhileStopping(service, join, () => collect(service.stream('com.inner'))), [1, 11]);
+});
+
+test('an own procedure is called through the router before the stop', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.p', () => service.call('com.p'));
+  const peer = await join();
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, {});
+  peer.send(RESULT, (await peer.expect(CALL, 'com.p'))[1], {}, [7]);
+  assert.deepEqual((await peer.expect(YIELD))[3], [7]);
+});
+
+test('stop waits for an open stream', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const items = collect(service.stream('com.p'));
+  const [, request] = await peer.expect(CALL);
+  service.stop();
+  await sleep(50);
+  assert.deepEqual(peer.inbox, []);
+  peer.send(RESULT, request, { progress: true }, [1]);
+  peer.send(RESULT, request, {}, [2]);
+  assert.deepEqual(await items, [1, 2]);
+  await peer.expect(GOODBYE);
+});
+
+test('stop without a router does not wait for the timeout of a call', { timeout: 60_000 }, async (t) => {
+  const { service } = await setUp(t);
+  service.start(); // the router never answers HELLO
+  const failed = assert.rejects(service.call('com.p', [], { timeout }), { error: 'wamp.error.not_connected' });
+  await service.stop();
+  await failed;
+});

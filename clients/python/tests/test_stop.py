@@ -1,0 +1,115 @@
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Any
+
+from wamp_service import ApplicationError, CallError
+
+from .router import CALL, GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
+
+
+class StopTest(RouterTest):
+    async def answer_while_stopping(self, outer: Callable[[], Awaitable[Any]]) -> Any:
+        """Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered."""
+        unregistered = asyncio.Event()
+
+        @self.service.procedure("com.outer")
+        async def handler() -> Any:
+            await unregistered.wait()
+            return await outer()
+
+        peer = await self.join()
+        await peer.accept_registration(1)
+        await peer.accept_registration(2)
+        await soon(self.service.ready())
+        peer.send(INVOCATION, 1, 2, {"_term": 11})
+        stopping = asyncio.create_task(self.service.stop())
+        for _ in range(2):
+            peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1])
+        unregistered.set()
+        answer = await peer.expect(YIELD)
+        await peer.expect(GOODBYE)
+        peer.drop()
+        await soon(stopping)
+        return answer[3][0]
+
+    async def test_own_procedure_runs_locally_in_the_term_of_the_outer_call(self) -> None:
+        @self.service.procedure("com.inner")
+        def inner(value: Any, depth: int) -> Any:
+            if depth:
+                return self.service.from_thread(self.service.call("com.inner", value, depth=0, transaction_hash="h"))
+            return [type(value).__name__, self.service.term, self.service.invocation.transaction_hash]
+
+        result = await self.answer_while_stopping(lambda: self.service.call("com.inner", (1, 2), depth=1))
+        self.assertEqual(result, ["list", 11, "h"])
+
+    async def test_local_call_fails_like_any_other(self) -> None:
+        @self.service.procedure("com.inner")
+        async def inner(kind: str) -> object:
+            if kind == "own":
+                raise ApplicationError("com.own")
+            if kind == "crash":
+                raise ValueError("handler broke")
+            if kind == "hang":
+                await asyncio.Event().wait()
+            return object()
+
+        async def outer() -> list[str]:
+            errors = []
+            for kind in ["own", "crash", "object", "hang"]:
+                try:
+                    await self.service.call("com.inner", kind, timeout=0.01 if kind == "hang" else 600)
+                except CallError as error:
+                    errors.append(error.error)
+            return errors
+
+        self.assertEqual(
+            await self.answer_while_stopping(outer),
+            ["com.own", "wamp.error.runtime_error", "wamp.error.invalid_payload", "wamp.error.timeout"],
+        )
+
+    async def test_own_procedure_streams_locally(self) -> None:
+        @self.service.procedure("com.inner")
+        async def inner() -> AsyncIterator[int]:
+            yield 1
+            yield self.service.term
+
+        async def outer() -> list[int]:
+            return [item async for item in self.service.stream("com.inner")]
+
+        self.assertEqual(await self.answer_while_stopping(outer), [1, 11])
+
+    async def test_own_procedure_is_called_through_the_router_before_the_stop(self) -> None:
+        @self.service.procedure("com.p")
+        async def handler() -> Any:
+            return await self.service.call("com.p")
+
+        peer = await self.join()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {})
+        peer.send(RESULT, (await peer.expect_call("com.p"))[1], {}, [7])
+        self.assertEqual((await peer.expect(YIELD))[3], [7])
+
+    async def test_stop_waits_for_an_open_stream(self) -> None:
+        async def collect() -> list[int]:
+            return [item async for item in self.service.stream("com.p")]
+
+        peer = await self.join()
+        items = asyncio.create_task(collect())
+        request = (await peer.expect(CALL))[1]
+        stopping = asyncio.create_task(self.service.stop())
+        await asyncio.sleep(0.05)
+        self.assertTrue(peer.inbox.empty())
+        peer.send(RESULT, request, {"progress": True}, [1])
+        peer.send(RESULT, request, {}, [2])
+        self.assertEqual(await soon(items), [1, 2])
+        await peer.expect(GOODBYE)
+        peer.drop()
+        await soon(stopping)
+
+    async def test_stop_without_a_router_does_not_wait_for_the_timeout_of_a_call(self) -> None:
+        await self.service.start()  # the router never answers HELLO
+        call = asyncio.create_task(self.service.call("com.p", timeout=600))
+        await asyncio.sleep(0)
+        await soon(self.service.stop())
+        with self.assertRaisesRegex(CallError, "not_connected: no"):
+            await call

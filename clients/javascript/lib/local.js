@@ -60,7 +60,7 @@ class LocalSession {
     return { result: this.#result(answer), cancel: () => interrupt.abort() };
   }
 
-  /** @param {Promise<unknown>} answer */
+  /** @param {Promise<any>} answer */
   async #result(answer) {
     try {
       const value = await answer.catch((error) => {

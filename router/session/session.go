@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -355,9 +356,9 @@ func (s *Session) readMessage() ([]byte, error) {
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
 	if errors.As(err, &broken) {
-		message, tooLarge := errors.AsType[*oversize.Error](err)
+		message := *hidden.Of(broken)
 		observer, observes := s.handler.(oversizeObserver)
-		if tooLarge && observes && !s.left {
+		if message != nil && observes && !s.left {
 			observer.Oversized(message)
 		}
 		return &Refusal{URI: wamp.ErrProtocolViolation, Message: broken.Reason}

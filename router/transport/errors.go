@@ -3,6 +3,9 @@ package transport
 import (
 	"errors"
 	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 )
 
 var (
@@ -58,6 +61,19 @@ func (e *CloseError) Error() string {
 type ProtocolError struct {
 	Code   CloseCode // what to close a WebSocket with
 	Reason string    // a sentence without a full stop
+	oversized
+}
+
+// oversized has the beginning of a message that is above the limit. It is no wrapping error, because programs may assert the
+// type of the error that ends a connection.
+type oversized = hidden.Field[*oversize.Error]
+
+// noteHead adds the beginning of an oversized message to a ProtocolError, unless that has one.
+func noteHead(err error, head []byte) {
+	broken, ok := errors.AsType[*ProtocolError](err)
+	if ok && *hidden.Of(broken) == nil {
+		*hidden.Of(broken) = oversize.New(errors.New(broken.Reason), head)
+	}
 }
 
 func (e *ProtocolError) Error() string { return e.Reason }

@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -40,7 +39,7 @@ func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
 		var err error
 		if b, err = k.deflate.decompress(b, p.readLimit.Load(), p.chargeBuffer); err != nil {
 			if code, _ := closeCode(err); code == CloseTooBig && k.batch == unbatched {
-				err = oversize.New(err, k.deflate.inflated[:cap(k.deflate.inflated)])
+				noteHead(err, k.deflate.inflated[:cap(k.deflate.inflated)])
 			}
 			return nil, err
 		}

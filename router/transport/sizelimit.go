@@ -9,6 +9,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 )
 
@@ -29,9 +30,8 @@ func (l *sizeLimit) exceeded(n uint64) error {
 // that the message answers. The first message of a batch need not be the large one.
 func (p *conn) noteOversized() {
 	in := &p.in
-	_, ownError := errors.AsType[*ProtocolError](in.err)
-	_, noted := errors.AsType[*oversize.Error](in.err)
-	if !ownError || noted {
+	broken, ownError := errors.AsType[*ProtocolError](in.err)
+	if !ownError || *hidden.Of(broken) != nil {
 		return
 	}
 	head, deflated := in.parts, in.deflated
@@ -44,7 +44,7 @@ func (p *conn) noteOversized() {
 	case deflated:
 		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), oversize.HeadSize))
 	}
-	in.err = oversize.New(in.err, head)
+	noteHead(in.err, head)
 }
 
 // beginningOfFrame returns what has arrived of the payload of the next frame, unmasked.

@@ -5,12 +5,16 @@ import (
 	"strings"
 )
 
-// Welcome says what is going to happen.
-func (d *Demo) Welcome() {
+// Welcome says what is going to happen. Without pods, a demonstration on this machine stays in this process.
+func (d *Demo) Welcome(pods bool) {
 	fmt.Fprintln(d.out, d.paint(bold, "One dealer from three routers"))
+	if d.Cluster.Local() && !pods {
+		d.Say("Shows three routers that act as one WAMP dealer, in this process.")
+		return
+	}
 	if d.Cluster.Local() {
 		d.Say("Shows three routers that act as one WAMP dealer: first in this process, then, as root on Linux,\nas pods of a Kubernetes on this machine.")
-		d.Say("The first run builds that Kubernetes, which takes about 15 minutes and installs Debian packages.\nTo skip the pods, run: make demo PODS=no")
+		d.Say("The first run sets up that Kubernetes, which takes up to 15 minutes and installs Debian packages.\nTo skip the pods, run: make demo PODS=no")
 		return
 	}
 	d.Say("Installs the operator into the cluster of %s\nand shows three routers that act as one WAMP dealer. It needs:", d.Cluster.Kubeconfig)

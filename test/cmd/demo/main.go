@@ -56,7 +56,7 @@ func interrupted(cluster *demo.Cluster) string {
 }
 
 func run(ctx context.Context, d *demo.Demo, pods bool) error {
-	d.Welcome()
+	d.Welcome(pods)
 	if d.Cluster.Local() {
 		if err := d.Preview(ctx); err != nil {
 			return err

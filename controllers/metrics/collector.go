@@ -58,11 +58,11 @@ var elsewhereDesc = prometheus.NewDesc("wamp_operator_namespace_elsewhere",
 
 var (
 	routersDesc = desc("cluster_routers",
-		"Routers of a WampCluster by state: wanted by its spec, created, ready, updated to what its spec says, programmed with all that it serves.", "state")
+		"Routers of a WampCluster by state: wanted, created, ready, updated (they match the spec) or programmed (they have the latest realms and procedures). If fewer are programmed than ready for minutes, some routers do not receive changes.", "state")
 	conditionDesc = desc("cluster_condition",
 		"Conditions of a WampCluster: 1 when True, else 0.", "type")
 	streamsDesc = desc("router_streams",
-		"Routers of a WampCluster that run, by whether the operator hears their state: open or broken.", "state")
+		"Running routers of a WampCluster whose state the operator can read (open) or cannot read (broken). If any is broken, the status of resources may be out of date.", "state")
 	realmsDesc = desc("realms",
 		"WampRealms that refer to a WampCluster, by their condition Ready: True, False or Unknown.", "ready")
 	proceduresDesc = desc("procedures",
@@ -70,11 +70,11 @@ var (
 	servicesDesc = desc("services",
 		"WampServices that refer to a WampCluster, by their condition Ready: True, False or Unknown.", "ready")
 	bytesDesc = desc("snapshot_bytes",
-		"Size of what the routers of a WampCluster are told to serve, in bytes, without credentials.")
+		"Size of the snapshot: the realms, procedures and services as they are sent to the routers, without credentials.")
 	partsDesc = desc("snapshot_parts",
-		"Number of ConfigMaps that hold what the routers of a WampCluster are told to serve; 16 is the limit.")
+		"Number of ConfigMaps that hold the snapshot; the limit is 16.")
 	publishDesc = desc("snapshot_publish_total",
-		"How often something else was written for the routers of a WampCluster to serve.")
+		"How often a new snapshot was published.")
 	leftOutDesc = desc("events_left_out_total",
 		"Events about WampRealms, WampProcedures and WampServices of a WampCluster that were not written because there were too many at once.")
 )

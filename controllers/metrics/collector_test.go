@@ -13,7 +13,7 @@ import (
 // Every metric stands in the documentation. Those of the operator that works are of a cluster, but for the namespaces
 // of other operators.
 func TestMetricsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "monitoring.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "metrics.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		count++
 		found := name.FindStringSubmatch(d.String())
 		if found == nil || !strings.Contains(string(page), "`"+found[1]+"`") {
-			t.Errorf("docs/monitoring.md does not have %s", d)
+			t.Errorf("docs/metrics.md does not have %s", d)
 		}
 		if count <= of && d != elsewhereDesc && !strings.Contains(d.String(), "wamp_cluster") {
 			t.Errorf("%s is of no cluster", d)

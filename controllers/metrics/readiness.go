@@ -4,9 +4,9 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	readyDesc = prometheus.NewDesc("wamp_operator_ready",
-		"1 when the operator has its rights and has read everything, so that it works or can take over; else 0.", nil, nil)
+		"1 when the operator has its permissions and has read all objects; else 0.", nil, nil)
 	lackingDesc = prometheus.NewDesc("wamp_operator_namespace_forbidden",
-		"Watched namespaces in which the operator lacks its rights, because its role or the namespace is gone; always 1.", []string{"namespace"}, nil)
+		"Watched namespaces in which the operator lacks its permissions, because its role or the namespace is gone; always 1.", []string{"namespace"}, nil)
 )
 
 // Readiness collects whether an operator can work, of those that wait for the lease too.

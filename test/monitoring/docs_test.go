@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	operator "github.com/wamp-operator/wamp-operator/controllers/metrics"
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
@@ -19,7 +20,7 @@ var update = flag.Bool("update", false, "rewrite docs/metrics.md")
 // helpOf matches the name, help and labels in the text of a Desc, which has no other way to read them.
 var helpOf = regexp.MustCompile(`fqName: "([^"]+)", help: "((?:[^"\\]|\\.)*)".*variableLabels: \{([^}]*)\}`)
 
-// docs/metrics.md lists every metric of the routers and every alert, with their own texts. To rewrite it:
+// docs/metrics.md lists every metric and every alert, with their own texts. To rewrite it:
 // go test ./... -run TestDocs -update
 func TestDocsListMetricsAndAlerts(t *testing.T) {
 	want := page(t)
@@ -42,18 +43,57 @@ func TestDocsListMetricsAndAlerts(t *testing.T) {
 func page(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString(`<!-- Written by test/monitoring from the routers' metrics and the chart's alerts: change those. -->
-# Router metrics and alerts
+	b.WriteString(`<!-- Written by test/monitoring from the descriptions of the metrics and the chart's alerts: change those. -->
+# Metrics and alerts
 
-[monitoring.md](monitoring.md) describes how to collect them, and lists the metrics of the operator.
+[monitoring.md](monitoring.md) describes how to collect them.
 
 ## Metrics of a router
 
 | metric | labels | meaning |
 |---|---|---|
 `)
+	b.WriteString(rows(t, router.DescribeMetrics))
+	b.WriteString(`
+Routers also have the metrics of the Go runtime and of the process (` + "`go_…`, `process_…`" + `).
+
+## Metrics of the operator
+
+| metric | labels | meaning |
+|---|---|---|
+`)
+	b.WriteString(rows(t, describeOperator))
+	b.WriteString(`
+## Alerts
+
+The chart creates them with ` + "`metrics.prometheusRule.enabled`" + `, kustomize with ` + "`config/prometheus`" + `.
+Prometheus fills in the words in capitals, such as NAMESPACE.
+`)
+	var file rules
+	read(t, "../../charts/wamp-operator/files/alerts.yaml", &file)
+	for _, group := range file.Groups {
+		for _, rule := range group.Rules {
+			text := rule.Annotations
+			fmt.Fprintf(&b, "\n### %s\n\n", rule.Alert)
+			b.WriteString(wrap(filled(fmt.Sprintf("%s after %s: %s %s", rule.Labels["severity"], rule.For, text["summary"], text["description"]))))
+			b.WriteString("\n" + wrap(filled("To do: "+text["runbook"])))
+		}
+	}
+	return b.String()
+}
+
+// describeOperator sends the descriptions of the operator's own metrics.
+func describeOperator(descriptions chan<- *prometheus.Desc) {
+	new(operator.Collector).Describe(descriptions)
+	operator.Build{}.Describe(descriptions)
+	operator.Readiness{}.Describe(descriptions)
+}
+
+// rows returns a row of a table for each metric of this project that describe sends.
+func rows(t *testing.T, describe func(chan<- *prometheus.Desc)) string {
+	t.Helper()
 	descriptions := make(chan *prometheus.Desc)
-	go func() { router.DescribeMetrics(descriptions); close(descriptions) }()
+	go func() { describe(descriptions); close(descriptions) }()
 	var lines []string
 	for d := range descriptions {
 		m := helpOf.FindStringSubmatch(d.String())
@@ -72,26 +112,7 @@ func page(t *testing.T) string {
 		lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |\n", m[1], strings.Join(names, ", "), cell(strings.ReplaceAll(m[2], `\"`, `"`))))
 	}
 	slices.Sort(lines)
-	b.WriteString(strings.Join(slices.Compact(lines), ""))
-	b.WriteString(`
-Routers also have the metrics of the Go runtime and of the process (` + "`go_…`, `process_…`" + `).
-
-## Alerts
-
-The chart creates them with ` + "`metrics.prometheusRule.enabled`" + `, kustomize with ` + "`config/prometheus`" + `.
-Prometheus fills in the words in capitals, such as NAMESPACE.
-`)
-	var file rules
-	read(t, "../../charts/wamp-operator/files/alerts.yaml", &file)
-	for _, group := range file.Groups {
-		for _, rule := range group.Rules {
-			text := rule.Annotations
-			fmt.Fprintf(&b, "\n### %s\n\n", rule.Alert)
-			b.WriteString(wrap(filled(fmt.Sprintf("%s after %s: %s %s", rule.Labels["severity"], rule.For, text["summary"], text["description"]))))
-			b.WriteString("\n" + wrap(filled("To do: "+text["runbook"])))
-		}
-	}
-	return b.String()
+	return strings.Join(slices.Compact(lines), "")
 }
 
 var template = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+)[^}]* \}\}`)

@@ -58,9 +58,11 @@ func TestGettingStarted(t *testing.T) {
 	caller.prints("from two")
 
 	w.edit("greet.yaml", "  invoke: first\n", w.find("(?s)`invoke: first`:\n\n```yaml\n(.*?)```"))
-	w.terminal(w.line("INSTANCE=canary"))
+	canary := w.terminal(w.line("INSTANCE=canary"))
 	caller.prints("from canary")
 	caller.prints("from two")
+	two.stop()
+	canary.prints("working in term") // a service with roundrobin has a job too
 }
 
 // docs/standalone.md works as printed: three routers with TLS and log-in serve the service of Getting started.
@@ -95,7 +97,7 @@ func TestRoutersWithoutKubernetes(t *testing.T) {
 	}
 	w.export()
 	w.terminal("WAMP_AUTHID=greeter WAMP_TICKET_FILE=greeter INSTANCE=one .venv/bin/python greet.py").prints("working in term")
-	if out := w.run("wamp call"); !strings.Contains(out, "Hello world, from one") {
+	if out := w.run("WAMP_AUTHID=web"); !strings.Contains(out, "Hello world, from one") {
 		t.Errorf("the call printed %q", out)
 	}
 	if out := w.run("wamp status"); !strings.Contains(out, "router-2") {

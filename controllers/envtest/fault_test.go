@@ -224,12 +224,26 @@ func (w *world) essence(o client.Object, user bool) string {
 	if status, ok := m["status"].(map[string]any); ok {
 		conditions, _ := status["conditions"].([]any)
 		for _, c := range conditions {
-			delete(c.(map[string]any), "lastTransitionTime")
+			dropTimes(c.(map[string]any))
 		}
 	}
 	out, err := yaml.Marshal(m)
 	w.Expect(err).NotTo(HaveOccurred())
 	return string(out)
+}
+
+var waitingForReference = regexp.MustCompile(`^Waiting up to \d+ minutes for another object\. `)
+
+// dropTimes removes what depends on the age of a condition. A missing reference is reported as Stalled only after a while,
+// which a slow run reaches. The message names the cause either way.
+func dropTimes(condition map[string]any) {
+	delete(condition, "lastTransitionTime")
+	message, _ := condition["message"].(string)
+	if condition["type"] == v1alpha1.ConditionStalled && (condition["status"] == "True" || waitingForReference.MatchString(message)) {
+		condition["message"] = waitingForReference.ReplaceAllString(message, "")
+		delete(condition, "status")
+		delete(condition, "reason")
+	}
 }
 
 func both[K comparable, V any](a, b map[K]V) func(yield func(K, V) bool) {

@@ -99,3 +99,16 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 		t.Errorf("a take-over took %d units of work with one procedure, and %d with 1000", one, thousand)
 	}
 }
+
+// The first callee of a procedure that has only traffic rules is derived at each change, and needs no state afterwards.
+func TestIdleMachineDerivesNothing(t *testing.T) {
+	key := registry.ProcedureKey{Realm: "r", URI: "a.b"}
+	m := aloneWith(map[registry.ProcedureKey]registry.Declaration{
+		key: {Invoke: registry.First, Traffic: &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "other"}}}},
+	})
+	addCallee(m, 1, key.URI)
+	work := workOf(m, m.Tick)
+	if work != 0 {
+		t.Errorf("a tick took %d units of work", work)
+	}
+}

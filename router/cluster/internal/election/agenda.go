@@ -157,6 +157,7 @@ func (m *Machine) deriveMoving() {
 		record := m.agenda.moving[0]
 		m.agenda.moving = m.agenda.moving[1:]
 		m.deriveSession(record.election, record.session)
+		m.Wake(record.election)
 	}
 }
 

@@ -59,6 +59,17 @@ type candidate struct {
 
 // find returns the record of a session of this router in a list, or nil.
 func (m *Machine) find(key Key, session wamp.ID) *candidate {
+	el := m.elections[key]
+	seated := el != nil && el.seats[session] != nil
+	c := m.lookUp(key, session)
+	if c != nil && !seated {
+		m.wakeSession(key, session) // its derivation removes a seat that is not needed
+	}
+	return c
+}
+
+// lookUp is find for a record that is derived next.
+func (m *Machine) lookUp(key Key, session wamp.ID) *candidate {
 	p, ok := m.table.Find(key)
 	if !ok {
 		return nil
@@ -80,7 +91,6 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 		}
 		el.seats[e.Session] = s
 		m.session(e.Session).seats[p.Key] = struct{}{}
-		m.wakeSession(p.Key, e.Session) // its derivation removes a seat that is not needed
 	}
 	c := &candidate{
 		seat: s, key: p.Key, election: el, procedure: p, list: p.Callees(), entry: e,
@@ -125,7 +135,7 @@ func (m *Machine) Describe(p *registry.Procedure, e *registry.Entry) standing.St
 }
 
 func (m *Machine) deriveSession(key Key, session wamp.ID) {
-	c := m.find(key, session)
+	c := m.lookUp(key, session)
 	if c != nil {
 		m.derive(c)
 	}

@@ -238,12 +238,10 @@ func (w *world) answer(a Answer) {
 	own.rests = a.Grant.Error != nil
 	switch {
 	case !a.Grant.Held:
-		if own.job.term != 0 {
-			w.note("  %s has lost the lease", instanceName(own.session))
+		if own.job.term != 0 { // the answer may never reach the job, so that runs until the lease has run out
+			w.note("  the lease of %s is not renewed", instanceName(own.session))
 			w.noteLostLease()
 		}
-		own.releases = own.job.term != 0
-		own.job = job{}
 	case a.Grant.Recalled:
 		own.releases = true
 	case w.now.Before(until):
@@ -280,6 +278,7 @@ func (w *world) tick() {
 			r.loadMembers()
 		}
 	}
+	w.judge() // new calls begin
 	for i := range w.routers {
 		r := &w.routers[i]
 		if r.machine != nil {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -15,18 +16,22 @@ import (
 
 // A standby may run the same call by the time the command has ended.
 func TestNoProgramOutlivesRegister(t *testing.T) {
+	// Under nohup or in the background, children would inherit that these signals are ignored. A handler is not inherited.
+	handled := make(chan os.Signal, 1)
+	signal.Notify(handled, syscall.SIGHUP, syscall.SIGQUIT)
+	defer signal.Stop(handled)
 	address := start(t)
 	caller := connect(t, address)
-	for signal, sleep := range map[syscall.Signal]string{
+	for fatal, sleep := range map[syscall.Signal]string{
 		syscall.SIGHUP:  "sleep 600; true", // a child of the program
 		syscall.SIGQUIT: "sleep 600; true",
 		syscall.SIGKILL: "exec sleep 600",
 	} {
-		t.Run(signal.String(), func(t *testing.T) {
+		t.Run(fatal.String(), func(t *testing.T) {
 			// The program holds the pipe open for as long as it runs.
 			pipe := filepath.Join(t.TempDir(), "pipe")
 			must(t, syscall.Mkfifo(pipe, 0o600))
-			uri := "work." + strings.Fields(signal.String())[0]
+			uri := "work." + strings.Fields(fatal.String())[0]
 			var stderr output
 			register := exec.CommandContext(t.Context(), os.Args[0], "register", uri, "--address", address, "--", "sh", "-c", `exec 3> "$0"; `+sleep, pipe)
 			register.Env = append(os.Environ(), "TEST_RUN_MAIN=1")
@@ -38,7 +43,7 @@ func TestNoProgramOutlivesRegister(t *testing.T) {
 			must(t, err)
 			defer running.Close()
 
-			must(t, register.Process.Signal(signal))
+			must(t, register.Process.Signal(fatal))
 			must(t, running.SetReadDeadline(time.Now().Add(patience)))
 			if _, err := io.ReadAll(running); err != nil {
 				t.Errorf("the program still runs: %v", err)

@@ -58,8 +58,10 @@ const describeInstalled = `
 from importlib.metadata import distribution
 d = distribution("wamp-service")
 print(sorted(str(f) for f in d.files if f.parts[0] == "wamp_service" and f.suffix != ".pyc"))
-for field in "Name", "Summary", "Classifier", "Requires-Python", "Requires-Dist":
+for field in "Name", "Summary", "Classifier", "Requires-Python":
     print(field, d.metadata.get_all(field))
+# "a (>=1)" and "a>=1" are the same requirement.
+print([requirement.translate(str.maketrans("", "", " ()")) for requirement in d.requires])
 `
 
 // The Python package installs from its wheel and from a git URL, with the same result. Autobahn and setuptools come

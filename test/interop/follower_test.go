@@ -57,8 +57,11 @@ func TestFollowerExamples(t *testing.T) {
 				}
 			}
 			check(p.cmd.Process.Signal(syscall.SIGCONT))
-			if before := p.prints(step[1]); strings.Contains(before, "\nevent") {
-				t.Errorf("%s also printed %q", command, before)
+			for line := range strings.Lines(step[1]) { // the log of the reconnect can come between them
+				before := p.prints(line)
+				if strings.Contains("\n"+before, "\nevent") {
+					t.Errorf("%s also printed %q", command, before)
+				}
 			}
 		}
 	}

@@ -101,8 +101,10 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.keep(fmt.Sprint("incident-", window.width))
 
 		b.show("#/events")
+		b.filter(".history input[type=search]", "dev-7 lost")
+		b.await(time.Now(), "none of the incidents", text(".tools", "0 of "))
 		b.filter(".history input[type=search]", "dev-0 lost")
-		b.await(time.Now(), "one of the incidents", text(".tools", "1 of "))
+		b.await(time.Now(), "one of the incidents", `document.querySelectorAll(".history .incident").length === 1`)
 		b.click(".incident summary", "dev-0 lost")
 		b.await(time.Now(), "its events", inFirstScreen(".incident li", "orders-2 took over orders from orders-1")+" && "+fitsWidth)
 		b.filter(".history input[type=search]", "")

@@ -45,7 +45,7 @@ type Documents struct {
 	// advice is the part of Warnings with file and line.
 	advice []string
 
-	refusedByKubernetes
+	refusedByKubernetes //nolint:unused // read through hidden.Of
 }
 
 // LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder

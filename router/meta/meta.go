@@ -64,11 +64,11 @@ type Meta struct {
 	crossbar func() bool
 	replicas func() []string
 
-	memory
+	memory //nolint:unused // read through hidden.Of
 }
 
 // memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
-type memory = hidden.Field[*budget.Budget]
+type memory = hidden.Field[*budget.Budget] //nolint:unused // read through hidden.Of
 
 // New returns the meta API of a realm.
 func New(c Config) *Meta {

@@ -59,14 +59,14 @@ func (e *CloseError) Error() string {
 
 // ProtocolError is how the peer violated the protocol of the transport.
 type ProtocolError struct {
-	Code   CloseCode // what to close a WebSocket with
-	Reason string    // a sentence without a full stop
-	oversized
+	Code      CloseCode // what to close a WebSocket with
+	Reason    string    // a sentence without a full stop
+	oversized           //nolint:unused // read through hidden.Of
 }
 
 // oversized has the beginning of a message that is above the limit. It is no wrapping error, because programs may assert the
 // type of the error that ends a connection.
-type oversized = hidden.Field[*oversize.Error]
+type oversized = hidden.Field[*oversize.Error] //nolint:unused // read through hidden.Of
 
 // noteHead adds the beginning of an oversized message to a ProtocolError, unless that has one.
 func noteHead(err error, head []byte) {

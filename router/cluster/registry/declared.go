@@ -44,12 +44,12 @@ type Declaration struct {
 	// Refined reports, for a procedure of a service, that a WampProcedure names it.
 	Refined bool
 
-	declaredForCalls
+	declaredForCalls //nolint:unused // read through hidden.Of
 }
 
 // declaredForCalls is what the resources declare for calls under the name of a Declaration. Unlike the fields of a
 // Declaration, it keeps apart what each entry of a service overrides. If it is the zero value, the fields apply.
-type declaredForCalls = hidden.Field[callsettings.Declaration]
+type declaredForCalls = hidden.Field[callsettings.Declaration] //nolint:unused // read through hidden.Of
 
 // Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
 type Failover struct {
@@ -67,10 +67,10 @@ type Failover struct {
 type CallLimits struct {
 	Timeouts map[string]*RealmTimeouts
 
-	settingsByRealm
+	settingsByRealm //nolint:unused // read through hidden.Of
 }
 
-type settingsByRealm = hidden.Field[map[string]*callsettings.Realm]
+type settingsByRealm = hidden.Field[map[string]*callsettings.Realm] //nolint:unused // read through hidden.Of
 
 // NewCallLimits returns the limits in a set of declarations.
 func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
@@ -141,7 +141,7 @@ func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 }
 
 // maxAttempts is the declared failover.maxAttempts of an idempotent procedure, or 0.
-type maxAttempts = hidden.Field[uint8]
+type maxAttempts = hidden.Field[uint8] //nolint:unused // read through hidden.Of
 
 // RealmTimeouts are the timeouts of the declarations of one realm, with 0 for those that have none. A realm without
 // any declared timeout has no RealmTimeouts, so that its calls need no lookup.

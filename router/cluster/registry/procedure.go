@@ -81,12 +81,12 @@ func (t Turn) After(u Turn) bool {
 
 // CalleeList is an immutable list of the callees of a procedure.
 type CalleeList struct {
-	Invoke    Policy
-	Selection Selection
-	Key       KeySource // for ByKey
-	Chooser   Chooser
-	Flags     RegistrationFlags // the union of the callees' flags
-	maxAttempts
+	Invoke      Policy
+	Selection   Selection
+	Key         KeySource // for ByKey
+	Chooser     Chooser
+	Flags       RegistrationFlags // the union of the callees' flags
+	maxAttempts                   //nolint:unused // read through hidden.Of
 	// DetectsOutliers reports that callees are ejected when they fail.
 	DetectsOutliers bool
 	// KeyWaits is that of the Declaration.

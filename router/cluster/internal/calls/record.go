@@ -46,13 +46,13 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
 
-	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
-	described registry.RegistrationFlags // see callRecord
-	maxAttempts
+	wait        *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
+	described   registry.RegistrationFlags // see callRecord
+	maxAttempts                            //nolint:unused // read through hidden.Of
 }
 
 // maxAttempts is the declared failover.maxAttempts of a call, or 0. It is set when Describe is called.
-type maxAttempts = hidden.Field[uint8]
+type maxAttempts = hidden.Field[uint8] //nolint:unused // read through hidden.Of
 
 // callState is where a call of a caller here is, and so what holds its record.
 //

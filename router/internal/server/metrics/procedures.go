@@ -143,7 +143,7 @@ func (r *Collector) collectActiveChanges(of realmSink, key registry.ProcedureKey
 	all := r.Realms.Node.HasFailover(key)
 	for _, cause := range activeCauses {
 		if n := counts[string(cause)]; n > 0 || all {
-			of.counter(descActiveChanges, uint64(n), string(cause))
+			of.counter(descActiveChanges, n, string(cause))
 		}
 	}
 }

@@ -92,7 +92,7 @@ func TestTestamentsOfAReplicaThatDies(t *testing.T) {
 	}
 	bequeath(t, c)
 	c.Listen("com.example.others", nil) // the others know of it, and so of what came before
-	if err := replicas[0].Process.Kill(); err != nil {
+	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	for _, inbox := range inboxes {

@@ -26,7 +26,7 @@ func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 			t.Fatalf("before the kill %s answers", got)
 		}
 	}
-	if err := replicas[0].Process.Kill(); err != nil {
+	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	killed, failed := time.Now(), 0

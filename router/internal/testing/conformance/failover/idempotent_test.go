@@ -203,7 +203,7 @@ func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
 				}()
 			}
 			time.Sleep(500 * time.Millisecond) // calls are under way
-			if err := replicas[0].Process.Kill(); err != nil {
+			if err := replicas[0].Kill(); err != nil {
 				t.Fatal(err)
 			}
 			calls := 0

@@ -340,3 +340,12 @@ spec:
         summary: More log-ins fail than succeed in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }}.
         description: Clients retry with wrong secrets, a Secret is missing, or somebody is guessing passwords.
         runbook: The condition ResolvedRefs of the WampRealm shows whether a Secret or one of its keys is missing. The routers' logs have the name and method of each denied log-in.
+    - alert: WampSeriesOmitted
+      expr: max by (namespace, wamp_cluster) (wamp_router_series_omitted) > 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} omit {{ $value }} series from their metrics.
+        description: The realms have more series than limits.memory allows. Dashboards and alerts do not see the omitted series.
+        runbook: Give the routers more memory in spec.resources of the WampCluster, or declare fewer procedures.

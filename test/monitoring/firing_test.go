@@ -127,6 +127,7 @@ var faults = map[string]string{
 	"WampWebhookDropsEvents":   `wamp_router_webhook_events_total{` + webhook + `, outcome="overflow"} 0+50x60`,
 	"WampClientsTooSlow":       `wamp_router_connections_dropped_total{` + where + `, reason="stall"} 0+1x60`,
 	"WampConnectionsRefused":   `wamp_router_connections_refused_total{` + where + `, reason="full"} 0+5x60`,
+	"WampSeriesOmitted":        `wamp_router_series_omitted{` + where + `} 400x60`,
 	"WampLogInsFail": `wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="denied"} 0+30x60` + "\n  " +
 		`wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="ok"} 0+1x60`,
 }

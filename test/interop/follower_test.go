@@ -47,7 +47,7 @@ func TestFollowerExamples(t *testing.T) {
 	for _, command := range [][]string{{interpreter, "../../examples/python/follower.py"}, {"node", "../../examples/javascript/follower.js"}} {
 		p := startExample(t, command, "WAMP_ADDRESS="+url)
 		p.prints(packageReady)
-		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e", "events may be missing\nevent d\nevent e\n"}} {
+		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e f", "event c\nevents may be missing\nevent e\nevent f\n"}} {
 			check(p.cmd.Process.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {
 				check(admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))

@@ -199,7 +199,7 @@ func TestWebhookGetsTestamentOfKilledReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Listen("org.other", nil) // confirmed when all replicas have the list, with the testament
-	if err := replicas[0].Process.Kill(); err != nil {
+	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if first, second := b.next(), b.next(); first.id() != second.id() || !strings.Contains(first.body, "com.example.gone") {

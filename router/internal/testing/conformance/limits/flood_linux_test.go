@@ -193,7 +193,7 @@ func pair(t *testing.T, r *suite.Process) (caller *wamptest.Client) {
 func callUntil(t *testing.T, r *suite.Process, caller *wamptest.Client, over <-chan struct{}) (longest time.Duration) {
 	t.Helper()
 	for {
-		before, began := starved(r.Process.Pid, os.Getpid()), time.Now()
+		before, began := starved(r.Pid, os.Getpid()), time.Now()
 		select {
 		case m, ok := <-caller.StartCall(suite.URI):
 			if !ok || m.Type != wamp.Result || m.Args[0] != "still here" {
@@ -202,7 +202,7 @@ func callUntil(t *testing.T, r *suite.Process, caller *wamptest.Client, over <-c
 		case <-r.Exited:
 			t.Fatal("the router ended")
 		case <-time.After(wamptest.Timeout):
-			_ = r.Process.Signal(syscall.SIGQUIT) // it prints its goroutines
+			_ = r.Signal(syscall.SIGQUIT) // it prints its goroutines
 			<-r.Exited
 			t.Fatalf("a call beside the flood was not answered within %v", wamptest.Timeout)
 		}
@@ -283,7 +283,7 @@ limits: {memory: %d, writeTimeout: 2s}
 // procStatus returns a size from /proc/PID/status in bytes.
 func procStatus(t *testing.T, r *suite.Process, name string) int {
 	t.Helper()
-	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", r.Process.Pid))
+	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", r.Pid))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -309,7 +309,7 @@ func peak(t *testing.T, r *suite.Process) int {
 // resident returns how much memory the router has without garbage.
 func resident(t *testing.T, r *suite.Process) int {
 	t.Helper()
-	if err := r.Process.Signal(syscall.SIGUSR1); err != nil {
+	if err := r.Signal(syscall.SIGUSR1); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(50 * time.Millisecond)

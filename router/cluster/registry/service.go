@@ -67,14 +67,16 @@ func (t *Table) forgetIfUnused(e *election) {
 	}
 }
 
-// linkService connects next, which is about to become the list of p, with the service that it follows or elects.
+// publishCandidates shows the list of a service to the procedures that follow the service. Calls read the list from
+// then on, so it must not be modified any more.
+func (t *Table) publishCandidates(service ProcedureKey, candidates *CalleeList) {
+	own := t.election(service)
+	own.list.Store(candidates)
+	t.forgetIfUnused(own)
+}
+
+// linkService connects next, which is about to become the list of the procedure p, with the service that it follows.
 func (t *Table) linkService(p *Procedure, next *CalleeList) {
-	if p.Key.IsService() {
-		own := t.election(p.Key)
-		own.list.Store(next)
-		t.forgetIfUnused(own)
-		return
-	}
 	before := p.Callees()
 	named := t.namedServices(p, next)
 	next.service = next.followed(named)

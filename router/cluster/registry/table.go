@@ -177,8 +177,13 @@ func (t *Table) ReplaceCallee(p *Procedure, changed *Entry) {
 func (t *Table) publish(p *Procedure, v *CalleeList) {
 	t.declareResends(p.Key, v)
 	t.divide(v, p.Callees(), t.Declaration(p.Key))
-	t.linkService(p, v)
+	if !p.Key.IsService() {
+		t.linkService(p, v)
+	}
 	v.latestStays = t.Quorum.Load() != 0 && v.Invoke == Single && len(v.Rivals()) > 0
+	if p.Key.IsService() {
+		t.publishCandidates(p.Key, v)
+	}
 	p.updatePublicID(v)
 	p.view.Store(v)
 	t.ListChanges.Add(1)

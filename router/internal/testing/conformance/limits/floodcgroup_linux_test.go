@@ -24,7 +24,7 @@ func confine(t *testing.T, r *suite.Process) {
 		t.Fatalf("creating a cgroup, which needs root: %v", err)
 	}
 	t.Cleanup(func() {
-		_ = r.Process.Kill() // only an empty cgroup can be removed
+		_ = r.Kill() // only an empty cgroup can be removed
 		<-r.Exited
 		if err := os.Remove(dir); err != nil {
 			t.Error(err)
@@ -40,7 +40,7 @@ func confine(t *testing.T, r *suite.Process) {
 	} else {
 		t.Fatalf("%s has no memory controller: %v", *floodCgroup, err)
 	}
-	if err := write("cgroup.procs", r.Process.Pid); err != nil {
+	if err := write("cgroup.procs", r.Pid); err != nil {
 		t.Fatal(err)
 	}
 }

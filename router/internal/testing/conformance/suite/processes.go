@@ -168,7 +168,8 @@ func (v *Visitor) Serve(policy string) {
 	}
 }
 
-// Call is a caller. A call that crosses the end of its session is made again.
+// Call is a caller. A call that crosses the end of its session is made again, whether the router has refused it
+// for that reason or has not read it any more.
 func (v *Visitor) Call(calls *atomic.Int64) {
 	for conn := v.session(); conn != nil; conn = v.session() {
 		for request := wamp.ID(1); ; request++ {
@@ -181,6 +182,9 @@ func (v *Visitor) Call(calls *atomic.Int64) {
 			}
 			if m.Type != wamp.Result {
 				args, _, _ := m.Payload.Decode()
+				if strings.Contains(fmt.Sprint(args), "the router ends this session") && v.read(conn) == nil {
+					break
+				}
 				v.t.Errorf("a call ended with %v %s %v", m.Type, m.URI, args)
 			}
 			calls.Add(1)

@@ -33,6 +33,10 @@ export RAPID_SEED = $(TEST_SEED)
 CONFORMANCE := ./router/internal/testing/conformance
 SIMULATION := ./router/cluster/internal/simulation
 ELECTION := ./router/cluster/internal/election
+ORACLE := ./router/internal/testing/oracle
+
+# packages returns the packages of this module that match some patterns, as relative paths.
+packages = $(shell go list $(1) | sed "s|^$$(go list -m)|.|")
 
 # packages_that_mention returns the packages of this module with a test file that matches a regular expression.
 packages_that_mention = $(sort $(patsubst %/,./%,$(dir $(shell grep -rlE '$(1)' --include '*_test.go' api charts cmd controllers internal router))))
@@ -67,7 +71,7 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 # The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
 SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
 API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
-OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(shell go list $(SLOWEST) ./... | sed "s|^$$(go list -m)|.|"))
+OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) ./...))
 
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
 RESULTS := $(CURDIR)/bin/test-results
@@ -96,10 +100,24 @@ test-interfaces: $(GOTESTSUM)
 test-unit: test-packages test-interfaces ## Run the part of make test that needs no API server
 
 .PHONY: test-all
-test-all: test test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+test-all: test test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race-long test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+
+# The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
+# which have routers, clients and the operator at work at the same time. Simulation and search use one goroutine.
+RACE_SAMPLED = ./controllers/envtest ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
+RACE_SAMPLE := FromClusterToCallees StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
+	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
+	DeclaredConcurrency SubscriberThatStopsReading
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION),$(call packages,./router/... ./controllers/... ./cmd/...))
 
 .PHONY: test-race
-test-race: kube-tool ## Test router, controllers and commands with the race detector
+test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
+	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
+	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=4
+	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_WHOLE)
+
+.PHONY: test-race-long
+test-race-long: kube-tool ## Run all tests of router, controllers and commands with the race detector
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -skip 'TestSimulation|ManyMembers' \
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 

@@ -13,7 +13,7 @@ NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
 PARTS ?= seeds long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
-NIGHTLY_long = search test-long test-growth 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos test-clients-long release-check
+NIGHTLY_long = search test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos test-clients-long release-check
 NIGHTLY_pods = e2e-long e2e-ipv6
 
 .PHONY: nightly
@@ -30,7 +30,7 @@ search: ## Try every order of events in the election, within the bounds of docs/
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
-	$(GO_TEST) ./router/internal/testing/oracle -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
+	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
 
 .PHONY: starts
 starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)

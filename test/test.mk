@@ -102,7 +102,7 @@ test-mixed: ## Run the oracle's applications on routers of the previous release 
 	@mkdir -p bin
 	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router
 	@previous=$$(cd $(TEST_SRC) && go run ./cmd/previous-router -repo '$(CURDIR)') && \
-		$(GO_TEST) ./router/internal/testing/oracle -count=1 -timeout 0 -run TestMixedReleases -parallel $(MIXED_PARALLEL) -args \
+		$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -run TestMixedReleases -parallel $(MIXED_PARALLEL) -args \
 		-mixed.previous="$$previous" -mixed.current='$(CURDIR)/bin/wamp-router' -oracle.seeds=$(MIXED_SEEDS) -oracle.first=$(FIRST)
 
 # The tests below need -count=1: Go's test cache ignores files outside a test's module.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/succession"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,15 +42,6 @@ type comparison struct {
 	most [succession.Lost + 1]int
 	// compareAt is when the next comparison is due, or zero.
 	compareAt time.Time
-}
-
-// permission is the part of a seat that concerns the role of its session.
-type permission struct {
-	// forbidden is a procedure of the service that the role may not register, or the zero value. It outlasts the
-	// registration that revealed it.
-	forbidden Key
-	// revokeAt is when the registrations may be revoked again; see revokeIfOutdone.
-	revokeAt time.Time
 }
 
 func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
@@ -271,105 +261,5 @@ func (m *Machine) isIncomplete(c *candidate) bool {
 	return c.key.IsService() && m.rosters[c.key][c.entry.Session].size() < c.election.most[health]
 }
 
-func (m *Machine) isBarred(c *candidate) bool { return c.forbidden != Key{} }
-
-// mayRegister reports false if the role of a session is known to forbid a procedure.
-func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
-	info, ok := m.table.Sessions.Get(session)
-	return !ok || m.rules == nil || m.rules.MayRegister(procedure.Realm, info.AuthRole, procedure.Match, procedure.URI)
-}
-
-// mayRegisterAll reports whether the role of a session may register all that a service declares and that is not optional.
-// byRole keeps the answers, since most instances have the same role.
-func (m *Machine) mayRegisterAll(key Key, session wamp.ID, byRole map[string]bool) bool {
-	s := m.declared[key]
-	info, ok := m.table.Sessions.Get(session)
-	if s == nil || m.rules == nil || !ok {
-		return true
-	}
-	may, known := byRole[info.AuthRole]
-	if !known {
-		forbids := m.forbids(session)
-		may = !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
-		byRole[info.AuthRole] = may
-	}
-	return may
-}
-
-// forbids returns a function that reports whether a procedure is not optional, and the role of a session may not register it.
-func (m *Machine) forbids(session wamp.ID) func(Key) bool {
-	return func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
-}
-
-// findForbidden returns a procedure of a service that is not optional and that the role of a session may not register, or
-// the zero value. It considers the one found before, those that are listed, and those of instances that may register
-// all that the session has. So of two roles that each have only a part, neither bars the other.
-func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
-	s := m.declared[key]
-	forbids := m.forbids(session)
-	if before != (Key{}) && s.scope.contains(before) && forbids(before) {
-		return before
-	}
-	procedures := slices.Clone(s.listed)
-	own := m.proceduresOf(key, session)
-	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
-		if !slices.ContainsFunc(own, func(procedure Key) bool { return !m.mayRegister(other, procedure) }) {
-			procedures = append(procedures, m.proceduresOf(key, other)...)
-		}
-	}
-	at := slices.IndexFunc(procedures, forbids)
-	if at < 0 {
-		return Key{}
-	}
-	return procedures[at]
-}
-
-func (m *Machine) logForbidden(service Key, session wamp.ID, procedure Key) {
-	if procedure != (Key{}) {
-		m.logger.Warn("a callee cannot become active: its role may not register another procedure of the service",
-			"service", service.ServiceID(), "realm", service.Realm, "session", session, "procedure", procedure.URI)
-	}
-}
-
 // HasRosters reports whether a record belongs to a service.
 func (m *Machine) HasRosters() bool { return len(m.rosters) > 0 }
-
-// IsSettled reports whether no instance of a service has just registered a procedure.
-func (m *Machine) IsSettled(service Key) bool {
-	for _, r := range m.rosters[service] {
-		if m.now.Sub(r.grewAt) < registerPause {
-			return false
-		}
-	}
-	return len(m.rosters[service]) > 0
-}
-
-// revokeIfOutdone takes its procedures from a standby of a service with the policy single, once it is clear that it does
-// not have more than the holder. The holder can then register them.
-func (m *Machine) revokeIfOutdone(c *candidate) {
-	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
-		return
-	}
-	session := c.entry.Session
-	m.wakeAt(c, m.now.Add(registerPause))
-	holder := c.list.Holder()
-	if holder == nil || !holder.Eligible() || holder.Standing().Phase != standing.Active || m.now.Before(c.revokeAt) {
-		return
-	}
-	hasMore := m.rosters[c.key][session].size() > m.rosters[c.key][holder.Session].size()
-	if hasMore && !c.next.Drained || m.stillRegisters(c, session) {
-		return
-	}
-	c.revokeAt = m.now.Add(registerPause)
-	m.RevokeService(c.key, session)
-}
-
-// RevokeService revokes the registrations with the policy single that a session of this router has in a service.
-func (m *Machine) RevokeService(service Key, session wamp.ID) {
-	for _, key := range m.proceduresOf(service, session) {
-		e := m.list(key).FindSession(m.self, session)
-		if e != nil && !e.Left() && e.Invoke == registry.Single {
-			m.host.Revoke(registry.RecordKey{Realm: key.Realm, URI: key.URI, Match: key.Match, Session: session})
-		}
-	}
-}

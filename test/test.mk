@@ -42,16 +42,16 @@ deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind,
 	@KUBECONFIG='$(DEPLOY_KUBECONFIG)' bin/deploy -repo . -kube $(KUBE) -images $(IMAGE_DIR)/deploy -image-registry '$(IMAGE_REGISTRY)' \
 		-kubeconfig '$(filter-out $(KUBE_KUBECONFIG),$(DEPLOY_KUBECONFIG))' -namespace '$(NAMESPACE)' -- $(HELM_FLAGS)
 
-# Some steps alone: make e2e E2E_RUN='TestOneDealer/(Set_up|Traffic|Scale)'
+# Some steps alone, also those of e2e-long: make e2e E2E_RUN='TestOneDealer/(Set_up|Traffic|Scale)'
 E2E_RUN ?=
 
 .PHONY: e2e
-e2e: kube-tool python-client $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Break, change, upgrade and uninstall on a real Kubernetes of two nodes, and print the figures
+e2e: kube-tool python-client $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Install, fail over, roll out, uninstall, upgrade and roll back on a real Kubernetes of two nodes
 	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
-	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 40m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
+	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 90m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
 
 .PHONY: e2e-long
-e2e-long: ## Run e2e with its steps that mostly wait, and judge its times by their budgets
+e2e-long: ## Run all steps of e2e, also the changes and faults, and judge the times by their budgets
 	@$(MAKE) --no-print-directory e2e E2E_FLAGS=-long
 
 .PHONY: e2e-founding

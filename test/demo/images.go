@@ -115,10 +115,10 @@ func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags
 	return nil
 }
 
-// BuildRouter makes an archive of the routers' image under another tag.
+// BuildRouter makes an archive of the routers' image under another tag, from the program that Build has compiled.
 func (i *Images) BuildRouter(ctx context.Context, c *Cluster, tag string) (ref, archive string, err error) {
 	dir := filepath.Join(i.Dir, tag)
-	build := c.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", i.repository(), "-version", "v"+i.tag, "-tag", tag, "wamp-router=./cmd/wamp-router")
+	build := c.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", i.repository(), "-tag", tag, "wamp-router="+filepath.Join(i.Dir, "bin", "wamp-router"))
 	if _, err := c.run(build); err != nil {
 		return "", "", fmt.Errorf("building the router's image as %s: %w", tag, err)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -25,26 +24,32 @@ type bench struct {
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
-const stepPatience = 5 * time.Minute
+// With cold caches a step also compiles programs.
+const stepPatience = 15 * time.Minute
 
-// longSteps run with -long only. Each mostly waits or is a variant of another step, and measures these figures.
-var longSteps = map[string][]string{
-	"Starts with cached DNS":       {foundTime},
-	"Both families":                {familiesTime},
-	"The node of a callee is lost": {calleeNodeTakeover},
-	"Starts without DNS":           {foundWithoutDNS},
-	"A node is lost":               {nodeTakeover, nodeWhole},
-
-	"Three nodes are drained and one dies":     {placementTime, placementAnswer},
-	"Three nodes roll under many declarations": {manyFailed},
+// shortSteps are the steps of the gate, which has about five minutes for them. All others need -long, or -run with their names.
+var shortSteps = []string{
+	"Set up",
+	"Every column is filled",
+	"Rotation is exact",
+	"Failover",
+	"Rotation is exact after failover",
+	"Refusals",
+	"Traffic",
+	"Another image",
+	"helm uninstall while everything serves",
+	"Upgrade from the previous version",
 }
+
+// stepsSelected reports whether -run names steps.
+func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
 // step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,
 // after everything that may say why was printed.
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
-		if _, slow := longSteps[name]; slow && !*long {
+		if !*long && !stepsSelected() && !slices.Contains(shortSteps, name) {
 			t.Skip("`make e2e-long` runs this step")
 		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
@@ -130,12 +135,11 @@ func (b *bench) took(t *testing.T, name string, d time.Duration) {
 // report prints all figures beside their budgets. When all steps ran, each budget has a figure.
 func (b *bench) report(t *testing.T) {
 	b.Step("The figures")
-	all := b.Cluster.Local() && flag.Lookup("test.run").Value.String() == ""
-	ofLongSteps := slices.Concat(slices.Collect(maps.Values(longSteps))...)
+	all := *long && b.Cluster.Local() && !stepsSelected()
 	for _, bound := range Budgets {
 		value, ok := b.figures[bound.Name]
 		if !ok {
-			if all && (*long || !slices.Contains(ofLongSteps, bound.Name)) {
+			if all {
 				t.Errorf("%s was not measured: %s", bound.Name, bound.Sentence)
 			}
 			continue
@@ -148,11 +152,11 @@ func (b *bench) report(t *testing.T) {
 }
 
 // eventually looks until look is content, and says what it saw last when that does not come about
-// within the time. Without -long that time is at least a minute, since a busy machine can miss a shorter one.
+// within the time. Without -long that time is at least three minutes, since a busy machine can miss a shorter one.
 func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
 	t.Helper()
 	if !*long {
-		within = max(within, time.Minute)
+		within = max(within, 3*time.Minute)
 	}
 	began, before := time.Now(), ""
 	for {
@@ -169,11 +173,17 @@ func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Durati
 		case time.Since(began) > within:
 			t.Fatalf("after %s there is still not: %s; last seen: %s", within, what, seen)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookEvery):
-		}
+		calm(ctx, lookPause())
 	}
+}
+
+// lookPause returns the pause between two looks. A look runs kubectl, whose CPU time the pods lack, so it is
+// short only when times are judged.
+func lookPause() time.Duration {
+	if *long {
+		return lookEvery
+	}
+	return 5 * lookEvery
 }
 
 const (

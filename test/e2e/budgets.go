@@ -132,7 +132,7 @@ var Budgets = []Budget{
 	{procedureFailed, "calls", 0, "calls that failed while it was deleted and created again"},
 	{upgradeRestarts, "pods", 0, "routers that were restarted by `helm upgrade` from the previous version with the router image pinned, by `helm rollback`, and by the same upgrade again"},
 	{upgradeFailed, "calls", 0, "calls that failed meanwhile"},
-	{mixedFailed, "calls", 0, "calls that failed while the routers of the previous version were replaced by those of this one"},
+	{mixedFailed, "calls", 0, "calls that failed while the routers of the previous version were replaced by those of this one, and back"},
 	{uninstallTime, "s", 30, "the last WampCluster is deleted, until nothing of it is left"},
 	{placementTime, "s", 120, "each of three nodes has been drained in turn, until no node has the majority of the routers"},
 	{placementAnswer, "s", 7, "... then the node with the most routers dies: the longest time without an answer for a caller of the Go example"},

@@ -20,7 +20,7 @@ var (
 	tool       = flag.String("kube", "", "program of hack/kube")
 	kubeconfig = flag.String("kubeconfig", "", "cluster that somebody else runs")
 	images     = flag.String("images", "", "directory of image archives")
-	long       = flag.Bool("long", false, "also run the steps that mostly wait, and judge times by their budgets")
+	long       = flag.Bool("long", false, "run all steps, and judge times by their budgets")
 	registry   = flag.String("image-registry", "", "prefix of image names")
 )
 
@@ -52,7 +52,7 @@ func TestOneDealer(t *testing.T) {
 	b.local(t, "Starts without DNS", func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, b) })
 	b.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, b.Demo) })
 	b.step(t, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, b) })
-	b.local(t, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) { upgrade(t, ctx, b) })
+	upgrades(t, b)
 	b.local(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, b) })
 	onThreeNodes(t, b)
 	b.report(t)

@@ -28,74 +28,138 @@ spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: b
 ---
 `
 
-// upgrade installs the previous version with a cluster under load, and upgrades first the operator and
-// then the routers. Both charts use their own image tags, as they do for a user.
-func upgrade(t *testing.T, ctx context.Context, b *bench) {
-	s := &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}
-	b.Step("The previous version, " + previous.Tag)
-	operator, router, err := previous.Images(ctx, b.Cluster.Repo)
+// upgraded is the WampCluster that the previous version has created.
+type upgraded struct {
+	*site
+	// previousOperator and previousRouter are the images of the previous version.
+	previousOperator, previousRouter string
+	// resources is what stored returned before the first upgrade.
+	resources string
+}
+
+// upgrades are the steps from the previous version to this one and back. Both charts use their own image tags, as
+// they do for a user.
+func upgrades(t *testing.T, b *bench) {
+	u := &upgraded{site: &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}}
+	b.local(t, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
+		u.installPrevious(t, ctx)
+		u.upgradeOperator(t, ctx)
+		u.upgradeRouters(t, ctx)
+	})
+	b.local(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
+}
+
+// installPrevious installs the previous version, with a cluster.
+func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
+	u.Step("The previous version, " + previous.Tag)
+	operator, router, err := previous.Images(ctx, u.Cluster.Repo)
 	must(t, err)
-	for _, archive := range []string{operator.Archive, router.Archive} {
-		_, err := b.Cluster.Kube(ctx, "load", archive)
-		must(t, err)
-	}
-	if router.Ref == chartImage(t, b, "wamp-router") {
+	u.previousOperator = operator.Ref
+	u.previousRouter = router.Ref
+	_, err = u.Cluster.Kube(ctx, "load", operator.Archive, router.Archive)
+	must(t, err)
+	if router.Ref == chartImage(t, u.bench, "wamp-router") {
 		t.Fatalf("both charts use the image %s, so helm upgrade would keep the old routers", router.Ref)
 	}
-	previousChart, err := previous.Chart(ctx, b.Cluster.Repo)
+	previousChart, err := previous.Chart(ctx, u.Cluster.Repo)
 	must(t, err)
-	s.fresh(t, ctx)
-	s.helm(t, ctx, previousChart)
-	s.operatorIs(t, ctx, operator.Ref)
-	must(t, s.Cluster.Apply(ctx, s.namespace, upgradeManifest+trafficManifest(s.cluster)))
-	s.whole(t, ctx, 3, 90*time.Second)
-	before := s.lives(t, ctx)
-	stored := s.stored(t, ctx)
-	b.Good("three routers of the previous version are one dealer")
+	u.fresh(t, ctx)
+	u.helm(t, ctx, previousChart)
+	u.operatorIs(t, ctx, operator.Ref)
+	must(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
+	u.whole(t, ctx, 3, 90*time.Second)
+	u.resources = u.stored(t, ctx)
+	u.Good("three routers of the previous version are one dealer")
+}
 
-	b.Step("helm upgrade with the router image pinned, rollback and upgrade again, under load")
-	calls := s.traffic(t, ctx, nil)
-	upgradeOperator := func() {
-		s.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
-		s.operatorIs(t, ctx, chartImage(t, b, "wamp-operator"))
-		s.operatorsReady(t, ctx)
+// upgradeOperator upgrades the operator alone and rolls it back, which must restart no router.
+func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
+	u.Step("helm upgrade with the router image pinned, and helm rollback, under load")
+	before := u.lives(t, ctx)
+	calls := u.traffic(t, ctx, nil)
+	upgrade := func() {
+		u.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
+		u.keepsRouters(t, ctx, chartImage(t, u.bench, "wamp-operator"))
 	}
-	upgradeOperator()
-	s.Command("helm rollback " + demo.Release)
-	_, err = b.Cluster.Helm(ctx, "rollback", demo.Release, "-n", demo.OperatorNamespace, "--wait", "--timeout=90s")
-	must(t, err)
-	s.operatorIs(t, ctx, operator.Ref)
-	upgradeOperator()
-	s.eventually(t, ctx, 90*time.Second, "three routers that the new operator takes as up to date", func() (bool, string) {
-		n := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", "jsonpath={.status.updatedReplicas}")
-		if n != "3" {
-			return false, fmt.Sprintf("status.updatedReplicas is %q", n)
-		}
-		return s.settled(t, ctx, 3)
-	})
-	calm(ctx, 5*time.Second) // an operator that wants to restart a router had time to
-	s.figure(t, upgradeRestarts, restarted(before, s.lives(t, ctx)))
-	s.whole(t, ctx, 3, 30*time.Second)
+	upgrade()
+	u.rollback(t, ctx)
+	u.keepsRouters(t, ctx, u.previousOperator)
+	if *long {
+		upgrade()
+	}
+	u.figure(t, upgradeRestarts, restarted(before, u.lives(t, ctx)))
 	calls.end(t, ctx, upgradeFailed)
-	if now := s.stored(t, ctx); now != stored {
-		t.Errorf("the stored resources have changed from\n%s\nto\n%s", stored, now)
-	}
+}
 
-	b.Step("The routers of this version take the place of the previous ones, under load")
-	calls = s.traffic(t, ctx, nil)
-	mixed := s.mixtures(t, ctx, router.Ref)
-	s.helm(t, ctx, "charts/wamp-operator")
-	s.rolledTo(t, ctx, chartImage(t, b, "wamp-router"), 3*time.Minute)
-	calls.end(t, ctx, mixedFailed)
-	if seen := mixed(); len(seen) == 0 {
-		t.Error("while the routers were replaced, old and new ones were never seen as one dealer with equal lists")
-	} else {
-		b.Good("old and new routers were one dealer with equal lists: %s", strings.Join(seen, "; "))
+// keepsRouters waits until an operator with an image leads, and takes all routers as up to date.
+func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string) {
+	t.Helper()
+	u.operatorIs(t, ctx, image)
+	u.operatorsReady(t, ctx)
+	calm(ctx, 3*time.Second) // an operator that wants to restart a router had time to
+	u.eventually(t, ctx, 90*time.Second, "three routers that the operator takes as up to date", func() (bool, string) {
+		n := u.kubectl(t, ctx, "get", "wampcluster", u.cluster, "-o", "jsonpath={.status.updatedReplicas}")
+		return n == "3", fmt.Sprintf("status.updatedReplicas is %q", n)
+	})
+	u.whole(t, ctx, 3, 30*time.Second)
+	u.resourcesKept(t, ctx)
+}
+
+// upgradeRouters upgrades with the chart's own values.
+func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
+	u.Step("The routers of this version take the place of the previous ones, under load")
+	calls := u.traffic(t, ctx, nil)
+	// Old and new routers are all ready only for a moment, which a busy machine can miss.
+	var mixed func() []string
+	if *long {
+		mixed = u.mixtures(t, ctx, u.previousRouter)
 	}
-	_, err = b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
+	u.helm(t, ctx, "charts/wamp-operator")
+	u.rolledTo(t, ctx, chartImage(t, u.bench, "wamp-router"), 3*time.Minute)
+	calls.end(t, ctx, mixedFailed)
+	u.resourcesKept(t, ctx)
+	if mixed == nil {
+		return
+	}
+	seen := mixed()
+	if len(seen) == 0 {
+		t.Fatal("while the routers were replaced, old and new ones were never seen as one dealer with equal lists")
+	}
+	u.Good("old and new routers were one dealer with equal lists: %s", strings.Join(seen, "; "))
+}
+
+// rollBackRouters returns operator and routers to the previous version, and then removes them.
+func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
+	u.Step("helm rollback to the first revision, with the routers, under load")
+	calls := u.traffic(t, ctx, nil)
+	u.rollback(t, ctx, "1")
+	u.operatorIs(t, ctx, u.previousOperator)
+	u.rolledTo(t, ctx, u.previousRouter, 3*time.Minute)
+	calls.end(t, ctx, mixedFailed)
+	u.resourcesKept(t, ctx)
+
+	_, err := u.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
 	must(t, err)
-	_, err = b.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
+	_, err = u.Cluster.Kubectl(ctx, "delete", "namespace", u.namespace, "--timeout=90s")
 	must(t, err)
+}
+
+// rollback returns to a revision of the release, or to the one before the current.
+func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...string) {
+	t.Helper()
+	args := append([]string{"rollback", demo.Release}, revision...)
+	u.Command("helm " + strings.Join(args, " "))
+	_, err := u.Cluster.Helm(ctx, append(args, "-n", demo.OperatorNamespace, "--wait", "--timeout=3m")...)
+	must(t, err)
+}
+
+// resourcesKept checks that the resources are those that the previous version has stored.
+func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
+	t.Helper()
+	now := u.stored(t, ctx)
+	if now != u.resources {
+		t.Errorf("the stored resources have changed from\n%s\nto\n%s", u.resources, now)
+	}
 }
 
 // stored returns the identity and the spec of each resource in the namespace.
@@ -116,7 +180,7 @@ func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...s
 	if !filepath.IsAbs(chart) {
 		args[3] = filepath.Join(s.Cluster.Repo, chart)
 	}
-	_, err := s.Cluster.Helm(ctx, append(args, "--wait", "--timeout=90s")...)
+	_, err := s.Cluster.Helm(ctx, append(args, "--wait", "--timeout=3m")...)
 	must(t, err)
 }
 

@@ -179,7 +179,8 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 	}
 	if e := p.Callees().FindLocal(active.Stamp); e != nil {
 		r := p.Record(e)
-		m.touch(p, &registry.Record{Invoke: registry.First}).announced = active.Term
+		w := m.touch(p, &registry.Record{Invoke: registry.First})
+		w.announced = max(w.announced, active.Term) // announcements can complete in any order
 		m.updateRecord(m.Self, &r)
 	}
 }
@@ -187,7 +188,7 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 // awaitsAnnouncement reports whether a callee here holds a term that has not been published yet.
 func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 	term := e.Standing().Term
-	return m.Resume != nil && m.State != Joining && term != 0 && announced != term
+	return m.Resume != nil && m.State != Joining && term > announced
 }
 
 // recordChange counts a change, unless the same instance is active again.

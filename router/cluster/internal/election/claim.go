@@ -109,7 +109,9 @@ func (m *Machine) beginClaim(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		t.Forced = t.Pinned && c.next.Incomplete
+		// An edit may have made the successor incomplete after it was named. Routers of link protocol 6 do not say so.
+		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < ProtocolScopes
+		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
 		t.Cause = m.host.Cause(c.key, c.list, c.entry)
 		if t.Cause == standing.Recovered {

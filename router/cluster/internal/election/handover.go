@@ -77,6 +77,9 @@ func (m *Machine) hold(c *candidate) {
 	default:
 		c.next.Successor = next.to.Stamp
 		c.next.Handover = next.cause
+		if next.cause == standing.Switchover {
+			c.next.Forced = next.to.Standing().Incomplete
+		}
 		if c.switchover != nil {
 			c.switchover.released = true
 		}

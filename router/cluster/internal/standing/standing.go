@@ -106,7 +106,8 @@ type Tenure struct {
 	Horizon uint64 `cbor:"18,keyasint,omitempty"`
 	// Pinned reports that a switchover chose the callee. Only a newcomer replaces it by preference.
 	Pinned bool `cbor:"19,keyasint,omitempty"`
-	// Forced reports that the callee was incomplete at that switchover.
+	// Forced reports that the callee was incomplete at that switchover. In phase Released after a switchover, it reports
+	// that of the successor.
 	Forced bool `cbor:"29,keyasint,omitempty"`
 	// Switching reports that a switchover away from the callee is in progress.
 	Switching bool `cbor:"20,keyasint,omitempty"`

@@ -76,8 +76,11 @@ func (m *Machine) awaitsIncumbent(c *candidate) bool {
 func (m *Machine) describeUndeclared(c *candidate) {
 	s := &c.next
 	leased := !c.list.Open() && m.leaseCovers(c.key, c)
+	declared := leased || outlastsDeclaration(c)
+	// Terms that it gives out are checked by the same fences as before. A claim cannot know whether these need a majority.
+	exclusive := declared && (s.Exclusive || c.list.Holder() == nil)
 	*s = standing.Standing{
-		Declared: leased || outlastsDeclaration(c), Exclusive: leased && s.Exclusive,
+		Declared: declared, Exclusive: exclusive,
 		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 	}
 }

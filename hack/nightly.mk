@@ -22,7 +22,7 @@ nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, a
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	go test $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+	$(GO_TEST) $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 .PHONY: search
 search: ## Try every order of events in the election, within the bounds of docs/guarantees.md

@@ -200,15 +200,17 @@ func (m *Machine) put(c *candidate) {
 
 // advance makes at most one step of the cycle from Standby to Released.
 func (m *Machine) advance(c *candidate) {
-	holder := c.list.Holder()
+	holder := holderOf(c.list)
 	former := c.former
 	switch {
 	case c.phase.holds() && holder == c.entry:
 		m.hold(c)
 	case c.phase == Released && holder == nil:
 		m.awaitSuccessor(c)
-	case c.phase == Claiming && m.isOutdated(c):
+	case c.phase == Claiming && m.isOutdated(c) && hasTurn(c):
 		m.regroup(c)
+	case c.phase == Claiming && m.isOutdated(c):
+		m.resign(c)
 	case c.phase.holds(), holder != nil, !m.mayClaim(c):
 		m.resign(c)
 	case c.phase == Standby:

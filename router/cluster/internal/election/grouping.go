@@ -230,6 +230,32 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	return false
 }
 
+// holderOf returns the callee that holds a list, or nil. The holder of a service that the list follows is none unless its
+// own record names that service.
+func holderOf(list *registry.CalleeList) *registry.Entry {
+	holder := list.Holder()
+	if holder == nil || !list.Tenure(holder).Phase.Holds() {
+		return nil
+	}
+	return holder
+}
+
+// hasTurn reports whether a claim precedes those of other standbys: it resumes a tenure, or a holder has named it.
+func hasTurn(c *candidate) bool {
+	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
+}
+
+// awaitsIncumbents reports whether a callee without a tenure serves a procedure of the service of a candidate, because
+// its router lacks the declaration. It considers the listed procedures and one more.
+func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
+	s := m.declared[c.key]
+	hasIncumbent := func(key Key) bool {
+		list := m.list(key)
+		return !list.Held && list.Active() != nil
+	}
+	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.listed, hasIncumbent))
+}
+
 // regroup ends a tenure, and lets its session claim the elections in which its procedures are declared now. These claims
 // precede those of standbys, so the same instance goes on, in a new term.
 func (m *Machine) regroup(c *candidate) {

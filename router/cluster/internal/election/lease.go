@@ -212,7 +212,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 		return false
 	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRegister(c.entry.Session, procedure), c.next.Barred:
 		return false
-	case m.overlapsOtherLease(c):
+	case m.overlapsOtherLease(c), m.ownLease(c) == nil && m.awaitsIncumbents(c, procedure):
 		return false
 	case !m.mustStop(c):
 		return true

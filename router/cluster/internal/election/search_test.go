@@ -443,6 +443,7 @@ func TestSearch(t *testing.T) {
 		combine(bound{}, bothPolicies),
 		combine(bound{faults: 1, window: 1}, majorityOnly, "move"),
 		combine(bound{deviations: 1}, majorityOnly, "merge"),
+		[]*scenario{{edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}}},
 	)
 	if *searchLarge {
 		scenarios = slices.Concat(

@@ -27,7 +27,10 @@ and the documents, so run it where the router will run.
 
 Warnings name what is valid but leaves a resource not Ready, leaves a port unprotected, or is
 probably a mistake. With --strict they make the check fail. Documents of other kinds, such as a
-Deployment, are skipped.`,
+Deployment, are skipped.
+
+A value that Kubernetes refuses and a router can serve is an error with -f, and a warning with
+--config alone.`,
 		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n  wamp-router check --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -38,8 +41,9 @@ Deployment, are skipped.`,
 			if err != nil {
 				return err
 			}
+			// With --config alone these are warnings: installed systemd units start a router only if that check passes.
 			refusedByKubernetes := *hidden.Of(docs)
-			if len(refusedByKubernetes) > 0 {
+			if len(documents) > 0 && len(refusedByKubernetes) > 0 {
 				return errors.Join(refusedByKubernetes...)
 			}
 			if externalSecrets {

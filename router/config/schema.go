@@ -9,7 +9,7 @@ import (
 )
 
 // refusedByKubernetes are the values in the documents that the API server would refuse, as *Problem. Earlier releases
-// served such documents, so a router serves them with a warning. wamp-router check fails.
+// served such documents, so a router serves them with a warning. wamp-router check -f fails.
 type refusedByKubernetes = hidden.Field[[]error] //nolint:unused // read through hidden.Of
 
 // checkSchema compares a document that a router can serve with the CRD of its kind. The operator's documents

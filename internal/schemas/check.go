@@ -17,12 +17,14 @@ type Violation struct {
 	Message string
 }
 
-// Check returns the values in the spec of a document that the schema of its kind refuses. It does not report
+// Check returns the values in the metadata and the spec of a document that the API server refuses. It does not report
 // unknown fields. The caller must have bounded the size of the document with its aliases expanded.
 func Check(kind string, document *yaml.Node) []Violation {
-	root := Of(kind)
+	root := *Of(kind)
+	root.Properties = map[string]*Schema{"metadata": metadataSchema, "spec": root.Properties["spec"]}
 	var c checker
-	c.object(document, &Schema{Required: root.Required, Properties: map[string]*Schema{"spec": root.Properties["spec"]}}, "")
+	c.value(document, &root, "")
+	c.metadata(document)
 	return c.found
 }
 
@@ -77,34 +79,49 @@ var typeNames = map[string]string{
 	"object": "a map", "array": "a list", "boolean": "true or false", "integer": "a whole number", "number": "a number", "string": "a text",
 }
 
-func (c *checker) value(n *yaml.Node, s *Schema, path string) {
+// value checks a value, and returns it as rules see it: with the defaults, and without nulls and unknown fields.
+func (c *checker) value(n *yaml.Node, s *Schema, path string) any {
 	n = resolved(n)
+	before := len(c.found)
+	value := c.typed(n, s, path)
+	// Rules rely on the types and limits, and would repeat what is already reported.
+	if len(c.found) == before {
+		c.rules(n, s, path, value)
+	}
+	return value
+}
+
+func (c *checker) typed(n *yaml.Node, s *Schema, path string) any {
 	have := typeOf(n)
 	switch {
 	case have == s.Type, have == "integer" && s.Type == "number", s.IntOrString && (have == "integer" || have == "string"):
 	case s.IntOrString:
 		c.refuse(n, path, "%q is not a whole number or a text: write it in quotes", n.Value)
-		return
+		return nil
 	case have == "null":
 		c.refuse(n, path, "this is empty, and must be %s", typeNames[s.Type])
-		return
+		return nil
 	case s.Type == "string" && n.Kind == yaml.ScalarNode:
 		c.refuse(n, path, "%s is %s for Kubernetes: write it in quotes, %q", n.Value, typeNames[have], n.Value)
-		return
+		return nil
 	default:
 		c.refuse(n, path, "%q is not %s", n.Value, typeNames[s.Type])
-		return
+		return nil
 	}
 	switch have {
 	case "object":
-		c.object(n, s, path)
+		return c.object(n, s, path)
 	case "array":
-		c.list(n, s, path)
+		return c.list(n, s, path)
 	case "string":
 		c.text(n, s, path)
-	case "integer", "number":
-		c.number(n, s, path)
+		return n.Value
+	case "boolean":
+		var value bool
+		return n.Decode(&value) == nil && value
 	}
+	c.number(n, s, path)
+	return int64(numberOf(n)) // the CRDs have no fractions
 }
 
 // fieldsOf returns the fields of a map. The API server drops those that are null.
@@ -121,39 +138,47 @@ func fieldsOf(n *yaml.Node) (names []string, values map[string]*yaml.Node) {
 	return names, values
 }
 
-func (c *checker) object(n *yaml.Node, s *Schema, path string) {
+func (c *checker) object(n *yaml.Node, s *Schema, path string) map[string]any {
 	child := func(name string) string { return strings.TrimPrefix(path+"."+name, ".") }
 	names, values := fieldsOf(n)
 	for _, name := range s.Required {
 		property := s.Properties[name]
-		if values[name] == nil && property != nil && property.Default == nil {
+		if values[name] == nil && property != nil && property.Default.IsZero() {
 			c.refuse(n, child(name), "this field is required")
 		}
 	}
 	if s.MaxProperties != nil && len(names) > *s.MaxProperties {
 		c.refuse(n, path, "this has %d entries: at most %d are allowed", len(names), *s.MaxProperties)
 	}
+	object := make(map[string]any, len(names))
 	for _, name := range names {
 		switch {
 		case s.Properties[name] != nil:
-			c.value(values[name], s.Properties[name], child(name))
+			object[name] = c.value(values[name], s.Properties[name], child(name))
 		case s.Values != nil:
-			c.value(values[name], s.Values, child(name))
+			object[name] = c.value(values[name], s.Values, child(name))
 		}
 	}
+	for name, property := range s.Properties {
+		if values[name] == nil && !property.Default.IsZero() {
+			object[name] = c.value(&property.Default, property, child(name))
+		}
+	}
+	return object
 }
 
-func (c *checker) list(n *yaml.Node, s *Schema, path string) {
+func (c *checker) list(n *yaml.Node, s *Schema, path string) []any {
 	if len(n.Content) < s.MinItems {
 		c.refuse(n, path, "this has %d entries: at least %d are required", len(n.Content), s.MinItems)
 	}
 	if s.MaxItems != nil && len(n.Content) > *s.MaxItems {
 		c.refuse(n, path, "this has %d entries: at most %d are allowed", len(n.Content), *s.MaxItems)
 	}
+	items := make([]any, len(n.Content))
 	seen := map[string]int{}
 	for i, item := range n.Content {
 		at := fmt.Sprintf("%s[%d]", path, i)
-		c.value(item, s.Items, at)
+		items[i] = c.value(item, s.Items, at)
 		if s.ListType != "set" && s.ListType != "map" {
 			continue
 		}
@@ -165,6 +190,7 @@ func (c *checker) list(n *yaml.Node, s *Schema, path string) {
 			seen[key] = i
 		}
 	}
+	return items
 }
 
 // keyOf returns what must be unique in an item of a set or of a list with keys.
@@ -175,7 +201,7 @@ func (s *Schema) keyOf(item *yaml.Node) string {
 		if values[name] != nil {
 			key += fmt.Sprintf("%q", values[name].Value)
 		} else {
-			key += fmt.Sprintf("%q", fmt.Sprint(s.Items.Properties[name].Default))
+			key += fmt.Sprintf("%q", s.Items.Properties[name].Default.Value)
 		}
 	}
 	return key

@@ -1,8 +1,5 @@
 // Package schemas has the OpenAPI schemas of the CRDs, so that files are checked with the rules that the API server
 // has. A program must import config/crd, which embeds the CRDs.
-//
-// The rules in CEL are not evaluated here, since that would add the libraries of the API server to each router.
-// The Validate methods of the API types repeat those that concern routers.
 package schemas
 
 import (
@@ -17,10 +14,11 @@ import (
 
 // Schema is the part of an OpenAPI schema that the CRDs use.
 type Schema struct {
-	Type        string `yaml:"type"`
-	IntOrString bool   `yaml:"x-kubernetes-int-or-string"`
-	Default     any    `yaml:"default"`
-	Enum        []any  `yaml:"enum"`
+	Type        string    `yaml:"type"`
+	IntOrString bool      `yaml:"x-kubernetes-int-or-string"`
+	Default     yaml.Node `yaml:"default"`
+	Enum        []any     `yaml:"enum"`
+	Rules       []Rule    `yaml:"x-kubernetes-validations"`
 
 	Minimum *float64 `yaml:"minimum"`
 	Maximum *float64 `yaml:"maximum"`

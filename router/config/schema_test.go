@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/hidden"
 )
 
-// controllers/envtest compares every field with the API server.
+// internal/schemas compares every field with the API server.
 func TestValuesThatKubernetesRefusesAreServedWithAWarning(t *testing.T) {
 	t.Parallel()
 	for entry, want := range map[string]string{

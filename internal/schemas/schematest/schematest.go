@@ -206,3 +206,44 @@ func (d Document) Depth(f Field) int {
 func Nearest(examples []Document, f Field) []Document {
 	return slices.SortedStableFunc(slices.Values(examples), func(a, b Document) int { return b.Depth(f) - a.Depth(f) })
 }
+
+// Around returns a copy without the optional lists and objects that are not on the path of a field. The result may
+// break rules that concern several fields.
+func (d Document) Around(f Field) Document {
+	spec := schemas.Of(d["kind"].(string)).Properties["spec"]
+	var path []string
+	if f.Path[0] == "spec" {
+		path = f.Path[1:]
+	}
+	smaller := Clone(d)
+	smaller["metadata"] = map[string]any{"name": "a"}
+	smaller["spec"] = trim(smaller["spec"], spec, path)
+	return smaller
+}
+
+// trim removes from a value what is neither required nor on a path. It keeps the scalars, which rules often refer to.
+func trim(value any, s *schemas.Schema, path []string) any {
+	if len(path) == 0 {
+		path = []string{""}
+	}
+	switch value := value.(type) {
+	case []any:
+		at := max(0, slices.IndexFunc(value, func(item any) bool { return get(item, path[1:]) != nil }))
+		if len(value) > 0 {
+			return []any{trim(value[at], s.Items, path[1:])}
+		}
+	case map[string]any:
+		for name, property := range s.Properties {
+			switch {
+			case value[name] == nil:
+			case name == path[0]:
+				value[name] = trim(value[name], property, path[1:])
+			case slices.Contains(s.Required, name):
+				value[name] = trim(value[name], property, nil)
+			case property.Type == "object", property.Type == "array":
+				delete(value, name)
+			}
+		}
+	}
+	return value
+}

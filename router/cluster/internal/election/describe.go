@@ -125,11 +125,11 @@ func (m *Machine) deriveRank(c *candidate) {
 	}
 }
 
-// rank returns the position of a candidate in failover.prefer, counted from the end. In a pool it returns the share of
+// rank returns the position of a candidate in failover.prefer, counted from the end. In a pool it follows the share of
 // the calls that its group gets, so that a canary gets the lease last.
 func (m *Machine) rank(c *candidate) int {
 	if m.isPool(c.key) {
-		return share(m.table.Declaration(c.key).Traffic, c.instance, c.authID)
+		return rankByShare(m.table.Declaration(c.key).Traffic, c.instance, c.authID)
 	}
 	if c.next.Identity == 0 {
 		return 0
@@ -143,18 +143,19 @@ func (m *Machine) rank(c *candidate) int {
 	return len(c.declared.Prefer) - at
 }
 
-// share returns the percent of the calls that the group of an instance gets, or 0 without spec.traffic.
-func share(traffic *registry.Traffic, instance, authID string) int {
+// rankByShare returns a rank that grows with the percent of the calls that the group of an instance gets, or 0 without
+// spec.traffic. Of equal shares, that of the instances which no entry names ranks higher.
+func rankByShare(traffic *registry.Traffic, instance, authID string) int {
 	if traffic == nil {
 		return 0
 	}
 	at := traffic.Match(instance, authID)
 	if at >= 0 {
-		return traffic.Rules[at].Percent
+		return 2 * traffic.Rules[at].Percent
 	}
 	rest := 100
 	for _, rule := range traffic.Rules {
 		rest -= rule.Percent
 	}
-	return max(rest, 0)
+	return 2*max(rest, 0) + 1
 }

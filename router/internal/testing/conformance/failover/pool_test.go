@@ -101,8 +101,9 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 	})
 }
 
+// The canary has registered before the stable standby, and gets as many calls as the stable instances together.
 func TestCanaryGetsTheLeaseLast(t *testing.T) {
-	withPool(t, "traffic: [{instances: canary, percent: 30}]", func(t *testing.T, f *fenced, _ func(string)) {
+	withPool(t, "traffic: [{instances: canary, percent: 50}]", func(t *testing.T, f *fenced, _ func(string)) {
 		first := f.start(0, "a")
 		first.runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)

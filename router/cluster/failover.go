@@ -15,6 +15,13 @@ func init() {
 	handover.SetRules = func(node any, rules handover.Rules) {
 		node.(*Node).step(func(m *control.Machine) { election.Of(m).SetRules(rules) })
 	}
+	handover.NoteRevoked = func(realm any, session wamp.ID, match wamp.Match, uri string) {
+		r, ok := realm.(*Realm)
+		if ok {
+			procedure := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
+			r.node.stepInOrder(session, func(m *control.Machine) { election.Of(m).NoteRevoked(procedure, session) })
+		}
+	}
 }
 
 // SetUnreachable records that the host of a session is silent, or that it is not any more. Calls go to

@@ -210,7 +210,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 		return false
 	case told.Held && told.Term != c.next.Term: // the job of the former term has to stop first
 		return false
-	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRegister(c.entry.Session, procedure), c.next.Barred:
+	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRunJob(c, procedure):
 		return false
 	case m.overlapsOtherLease(c), m.ownLease(c) == nil && m.awaitsIncumbents(c, procedure):
 		return false
@@ -308,7 +308,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 		r.term = c.next.Term
 		r.renewedAt = m.now
 	}
-	if m.ownLease(c) == nil || !c.phase.holds() || c.next.Term != r.term || !m.mayRegister(r.Session, r.Procedure) {
+	if m.ownLease(c) == nil || !c.phase.holds() || c.next.Term != r.term || !m.mayRunJob(c, r.Procedure) {
 		return grant, true
 	}
 	r.confirmed = m.isConfirmed(c, r.serial)

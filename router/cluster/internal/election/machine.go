@@ -146,6 +146,8 @@ type session struct {
 	seats, finishing map[Key]struct{}
 	// jobs has the procedures that its lease requests have named.
 	jobs map[Key]struct{}
+	// revoked has the procedures that it has lost with their permission, and has not registered since.
+	revoked map[Key]struct{}
 	// retiring reports that the router is about to send it away, so it gets no new lease. closed reports that its
 	// connection has ended while its records are still listed.
 	retiring, closed bool
@@ -195,6 +197,9 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	e := old
 	if next != nil {
 		e = next
+	}
+	if next != nil && !next.Left() && (old == nil || old.Left()) {
+		m.noteRegistered(p.Key, next.Session)
 	}
 	if isPlain(old) && isPlain(next) && !before.Held && m.elections[p.Key] == nil && !m.declaresElection(p.Key) {
 		return

@@ -8,6 +8,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// Permissions concern an election in two ways. A candidate whose role may not register the rest of its service is barred:
+// it never becomes the holder. One that has lost a registration with its permission gets no lease, but keeps the calls of
+// its other procedures until a standby has more.
+
 // permission is the part of a seat that concerns the role of its session.
 type permission struct {
 	// forbidden is a procedure of the service that the role may not register, or the zero value. It outlasts the
@@ -35,11 +39,32 @@ func (m *Machine) mayRegisterAll(key Key, session wamp.ID, byRole map[string]boo
 	}
 	may, known := byRole[info.AuthRole]
 	if !known {
-		forbids := m.forbids(session)
-		may = !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
+		may = m.roleCovers(info.AuthRole, s)
 		byRole[info.AuthRole] = may
 	}
 	return may
+}
+
+// roleCovers reports whether a role may register all that a service declares and that is not optional.
+func (m *Machine) roleCovers(role string, s *service) bool {
+	forbids := func(key Key) bool {
+		return !m.rules.MayRegister(key.Realm, role, key.Match, key.URI) && !m.isOptional(key)
+	}
+	return !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
+}
+
+// patternsOfOthers returns the patterns of a service that the realm gives to another role than that of a session: that role
+// has a permission with the same pattern, and may register the whole service. A role that may register much more, such as an
+// administrator's, says nothing about whom the service belongs to.
+func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
+	info, ok := m.table.Sessions.Get(session)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.scope.Patterns), func(pattern Key) bool {
+		owners := m.rules.Owners(pattern.Realm, pattern.Match, pattern.URI)
+		return slices.Contains(owners, info.AuthRole) || !slices.ContainsFunc(owners, func(role string) bool { return m.roleCovers(role, s) })
+	})
 }
 
 // forbids returns a function that reports whether a procedure is not optional, and the role of a session may not register it.
@@ -48,12 +73,12 @@ func (m *Machine) forbids(session wamp.ID) func(Key) bool {
 }
 
 // findForbidden returns a procedure of a service that is not optional and that the role of a session may not register, or
-// the zero value. It considers the one found before, those that are listed, and those of instances that may register
-// all that the session has. So of two roles that each have only a part, neither bars the other.
+// the zero value. It considers the one found before, those that are listed, those of instances that may register all that
+// the session has, and the patterns of other roles. So of two roles that each have only a part, neither bars the other.
 func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	forbids := m.forbids(session)
-	if before != (Key{}) && s.scope.contains(before) && forbids(before) {
+	if before != (Key{}) && s.scope.contains(before) && !slices.Contains(s.scope.Patterns, before) && forbids(before) {
 		return before
 	}
 	procedures := slices.Clone(s.listed)
@@ -63,6 +88,7 @@ func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
 			procedures = append(procedures, m.proceduresOf(key, other)...)
 		}
 	}
+	procedures = append(procedures, m.patternsOfOthers(s, session)...)
 	at := slices.IndexFunc(procedures, forbids)
 	if at < 0 {
 		return Key{}
@@ -75,4 +101,36 @@ func (m *Machine) logForbidden(service Key, session wamp.ID, procedure Key) {
 		m.logger.Warn("a callee cannot become active: its role may not register another procedure of the service",
 			"service", service.ServiceID(), "realm", service.Realm, "session", session, "procedure", procedure.URI)
 	}
+}
+
+// NoteRevoked notes that a session of this router is about to lose a registration, because it is no longer permitted.
+func (m *Machine) NoteRevoked(procedure Key, session wamp.ID) {
+	s := m.sessions[session]
+	if s == nil || m.failoverOf(procedure) == nil {
+		return
+	}
+	if len(s.revoked) == 0 && len(s.jobs) > 0 && !m.isOptional(procedure) {
+		m.logger.Warn("a callee has lost a permission: it gets no lease until it has registered the procedure again, or the procedure is optional",
+			"procedure", procedure.URI, "realm", procedure.Realm, "session", session)
+	}
+	add(&s.revoked, procedure)
+}
+
+// noteRegistered notes a new registration, which shows that the session has the permission.
+func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
+	s := m.sessions[session]
+	if s != nil {
+		delete(s.revoked, procedure)
+	}
+}
+
+// mayRunJob reports whether the permissions of a candidate allow it the lease for the job of a procedure.
+func (m *Machine) mayRunJob(c *candidate, job Key) bool {
+	for procedure := range m.sessions[c.entry.Session].revoked {
+		service, _ := m.declaredIn(procedure)
+		if procedure == job || service == c.key && !m.isOptional(procedure) {
+			return false
+		}
+	}
+	return !c.next.Barred && m.mayRegister(c.entry.Session, job)
 }

@@ -35,11 +35,17 @@ type Rules interface {
 	Optional(realm string, match wamp.Match, uri string) bool
 	// MayRegister reports false if a role is forbidden to register a procedure, whatever an authorizer answers.
 	MayRegister(realm, role string, match wamp.Match, uri string) bool
+	// Owners returns the roles that have a permission to register with exactly this pattern. A wider one does not count.
+	Owners(realm string, match wamp.Match, uri string) []string
 }
 
 // SetRules passes rules to a *cluster.Node, for its next declarations. Package cluster sets it, because its exported names
 // are frozen.
 var SetRules func(node any, rules Rules)
+
+// NoteRevoked tells a *cluster.Realm that a session is about to lose a registration, because it is no longer permitted.
+// Package cluster sets it.
+var NoteRevoked func(realm any, session wamp.ID, match wamp.Match, uri string)
 
 // Work describes unanswered invocations of one session.
 type Work struct {

@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,6 +24,7 @@ type handler struct {
 	newCalls atomic.Uint32 // callsPass until the session retires
 	goClient bool          // see dropCall; it belongs to the goroutine that reads the connection
 	joined   uint32        // in seconds since 1970
+	hasJob   atomic.Bool   // the session has asked for a lease
 }
 
 var _ interface {
@@ -39,6 +41,9 @@ func (h *handler) Handle(m *wamp.Message) {
 	}
 	switch m.Type {
 	case wamp.Call:
+		if m.URI == handover.LeaseProcedure {
+			h.noteJob()
+		}
 		if h.newCalls.Load() != callsDropped {
 			h.dealer.Call(m)
 		} else {

@@ -2,11 +2,13 @@ package realms
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
@@ -92,6 +94,23 @@ func (r *Set) startReviews(in *Realm) {
 	}()
 }
 
+// noteJob notes that the session asks for a lease. An answer that was cleared before that is reviewed now.
+func (h *handler) noteJob() {
+	if !h.hasJob.Swap(true) && h.session.Role().HasAuthorizer() {
+		h.set.startReviews(h.realm)
+	}
+}
+
+// reviewedRegistrations returns the registrations of a session that an authorizer is asked about again. Few callees
+// register again, so only new rules end a registration, unless a lease may depend on it.
+func (h *handler) reviewedRegistrations() []access.Grant {
+	return slices.DeleteFunc(h.dealer.Grants(), func(g access.Grant) bool {
+		procedure := cluster.ProcedureKey{Realm: h.realm.Name, Match: g.Match, URI: g.URI}
+		leased := h.hasJob.Load() && h.set.Node.HasFailover(procedure)
+		return !leased && access.Decide(h.session.Role(), g.Request, g.Answer.Load()).Ask == nil
+	})
+}
+
 // review replaces outdated answers, and revokes what is no longer allowed. It reports whether all
 // questions were answered.
 func (r *Set) review(in *Realm) bool {
@@ -101,9 +120,7 @@ func (r *Set) review(in *Realm) bool {
 	reconsider := func(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 		for _, g := range grants {
 			last := g.Answer.Load()
-			// Few callees register again, so cleared answers end no registration: only new rules do.
-			kept := g.Action == auth.Register && access.Decide(s.Role(), g.Request, last).Ask == nil
-			if kept || !s.Outdated(g.Request, last) {
+			if !s.Outdated(g.Request, last) {
 				continue
 			}
 			open <- struct{}{}
@@ -124,7 +141,7 @@ func (r *Set) review(in *Realm) bool {
 	for _, h := range r.all() {
 		if h.realm == in && h.session.Role().HasAuthorizer() {
 			reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-			reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+			reconsider(h.session, h.reviewedRegistrations(), h.dealer.RecheckGrant)
 			reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
 		}
 	}

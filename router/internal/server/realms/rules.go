@@ -1,6 +1,8 @@
 package realms
 
 import (
+	"slices"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -14,13 +16,33 @@ import (
 type electionRules struct {
 	services *services.Index
 	realms   map[string]*auth.Realm
+	owners   map[rolePattern][]string
+}
+
+// rolePattern is the pattern of a permission in a realm.
+type rolePattern struct{ realm, match, uri string }
+
+// ownersOf returns, for each pattern of a permission to register, the roles that have that permission.
+func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
+	owners := map[rolePattern][]string{}
+	for _, realm := range realms {
+		for _, role := range realm.Spec.Roles {
+			for _, p := range role.Permissions {
+				if slices.Contains(p.Allow, v1alpha1.ActionRegister) {
+					pattern := rolePattern{realm: realm.Spec.Realm, match: string(p.Match), uri: p.URI}
+					owners[pattern] = append(owners[pattern], role.Name)
+				}
+			}
+		}
+	}
+	return owners
 }
 
 // SetRules passes the optional procedures and the permissions of documents to the election. Declare must follow.
 func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
 	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	r.services.Store(index)
-	handover.SetRules(r.Node, electionRules{services: index, realms: realms})
+	handover.SetRules(r.Node, electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
 }
 
 // Optional implements handover.Rules.
@@ -36,4 +58,9 @@ func (e electionRules) MayRegister(realm, role string, match wamp.Match, uri str
 	}
 	request := access.Request{Action: auth.Register, Match: match, URI: uri}
 	return !access.Decide(rules.Role(role), request, nil).Refuses(auth.Register)
+}
+
+// Owners implements handover.Rules.
+func (e electionRules) Owners(realm string, match wamp.Match, uri string) []string {
+	return e.owners[rolePattern{realm: realm, match: match.String(), uri: uri}]
 }

@@ -81,7 +81,10 @@ func rolesRealm(ownerPermissions string) string {
 `
 }
 
-const mayRegisterAll = "{uri: svc., match: prefix, allow: [register]}"
+const (
+	mayRegisterAll      = "{uri: svc., match: prefix, allow: [register]}"
+	mayRegisterAnything = `{uri: "", match: prefix, allow: [register]}`
+)
 
 // logIn starts an instance of a principal of rolesRealm, without registrations.
 func (f *fenced) logIn(replica int, principal, name string) *instance {
@@ -132,13 +135,13 @@ func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	}
 }
 
-// Nothing has shown the routers that the service has more procedures than the plugin's, until its owner registers one.
+// Nothing has shown the routers that the service has more procedures than the plugin's, until an instance registers one.
 func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first"} {
 		t.Run(invoke, func(t *testing.T) {
 			withFenced(t, invoke, "", func(_ *testing.T, f *fenced) {
-				f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", "invoke: "+invoke))
+				f.c.Declare(rolesRealm(mayRegisterAnything) + routertest.Service("svc", "invoke: "+invoke))
 				plugin := f.logIn(1, "plugin", "plugin-0")
 				plugin.register("svc.hook")
 				intruder := plugin.runJob("svc.hook", time.Hour)

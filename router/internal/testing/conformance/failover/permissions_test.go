@@ -1,0 +1,173 @@
+package failover_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests ask what permissions mean for the lease.
+
+const mayRegisterA = "{uri: svc.a, allow: [register]}"
+
+func TestRoleWithPartOfAServiceGetsNoLeaseBeforeItsOwnerStarts(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "first", "roundrobin"} {
+		t.Run(invoke, func(t *testing.T) {
+			withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
+				service := routertest.Service("svc", "hold: 1s, invoke: "+invoke)
+				f.c.Declare(rolesRealm(mayRegisterAll) + service)
+				plugin := f.logIn(1, "plugin", "plugin-0")
+				plugin.register("svc.hook")
+				job := plugin.runJob("svc.hook", 0)
+				time.Sleep(3 * time.Second)
+				hook := f.startCall("svc.hook", 0).await()
+				if hook.term != 0 || job.state().starts > 0 {
+					t.Errorf("a call of the plugin got %v, and its job is %+v", hook, job.state())
+				}
+
+				f.c.Declare(rolesRealm("") + service)
+				time.Sleep(3 * time.Second)
+				if job.state().term == 0 {
+					t.Error("the plugin has no lease, though the service belongs to no other role any more")
+				}
+			})
+		})
+	}
+}
+
+func TestRoleNeedNotCoverThePatternOfItsService(t *testing.T) {
+	t.Parallel()
+	const exception = mayRegisterAll + ", {uri: svc.admin., match: prefix, allow: []}"
+	for name, c := range map[string]struct{ own, other string }{
+		"exact URIs beside an administrator": {mayRegisterA, mayRegisterAnything},
+		"exact URIs beside a caller":         {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
+		"the pattern with an exception":      {exception, mayRegisterAll},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+				realm := strings.Replace(rolesRealm(c.own), "{uri: svc.hook, match: exact, allow: [register]}", c.other, 1)
+				f.c.Declare(realm + routertest.Service("svc", ""))
+				owner := f.logIn(0, "owner", "owner-0")
+				owner.register("svc.a")
+				job := owner.runJob("svc.a", 0)
+				time.Sleep(3 * time.Second)
+				job.runsIn(f.servedBy("owner-0", "svc.a"))
+			})
+		})
+	}
+}
+
+// wasNotRenewedAfter checks that the job has stopped, and that no request since a time got the lease.
+func (j *job) wasNotRenewedAfter(revoked time.Time) {
+	j.f.t.Helper()
+	state := j.state()
+	if state.starts == 0 || state.term != 0 || state.renewed.After(revoked) {
+		j.f.t.Errorf("the job of %s is %+v after a revocation at %v", j.name, state, revoked)
+	}
+}
+
+// The job names the procedure that the instance keeps, and there is no standby.
+func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"first", "roundrobin"} {
+		for _, remedy := range []string{"registers again", "optional"} {
+			t.Run(invoke+", "+remedy, func(t *testing.T) {
+				withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
+					service := serviceWith("svc", belowSvc, "invoke: "+invoke)
+					f.c.Declare(rolesRealm(mayRegisterAll) + service)
+					owner := f.logIn(0, "owner", "owner-0")
+					owner.register("svc.a", "svc.b")
+					job := owner.runJob("svc.a", time.Hour)
+					time.Sleep(3 * time.Second)
+
+					f.c.Declare(rolesRealm(mayRegisterA) + service)
+					revoked := time.Now()
+					time.Sleep(8 * time.Second)
+					job.wasNotRenewedAfter(revoked)
+					f.must(f.startCall("svc.a", 0).await().err)
+
+					if remedy == "optional" {
+						f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", belowSvc+", {uri: svc.b, optional: true}", "invoke: "+invoke))
+					} else {
+						f.c.Declare(rolesRealm(mayRegisterAll) + service)
+						owner.register("svc.b")
+					}
+					time.Sleep(2 * time.Second)
+					if job.state().term == 0 {
+						t.Errorf("the job is %+v, want it to run again", job.state())
+					}
+				})
+			})
+		}
+	}
+}
+
+// authorizeOwner lets an authorizer decide for the principal owner. It allows everything until revoke is called, and
+// then no URI with the given prefix.
+func (f *fenced) authorizeOwner(service string) (revoke func(prefix string)) {
+	f.t.Helper()
+	f.c.Declare(strings.Replace(rolesRealm(""), "{name: owner, ", "{name: owner, authorizer: {procedure: auth.decide}, ", 1) + service)
+	var refused atomic.Pointer[string]
+	authorizer := f.c.Join(2)
+	_, err := authorizer.Register("auth.decide", nil, func(m *wamptest.Message) {
+		prefix := refused.Load()
+		authorizer.Yield(m, prefix == nil || !strings.HasPrefix(m.Args[1].(string), *prefix))
+	})
+	f.must(err)
+	return func(prefix string) {
+		refused.Store(&prefix)
+		authorizer.Start(&wamp.Message{Type: wamp.Publish, URI: "auth.decide.clear"})
+	}
+}
+
+func TestAuthorizerEndsRenewals(t *testing.T) {
+	t.Parallel()
+	const review = 300 * time.Millisecond
+	for name, prefix := range map[string]string{"all procedures": "svc.", "another procedure than the job's": "svc.b"} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+				revoke := f.authorizeOwner(routertest.Service("svc", ""))
+				owner := f.logIn(0, "owner", "owner-0")
+				owner.register("svc.a", "svc.b")
+				old := owner.runJob("svc.a", time.Hour)
+				next := f.start(1, "b").runJob("svc.a", 0)
+				time.Sleep(3 * time.Second)
+				term := f.servedBy("owner-0", "svc.a")
+
+				revoke("other.")
+				time.Sleep(2 * time.Second)
+				old.runsIn(term)
+
+				revoke(prefix)
+				revoked := time.Now()
+				time.Sleep(7 * time.Second)
+				old.wasNotRenewedAfter(revoked.Add(review))
+				next.runsIn(f.servedBy("b", "svc.a", "svc.b"))
+			})
+		})
+	}
+}
+
+func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
+	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
+		revoke := f.authorizeOwner(routertest.Service("svc", ""))
+		owner := f.logIn(0, "owner", "owner-0")
+		owner.register("svc.a")
+		revoke("svc.")
+		time.Sleep(time.Minute)
+		f.servedBy("owner-0", "svc.a")
+
+		job := owner.runJob("svc.a", time.Hour)
+		asked := time.Now()
+		time.Sleep(7 * time.Second)
+		if state := job.state(); state.term != 0 || state.renewed.After(asked) {
+			t.Errorf("a job that began after the revocation is %+v", state)
+		}
+	})
+}

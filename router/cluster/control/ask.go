@@ -34,6 +34,9 @@ type pendingAsk struct {
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	service, single := m.singleServiceOf(k, invoke)
 	if single {
+		m.noteIfTaken(service, k)
+	}
+	if single && !m.stands(service, k.Session) {
 		m.registerInSingleService(&serviceRegistration{
 			key: k, service: service, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout),
 		})

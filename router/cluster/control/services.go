@@ -74,8 +74,7 @@ type serviceRegistration struct {
 	deadline time.Time
 }
 
-// singleServiceOf returns the service with the policy single in which a REGISTER needs a candidacy first, and reports
-// whether there is one.
+// singleServiceOf returns the service with the policy single that a REGISTER is for, and reports whether there is one.
 func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) (registry.ProcedureKey, bool) {
 	id := m.election.ServiceFor(k.Procedure())
 	if id == "" {
@@ -83,7 +82,15 @@ func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) 
 	}
 	d := m.Table.Declaration(k.Procedure())
 	service := registry.ServiceKey(k.Realm, id)
-	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override) && !m.stands(service, k.Session)
+	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override)
+}
+
+// noteIfTaken tells the election of a REGISTER in a service with the policy single if another session has the procedure.
+func (m *Machine) noteIfTaken(service registry.ProcedureKey, k registry.RecordKey) {
+	p, registered := m.Table.Find(k.Procedure())
+	if registered && entryOf(p, m.Self, k.Session) == nil && m.occupied(p.Callees(), k.Session) {
+		m.election.NoteRefused(service, p.Key, k.Session)
+	}
 }
 
 func (m *Machine) stands(service registry.ProcedureKey, session wamp.ID) bool {
@@ -122,7 +129,7 @@ func (m *Machine) registerBesideRival(r *serviceRegistration) {
 	taken := registered && m.occupied(p.Callees(), r.key.Session)
 	_, hasCandidates := m.Table.Find(r.service)
 	switch {
-	case m.stands(r.service, r.key.Session), !taken && m.election.IsSettled(r.service):
+	case m.stands(r.service, r.key.Session), !taken && m.election.HasStoppedRegistering(r.service):
 		m.registerProcedure(r.key, r.invoke, r.flags, r.callee, r.done)
 	case taken && hasCandidates || !m.Now.Before(r.deadline):
 		err := &registry.Error{URI: wamp.ErrProcedureAlreadyExists, Message: fmt.Sprintf(

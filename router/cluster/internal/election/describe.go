@@ -44,6 +44,7 @@ func (m *Machine) describe(c *candidate) {
 		m.deriveName(c)
 		m.inheritPlace(c)
 		m.deriveRank(c)
+		s.Refused = m.countRefused(c)
 		s.Incomplete = m.isIncomplete(c)
 	}
 	s.Returns = s.Identity != 0 && c.declared.ReturnWithin > 0 && !m.isPool(c.key)

@@ -231,8 +231,7 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
 		}
 	}
-	rosters := m.rosters[c.key]
-	if reason == succession.MoreComplete && rosters[standby.Session].size() <= rosters[c.entry.Session].size() {
+	if reason == succession.MoreComplete && m.sizeOf(c.key, standby) <= m.sizeOf(c.key, c.entry) {
 		return "it has no more procedures than the active instance"
 	}
 	if m.host.Ping(standby, c.key) == Silent {

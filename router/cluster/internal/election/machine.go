@@ -98,6 +98,8 @@ type Machine struct {
 	elections map[Key]*election
 	// rosters has the procedures of each session in each service, for the sessions of all routers.
 	rosters map[Key]map[wamp.ID]*roster
+	// refusals has, for sessions of this router, the procedures that they could not register with the policy single.
+	refusals map[wamp.ID]map[Key]refusal
 	// sessions has the sessions of this router that have a seat or are about to end.
 	sessions    map[wamp.ID]*session
 	territories territories
@@ -165,6 +167,7 @@ func New(host Host, table *registry.Table, self *registry.Member, logger *slog.L
 		host: host, table: table, self: self, logger: logger,
 		elections:   map[Key]*election{},
 		rosters:     map[Key]map[wamp.ID]*roster{},
+		refusals:    map[wamp.ID]map[Key]refusal{},
 		sessions:    map[wamp.ID]*session{},
 		failbacks:   map[wamp.ID]*failback{},
 		territories: newTerritories(),
@@ -261,6 +264,7 @@ func (m *Machine) sessionOpen(id wamp.ID) bool {
 
 // CloseSession notes that the connection of a session has ended. Its records may still be listed.
 func (m *Machine) CloseSession(id wamp.ID) {
+	delete(m.refusals, id)
 	s := m.sessions[id]
 	if s == nil {
 		return

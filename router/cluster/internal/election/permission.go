@@ -116,8 +116,9 @@ func (m *Machine) NoteRevoked(procedure Key, session wamp.ID) {
 	add(&s.revoked, procedure)
 }
 
-// noteRegistered notes a new registration, which shows that the session has the permission.
+// noteRegistered notes a new registration, which supersedes a refusal or a revocation.
 func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
+	delete(m.refusals[session], procedure)
 	s := m.sessions[session]
 	if s != nil {
 		delete(s.revoked, procedure)

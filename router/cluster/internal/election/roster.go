@@ -48,11 +48,13 @@ func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
 
 func (r *roster) hasMisplaced() bool { return r != nil && r.misplaced > 0 }
 
-func (r *roster) size() int {
+// sizeOf returns how many required procedures a candidate of a service has, including those that it is refused.
+func (m *Machine) sizeOf(service Key, e *registry.Entry) int {
+	r := m.rosters[service][e.Session]
 	if r == nil {
 		return 0
 	}
-	return r.required
+	return r.required + e.Standing().Refused
 }
 
 func (r *roster) ejectedUntil() (until uint32) {
@@ -235,7 +237,7 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 		}
 		health, _ := e.Handicap()
 		for ; health < len(next.most); health++ {
-			next.most[health] = max(next.most[health], m.rosters[el.key][e.Session].size())
+			next.most[health] = max(next.most[health], m.sizeOf(el.key, e))
 		}
 	}
 	el.allDue = el.allDue || next.most != el.most
@@ -258,7 +260,7 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 // isIncomplete reports whether another candidate, which is at least as healthy, has more of the service.
 func (m *Machine) isIncomplete(c *candidate) bool {
 	health, _ := c.entry.Handicap()
-	return c.key.IsService() && m.rosters[c.key][c.entry.Session].size() < c.election.most[health]
+	return c.key.IsService() && m.sizeOf(c.key, c.entry) < c.election.most[health]
 }
 
 // HasRosters reports whether a record belongs to a service.

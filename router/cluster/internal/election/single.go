@@ -1,13 +1,66 @@
 package election
 
 import (
+	"maps"
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// IsSettled reports whether no instance of a service has just registered a procedure.
-func (m *Machine) IsSettled(service Key) bool {
+// With the policy single, each procedure has one callee, so instances cannot show by their registrations who has more. A
+// procedure also counts for an instance that keeps asking for it. One that asks only once would not register it after a
+// take-over.
+
+// refusalMemory is how long a refused REGISTER counts. The client packages ask again within 2 s.
+const refusalMemory = 15 * time.Second
+
+// refusal is the last refused REGISTER of a session for a procedure.
+type refusal struct {
+	until    time.Time
+	repeated bool
+}
+
+// NoteRefused notes that a session of this router asks for a procedure of a service with the policy single, and that
+// another session has it.
+func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
+	own := m.refusals[session]
+	if own == nil {
+		own = map[Key]refusal{}
+		m.refusals[session] = own
+	}
+	last, known := own[procedure]
+	if !known && len(own)&(len(own)-1) == 0 { // at each power of two, so that the cost per refusal is constant
+		maps.DeleteFunc(own, func(_ Key, r refusal) bool { return !m.now.Before(r.until) })
+	}
+	own[procedure] = refusal{until: m.now.Add(refusalMemory), repeated: m.now.Before(last.until)}
+	if own[procedure].repeated != last.repeated {
+		m.wakeSession(service, session)
+	}
+}
+
+// countRefused returns how many required procedures of its service a candidate keeps asking for.
+func (m *Machine) countRefused(c *candidate) (count int) {
+	for procedure, r := range m.refusals[c.entry.Session] {
+		service, _ := m.declaredIn(procedure)
+		if service == c.key && r.repeated && m.now.Before(r.until) && !m.isOptional(procedure) {
+			count++
+		}
+	}
+	if count > 0 {
+		m.wakeAt(c, m.now.Add(registerPause)) // the count falls when the candidate stops asking
+	}
+	return count
+}
+
+// HasStoppedRegistering reports whether no instance of a service has just registered a procedure, and the holder waits
+// for none.
+func (m *Machine) HasStoppedRegistering(service Key) bool {
+	holder := m.list(service).Holder()
+	if holder != nil && holder.Standing().Refused > 0 {
+		return false
+	}
 	for _, r := range m.rosters[service] {
 		if m.now.Sub(r.grewAt) < registerPause {
 			return false
@@ -28,7 +81,7 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 	if holder == nil || !holder.Eligible() || holder.Standing().Phase != standing.Active || m.now.Before(c.revokeAt) {
 		return
 	}
-	hasMore := m.rosters[c.key][session].size() > m.rosters[c.key][holder.Session].size()
+	hasMore := m.sizeOf(c.key, c.entry) > m.sizeOf(c.key, holder)
 	if hasMore && !c.next.Drained || m.stillRegisters(c, session) {
 		return
 	}

@@ -87,6 +87,9 @@ type Standing struct {
 	// Barred reports that the role of the instance may not register all procedures of the service. Drained is set too,
 	// so that replicas of all releases pass it over.
 	Barred bool `cbor:"27,keyasint,omitempty"`
+	// Refused counts the procedures that an instance of a service with the policy single keeps asking for, and that other
+	// instances have. Replicas of link protocol 6 do not set it.
+	Refused int `cbor:"30,keyasint,omitempty"`
 
 	Tenure
 }

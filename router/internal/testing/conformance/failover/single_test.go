@@ -1,0 +1,66 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+var fiveProcedures = []string{"svc.p0", "svc.p1", "svc.p2", "svc.p3", "svc.p4"}
+
+// keepRegistering asks for each procedure again and again, as the client packages do after a refusal or a revocation.
+func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
+	for _, uri := range uris {
+		go func() {
+			for {
+				_ = i.tryRegister(uri) // it fails while any session has the procedure
+				select {
+				case <-time.After(pause):
+				case <-i.f.t.Context().Done():
+					return
+				}
+			}
+		}()
+	}
+}
+
+// The first instance asks for its procedures more often than the complete one, and must not get them back.
+func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
+	t.Parallel()
+	for part := 2; part < len(fiveProcedures); part++ {
+		t.Run(fmt.Sprint(part, " of 5"), func(t *testing.T) {
+			withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
+				partial := f.start(0, "partial", fiveProcedures[:part]...)
+				old := partial.runJob("svc.p0", 0)
+				partial.keepRegistering(300*time.Millisecond, fiveProcedures[:part]...)
+				time.Sleep(2 * time.Second)
+				complete := f.start(1, "complete", "other.p")
+				complete.keepRegistering(2*time.Second, fiveProcedures...)
+				job := complete.runJob("svc.p0", 0)
+				time.Sleep(8 * time.Second)
+				term := f.servedBy("complete", fiveProcedures...)
+				old.wasNeverCutOff()
+				time.Sleep(20 * time.Second)
+				job.runsIn(term)
+			})
+		})
+	}
+}
+
+// An instance that asks only once would serve two procedures instead of three.
+func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
+	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
+		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)
+		time.Sleep(2 * time.Second)
+		term := f.servedBy("partial", fiveProcedures[:3]...)
+		once := f.start(1, "once", "other.p")
+		for _, uri := range fiveProcedures {
+			_ = once.tryRegister(uri) // the first three are refused
+		}
+		time.Sleep(5 * time.Second)
+		job.runsIn(term)
+		f.servedBy("partial", fiveProcedures[:3]...)
+	})
+}

@@ -26,6 +26,12 @@ func OfProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedu
 func OfService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
 	spec := service.Spec.ProcedureSpec("")
+	if spec.Invoke.HasActiveCallee() && len(state.Instances) > 0 && state.Active == 0 && len(state.Limitations) > 0 {
+		return []Problem{{
+			Reason: NoUsableCallee, Subject: subject, Summary: "no usable callee",
+			Text: "No instance is active. " + strings.Join(state.Limitations, " "),
+		}}
+	}
 	var complete []v1alpha1.RouterCalleeState
 	var incomplete []string
 	for _, instance := range state.Instances {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
@@ -22,6 +23,26 @@ func init() {
 			r.node.stepInOrder(session, func(m *control.Machine) { election.Of(m).NoteRevoked(procedure, session) })
 		}
 	}
+	handover.BarredRoles = func(node any, realm, service string) []string {
+		return node.(*Node).barredRoles(registry.ServiceKey(realm, service))
+	}
+}
+
+// barredRoles implements handover.BarredRoles.
+func (n *Node) barredRoles(service registry.ProcedureKey) (roles []string) {
+	p, ok := n.table.Find(service)
+	if !ok {
+		return nil
+	}
+	list := p.Callees()
+	for i := range list.Entries {
+		info, listed := n.table.Sessions.Get(list.Entries[i].Session)
+		if listed && list.Entries[i].Standing().Barred {
+			roles = append(roles, info.AuthRole)
+		}
+	}
+	slices.Sort(roles)
+	return slices.Compact(roles)
 }
 
 // SetUnreachable records that the host of a session is silent, or that it is not any more. Calls go to

@@ -47,6 +47,10 @@ var SetRules func(node any, rules Rules)
 // Package cluster sets it.
 var NoteRevoked func(realm any, session wamp.ID, match wamp.Match, uri string)
 
+// BarredRoles returns the sorted roles whose instances of a service cannot become active, as a *cluster.Node knows them.
+// Package cluster sets it.
+var BarredRoles func(node any, realm, service string) []string
+
 // Work describes unanswered invocations of one session.
 type Work struct {
 	// Oldest and Newest are their smallest and largest ids, or 0.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,6 +20,7 @@ const (
 	olderRouters = "A router of the cluster is older than 0.4.0. Until it is replaced, each procedure has its own active callee " +
 		"and term, leases and drained instances do not hold, and that router applies none of the service's settings."
 	notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
+	barredRole   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
 )
 
 // ServiceOf implements admin.ServiceSource.
@@ -135,6 +138,11 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 		}
 	}
 	state.Term = election.Term
+	if active == nil {
+		for _, role := range handover.BarredRoles(node, key.Realm, key.ServiceID()) {
+			state.Limitations = append(state.Limitations, fmt.Sprintf(barredRole, role))
+		}
+	}
 	serving := r.serving(key, state.Invoke, instances, active)
 	covered := r.coverageOf(key, procedures, serving)
 	for _, i := range instances {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -168,6 +170,19 @@ func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
 		time.Sleep(7 * time.Second)
 		if state := job.state(); state.term != 0 || state.renewed.After(asked) {
 			t.Errorf("a job that began after the revocation is %+v", state)
+		}
+	})
+}
+
+func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
+	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
+		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
+		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
+		time.Sleep(time.Second)
+		state := f.state(2)
+		found := problems.OfService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
+		if len(found) != 1 || found[0].Reason != problems.NoUsableCallee || !strings.Contains(found[0].Text, `the role "plugin"`) {
+			t.Errorf("the problems are %+v", found)
 		}
 	})
 }

@@ -64,7 +64,7 @@ func routersThere(s *scope) (there int32) {
 }
 
 func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapshot.Snapshot, error) {
-	if err := r.recallSnapshot(ctx, s); err != nil {
+	if err := r.restoreSnapshot(ctx, s); err != nil {
 		return nil, err
 	}
 	// They are only read: thousands of them are not copied each time that one changed.

@@ -90,8 +90,8 @@ func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// recallCredentials reads, once, the credentials that an earlier operator published: their salt stays.
-func (r *Reconciler) recallCredentials(ctx context.Context, s *scope) error {
+// restoreCredentials reads, once, the credentials that an earlier operator published: their salt stays.
+func (r *Reconciler) restoreCredentials(ctx context.Context, s *scope) error {
 	m := s.memory
 	if m.salt != "" {
 		return nil

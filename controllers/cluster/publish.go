@@ -120,12 +120,12 @@ func (r *Reconciler) published(ctx context.Context, s *scope) ([]*corev1.ConfigM
 	return there, nil
 }
 
-// recallSnapshot reads, before the first compilation, what an earlier operator left for the routers.
-func (r *Reconciler) recallSnapshot(ctx context.Context, s *scope) error {
+// restoreSnapshot reads, before the first compilation, what an earlier operator left for the routers.
+func (r *Reconciler) restoreSnapshot(ctx context.Context, s *scope) error {
 	if s.memory.compiled != nil {
 		return nil
 	}
-	if err := r.recallCredentials(ctx, s); err != nil {
+	if err := r.restoreCredentials(ctx, s); err != nil {
 		return err
 	}
 	there, err := r.published(ctx, s)

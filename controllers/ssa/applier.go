@@ -89,7 +89,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 			return err
 		}
 		next.version = current.GetResourceVersion()
-		if a.recall(key) == next {
+		if a.remembered(key) == next {
 			return nil
 		}
 	case apierrors.IsNotFound(err):
@@ -164,7 +164,7 @@ func (a *Applier) Forget(owner types.UID) {
 	}
 }
 
-func (a *Applier) recall(key objectKey) application {
+func (a *Applier) remembered(key objectKey) application {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.applied[key]

@@ -70,7 +70,7 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 		return nil, fmt.Errorf("marshalling %s %s: %w", key.kind.Kind, key.name, err)
 	}
 	next := sighting{owner: owner.GetUID(), desired: sha256.Sum256(data), at: f.Now()}
-	last := f.recall(key)
+	last := f.remembered(key)
 	same := last.owner == next.owner && last.desired == next.desired
 	if same && next.at.Sub(last.at) < maxAge {
 		return last.object, nil
@@ -107,7 +107,7 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 // an owner: nobody else makes it anew.
 func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.GroupVersionKind, name types.NamespacedName) error {
 	key := foreignKey{kind: kind, name: name}
-	if last := f.recall(key); last.owner == owner.GetUID() && last.desired == [sha256.Size]byte{} {
+	if last := f.remembered(key); last.owner == owner.GetUID() && last.desired == [sha256.Size]byte{} {
 		return nil
 	}
 	if err := f.known(kind); err != nil {
@@ -185,7 +185,7 @@ func (f *Foreign) read(ctx context.Context, key foreignKey) (*unstructured.Unstr
 	return object, nil
 }
 
-func (f *Foreign) recall(key foreignKey) sighting {
+func (f *Foreign) remembered(key foreignKey) sighting {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.seen[key]

@@ -11,7 +11,7 @@ import (
 var (
 	_ handover.Callee        = (*Client)(nil)
 	_ handover.ServiceCallee = (*Client)(nil)
-	_ handover.Prober        = (*Client)(nil)
+	_ handover.Pingable      = (*Client)(nil)
 )
 
 // Unfinished implements handover.Callee.

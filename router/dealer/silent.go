@@ -92,7 +92,7 @@ func (cl *Client) WhenResponsive(f func()) {
 	f()
 }
 
-// Probe implements handover.Prober.
+// Probe implements handover.Pingable.
 func (cl *Client) Probe(answered func()) bool {
 	conn := cl.session.Liveness()
 	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
@@ -102,7 +102,7 @@ func (cl *Client) Probe(answered func()) bool {
 	return true
 }
 
-// Drop implements handover.Prober.
+// Drop implements handover.Pingable.
 func (cl *Client) Drop(why string) {
 	conn := cl.session.Liveness()
 	if conn != nil {

@@ -20,12 +20,12 @@
 //
 // # Owners
 //
-// The ready member with the highest rendezvous score of a slot is its candidate. It becomes the owner in three steps
-// (claim.go):
+// The ready member with the highest rendezvous score of a slot becomes its owner by a slot claim, which is unrelated to
+// the claim of a term in package election. It has three steps (claim.go):
 //
 //  1. Seal. Former owners that are alive stop deciding, and send a fence behind their calls on every link. When it has
 //     come back, each turn that they dealt has been delivered or refused.
-//  2. Claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last turn that it
+//  2. Slot claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last turn that it
 //     saw and the version of its list.
 //  3. Act. With all answers and all lists, the new owner continues after the last turn that any member saw.
 //
@@ -39,8 +39,8 @@
 // By default each part of a split cluster continues by itself. When the parts meet again, the owner with the lower
 // epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (rivals.go). With the
 // partition policy Majority, a member decides only while more than half of the replicas have confirmed its heartbeats
-// within the last 0.8 s. The others replace it when a majority has been without links to it for longer than that
-// (majority.go, registry/lease.go).
+// within the last 0.8 s. That is its mandate, which released names such as HasLease call a lease. The others replace it
+// when a majority has been without links to it for longer than that (majority.go, registry/lease.go).
 //
 // # Invariants
 //

@@ -35,13 +35,13 @@ type failoverState struct {
 	orders   map[uint64]switchoverOrder
 	// deferred are the REGISTERs that wait until the other instances of a service with the policy single have settled.
 	deferred []*serviceRegistration
-	probes   probeState
+	liveness pingState
 }
 
 func newFailoverState() failoverState {
 	return failoverState{
 		watches: map[wamp.ID]*watch{}, dirty: map[wamp.ID]struct{}{}, timed: map[wamp.ID]struct{}{},
-		orders: map[uint64]switchoverOrder{}, probes: newProbeState(),
+		orders: map[uint64]switchoverOrder{}, liveness: newPingState(),
 	}
 }
 
@@ -56,10 +56,10 @@ func (m *Machine) tickFailover() {
 func (m *Machine) summarizeMembers() election.Members {
 	quorum := m.Table.Quorum.Load()
 	s := election.Members{Hash: uint64(quorum)<<8 | uint64(m.State), CutOff: true}
-	leased := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
+	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
 	for _, p := range m.Peers {
 		state := p.linkCount
-		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), quorum != 0 && p.LastConfirmed.Load() > leased} {
+		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), quorum != 0 && p.LastConfirmed.Load() > recent} {
 			state <<= 1
 			if bit {
 				state++

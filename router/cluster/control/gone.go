@@ -149,7 +149,7 @@ func (m *Machine) checkGone() {
 }
 
 // mayForget reports whether a member that gossip found dead may be forgotten. No other member may
-// have links to it. In Majority mode its lease must have expired, too. The information from gossip
+// have links to it. In Majority mode its mandate must have expired, too. The information from gossip
 // may be older than the links that were just lost, since gossip needs longer to detect that a split
 // has healed. So a member that was linked gets GoneAfter, like any other.
 func (m *Machine) mayForget(p *Peer) bool {

@@ -69,7 +69,7 @@ func (h electionHost) Revoke(key registry.RecordKey) {
 }
 
 func (h electionHost) Ping(callee *registry.Entry, key election.Key) election.Verdict {
-	return h.m.probe(callee, key)
+	return h.m.verdictOn(callee, key)
 }
 
 func (h electionHost) DropIfSilent(session wamp.ID, deadline time.Time) {

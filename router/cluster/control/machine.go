@@ -33,7 +33,7 @@ const (
 	gonePair      = 500 * time.Millisecond
 	goneAlone     = time.Second
 	goneUnrelayed = 10 * time.Second
-	// MergeWait is how long an owner grants no places because others have links to a member that it
+	// MergeWait is how long an owner grants no registrations because others have links to a member that it
 	// has none to.
 	MergeWait = 2 * time.Second
 	// claimRetry is the longest random pause after a refused claim.
@@ -92,7 +92,7 @@ type Machine struct {
 	// procedure.
 	followers     int
 	queuedAsks    []queuedAsk                              // asks for slots that this member is claiming
-	pendingGrants map[registry.ProcedureKey][]pendingGrant // granted places whose record has not arrived yet
+	pendingGrants map[registry.ProcedureKey][]pendingGrant // granted registrations whose record has not arrived yet
 
 	confirmations  []confirmation  // by version
 	started        time.Time       // the time of the first step
@@ -116,7 +116,7 @@ type Machine struct {
 	// the largest number of procedures that a step looks through.
 	MaxStepSize, MaxScan int
 	// Resume runs a further step of the machine. Callbacks use it to report what callees have done. If it is nil,
-	// callees are not probed, and calls do not wait for the event that announces a term.
+	// callees are not pinged, and calls do not wait for the event that announces a term.
 	Resume func(step func(*Machine))
 }
 
@@ -227,7 +227,7 @@ func (m *Machine) EndStep() {
 // Tick handles the passing of time. It must be called every few tens of milliseconds.
 func (m *Machine) Tick() {
 	m.slotsChanged = true
-	m.checkLease()
+	m.checkMajority()
 	m.expireRotations()
 	m.expireAsks()
 	m.reportOrphans()
@@ -317,8 +317,8 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.onSwitchoverAnswer(msg)
 	case *switchoverCancel:
 		m.cancelSwitchover(p, msg.Number)
-	case *calleeProbe:
-		m.onCalleeProbe(p, msg)
+	case *calleePing:
+		m.onCalleePing(p, msg)
 	case *calleeAlive:
 		m.onCalleeAlive(msg.Session)
 	case *electionNews:

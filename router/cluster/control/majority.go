@@ -19,13 +19,13 @@ const (
 // means Available mode.
 func (m *Machine) SetQuorum(replicas int) {
 	m.Table.Quorum.Store(int64(replicas))
-	m.checkLease()
+	m.checkMajority()
 	m.EndStep()
 }
 
-// checkLease makes an owner without a majority stop, until it is known whether others have claimed
+// checkMajority makes an owner without a majority stop, until it is known whether others have claimed
 // its slots meanwhile.
-func (m *Machine) checkLease() {
+func (m *Machine) checkMajority() {
 	if m.Table.HasLease(m.Now) {
 		m.minoritySince, m.lastMajority = time.Time{}, m.Now
 		if m.Table.InMinority.Swap(false) {

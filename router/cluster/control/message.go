@@ -45,7 +45,7 @@ const (
 	kindSwitchoverAsk
 	kindSwitchoverAnswer
 	kindSwitchoverCancel
-	kindCalleeProbe
+	kindCalleePing
 	kindCalleeAlive
 	kindElectionNews
 	kindLeaseAck
@@ -347,8 +347,8 @@ func Parse(b []byte) (Message, error) {
 		m = &switchoverAnswer{}
 	case kindSwitchoverCancel:
 		m = &switchoverCancel{}
-	case kindCalleeProbe:
-		m = &calleeProbe{}
+	case kindCalleePing:
+		m = &calleePing{}
 	case kindCalleeAlive:
 		m = &calleeAlive{}
 	case kindElectionNews:

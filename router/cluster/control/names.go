@@ -95,13 +95,13 @@ func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) w
 	return wamp.ID(m.random(int64(wamp.MaxID))) + 1
 }
 
-// granted returns the grant of a place. The public id is in Text, which members without ProtocolNames read only
+// granted returns the grant of a registration. The public id is in Text, which members without ProtocolNames read only
 // with an error. They would reject a further field.
 func granted(stamp uint64, invoke registry.Policy, publicID wamp.ID) *grant {
 	return &grant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }
 
-// publicID returns the public id in the grant of a place, or 0.
+// publicID returns the public id in the grant of a registration, or 0.
 func (g *grant) publicID() wamp.ID {
 	id, _ := strconv.ParseUint(g.Text, 10, 64) // Text is empty from an owner without ProtocolNames
 	return wamp.ID(id)

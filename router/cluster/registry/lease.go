@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// LeaseDuration is the lease of an owner in Majority mode: how long it may deal and grant after
-	// it sent a heartbeat that more than half of the replicas have confirmed.
+	// LeaseDuration is the mandate of an owner in Majority mode: how long it may deal and grant after
+	// it sent a heartbeat that more than half of the replicas have confirmed. It is not the lease of a job.
 	LeaseDuration = member.BreakAfter
 	// StepTimeout is the longest time between two steps of a member that counts as normal. Steps
 	// are due every few tens of milliseconds. After a longer pause the member must check whether it
@@ -25,7 +25,7 @@ var processStart = time.Now()
 func MonotonicNanos(t time.Time) int64 { return processStart.UnixNano() + int64(t.Sub(processStart)) }
 
 // HasLease reports whether this replica may act as an owner. In Available mode it always may. In
-// Majority mode more than half of the replicas must have confirmed a recent heartbeat. The lease
+// Majority mode more than half of the replicas must have confirmed a recent heartbeat. This mandate
 // ends before another replica can take over.
 func (t *Table) HasLease(now time.Time) bool {
 	quorum := t.Quorum.Load()

@@ -162,7 +162,7 @@ func (m *Machine) derive(c *candidate) {
 		c.former = nil
 	}
 	m.revokeIfOutdone(c)
-	if c.next.Left && c.phase == Standby && !m.keepsPlace(c) {
+	if c.next.Left && c.phase == Standby && !m.awaitsReturn(c) {
 		m.host.Remove(c.procedure.Record(c.entry).Key)
 		return
 	}

@@ -13,9 +13,11 @@ import (
 const (
 	// voteWait is how long a claim waits for votes beyond those that it needs.
 	voteWait = 2 * time.Second
+	// backingLife is how long a confirmed heartbeat backs a holder, from its sending. It is unrelated to the lease of a job.
+	backingLife = registry.LeaseDuration
 	// VoteLife is how long a router keeps the records of another one, and so its votes for them, after their links broke.
-	// It exceeds the time for which a confirmed heartbeat backs a holder by a quarter, for clocks that differ in speed.
-	VoteLife = registry.LeaseDuration * 5 / 4
+	// It exceeds backingLife by a quarter, for clocks that differ in speed.
+	VoteLife = backingLife * 5 / 4
 	// minAskPause and maxAskPause bound the pause before a router that has refused its vote is asked again.
 	minAskPause = 5 * time.Millisecond
 	maxAskPause = 250 * time.Millisecond

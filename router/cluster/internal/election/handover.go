@@ -294,7 +294,7 @@ func (m *Machine) awaitsJob(c *candidate) bool {
 // mayComplete reports whether a holder that gets no new calls may end its tenure.
 func (m *Machine) mayComplete(c *candidate, next change) bool {
 	switch {
-	case m.awaitsJob(c), next.cause != standing.Switchover && m.keepsPlace(c):
+	case m.awaitsJob(c), next.cause != standing.Switchover && m.awaitsReturn(c):
 		return false
 	case next.planned && m.host.Ping(next.to, c.key) != Alive:
 		return false

@@ -137,7 +137,7 @@ type election struct {
 	// largestTerm is the largest term in which a candidate is known to have been active.
 	largestTerm uint64
 	// places has the places of instances that were lost with their router, by identity.
-	places map[uint64]Place
+	places map[uint64]RememberedPlace
 	comparison
 	pending
 }

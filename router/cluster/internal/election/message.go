@@ -44,7 +44,7 @@ type News struct {
 	Election Key
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
-	Places      []Place `cbor:",omitempty"`
+	Places      []RememberedPlace `cbor:",omitempty"`
 	// Session, Term and Serial identify a change of the lease. Serial is 0 if there is no lease, and Remaining if it was
 	// released. Scope is empty in a renewal whose receiver has it.
 	Session      wamp.ID

@@ -35,8 +35,8 @@ type name struct {
 	returnVersion uint64
 }
 
-// Place is the place of an instance that has no record.
-type Place struct {
+// RememberedPlace is the place of an instance that has no record.
+type RememberedPlace struct {
 	Instance, Principal string
 	Identity, Place     uint64
 	// Remaining is set in messages, and until at a router.
@@ -59,15 +59,15 @@ func (m *Machine) notePlace(el *election, list *registry.CalleeList, e *registry
 		delete(el.places, s.Identity)
 		return
 	}
-	m.rememberPlace(el, Place{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: placeMemory})
+	m.rememberPlace(el, RememberedPlace{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: placeMemory})
 }
 
-func (m *Machine) rememberPlace(el *election, p Place) {
+func (m *Machine) rememberPlace(el *election, p RememberedPlace) {
 	if el.places == nil {
-		el.places = map[uint64]Place{}
+		el.places = map[uint64]RememberedPlace{}
 	}
 	if len(el.places) >= maxPlaces {
-		maps.DeleteFunc(el.places, func(_ uint64, old Place) bool { return !m.now.Before(old.until) })
+		maps.DeleteFunc(el.places, func(_ uint64, old RememberedPlace) bool { return !m.now.Before(old.until) })
 	}
 	if len(el.places) < maxPlaces {
 		p.until = m.now.Add(p.Remaining)
@@ -166,8 +166,8 @@ func (m *Machine) hasReturned(c *candidate) bool {
 	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)
 }
 
-// keepsPlace reports whether a record is away and has to stay, because its instance may still return.
-func (m *Machine) keepsPlace(c *candidate) bool {
+// awaitsReturn reports whether a record is away and has to stay, because its instance may still return.
+func (m *Machine) awaitsReturn(c *candidate) bool {
 	if !c.next.Away {
 		return false
 	}
@@ -188,7 +188,7 @@ func (m *Machine) keepsPlace(c *candidate) bool {
 }
 
 // placesOf returns the places that an election remembers, for another router.
-func (m *Machine) placesOf(el *election) (places []Place) {
+func (m *Machine) placesOf(el *election) (places []RememberedPlace) {
 	for _, identity := range slices.Sorted(maps.Keys(el.places)) {
 		p := el.places[identity]
 		p.Remaining = p.until.Sub(m.now)

@@ -160,9 +160,9 @@ type simCalleeHandle struct {
 	client *simClient
 }
 
-var _ handover.Prober = simCalleeHandle{}
+var _ handover.Pingable = simCalleeHandle{}
 
-// Probe implements handover.Prober.
+// Probe implements handover.Pingable.
 func (h simCalleeHandle) Probe(answered func()) bool {
 	n := h.client.node
 	n.later(n.net.between(0, 5*time.Millisecond), func() {
@@ -173,7 +173,7 @@ func (h simCalleeHandle) Probe(answered func()) bool {
 	return true
 }
 
-// Drop implements handover.Prober.
+// Drop implements handover.Pingable.
 func (h simCalleeHandle) Drop(why string) {
 	n := h.client.node
 	n.net.note("%s drops %v: %s", n.id, h.client.client, why)

@@ -20,8 +20,8 @@ type ServiceCallee interface {
 	UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) Work
 }
 
-// Prober is a Callee whose connection can be checked.
-type Prober interface {
+// Pingable is a Callee whose connection can be checked.
+type Pingable interface {
 	// Probe pings the callee, and calls answered at its next input, which may never come. It reports false, and does
 	// not call answered, if the callee cannot be pinged.
 	Probe(answered func()) bool

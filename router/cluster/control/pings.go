@@ -31,38 +31,38 @@ const (
 	lapseReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
 )
 
-// calleeProbe asks for a ping of a session at the receiver.
-type calleeProbe struct {
+// calleePing asks for a ping of a session at the receiver.
+type calleePing struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
 	// Unused is never set, and ignored. Members of link protocol 6 end a silent session for it.
 	Unused bool
 }
 
-// calleeAlive answers a calleeProbe.
+// calleeAlive answers a calleePing.
 type calleeAlive struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
 }
 
-func (*calleeProbe) kind() MessageKind { return kindCalleeProbe }
+func (*calleePing) kind() MessageKind { return kindCalleePing }
 
 func (*calleeAlive) kind() MessageKind { return kindCalleeAlive }
 
-type probeState struct {
-	proofs map[wamp.ID]*proof // by the session that was probed from here
+type pingState struct {
+	proofs map[wamp.ID]*proof // by the session that was pinged from here
 	pings  map[wamp.ID]*ping  // by the session here that has not answered yet
 	// named has the sessions of each instance in the cluster, in the order of their arrival.
 	named map[registry.Instance][]wamp.ID
 }
 
-func newProbeState() probeState {
-	return probeState{proofs: map[wamp.ID]*proof{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}}
+func newPingState() pingState {
+	return pingState{proofs: map[wamp.ID]*proof{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}}
 }
 
-// proof is the state of the probes of one session.
+// proof is the state of the pings of one session.
 type proof struct {
-	// unansweredSince is when the oldest probe without an answer was sent, or zero. sentAt is that of the latest.
+	// unansweredSince is when the oldest ping without an answer was sent, or zero. sentAt is that of the latest.
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
@@ -72,28 +72,28 @@ type proof struct {
 
 // ping is a ping of a session here.
 type ping struct {
-	prober handover.Prober
+	callee handover.Pingable
 	askers []*Peer // nil for this member itself
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
 }
 
 func (m *Machine) proofOf(session wamp.ID) *proof {
-	found := m.failover.probes.proofs[session]
+	found := m.failover.liveness.proofs[session]
 	if found == nil {
 		found = &proof{waiting: map[election.Key]struct{}{}}
-		m.failover.probes.proofs[session] = found
+		m.failover.liveness.proofs[session] = found
 	}
 	found.usedAt = m.Now
 	return found
 }
 
-// probe returns what is known about a callee, and probes it if that is not recent. The election is woken when
+// verdictOn returns what is known about a callee, and pings it if that is not recent. The election is woken when
 // the answer arrives.
-func (m *Machine) probe(e *registry.Entry, key election.Key) election.Verdict {
+func (m *Machine) verdictOn(e *registry.Entry, key election.Key) election.Verdict {
 	p := m.proofOf(e.Session)
 	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
-		m.sendProbe(e, p)
+		m.requestPing(e, p)
 	}
 	if !p.unansweredSince.IsZero() {
 		p.waiting[key] = struct{}{}
@@ -107,21 +107,21 @@ func (m *Machine) probe(e *registry.Entry, key election.Key) election.Verdict {
 	return election.Unproven
 }
 
-// provedAlive reports whether a callee has just answered a probe.
+// provedAlive reports whether a callee has just answered a ping.
 func (m *Machine) provedAlive(e *registry.Entry) bool {
-	p := m.failover.probes.proofs[e.Session]
+	p := m.failover.liveness.proofs[e.Session]
 	return p != nil && m.Now.Sub(p.answeredAt) < proofLife
 }
 
-func (m *Machine) sendProbe(e *registry.Entry, p *proof) {
+func (m *Machine) requestPing(e *registry.Entry, p *proof) {
 	p.sentAt = m.Now
 	if p.unansweredSince.IsZero() {
 		p.unansweredSince = m.Now
 	}
-	request := &calleeProbe{Session: e.Session}
+	request := &calleePing{Session: e.Session}
 	switch peer := m.Peer(e.Member.ID); {
 	case peer == nil:
-		m.onCalleeProbe(nil, request)
+		m.onCalleePing(nil, request)
 	case peer.supportsServices():
 		m.Send(peer, request)
 	default: // its release cannot tell
@@ -129,11 +129,11 @@ func (m *Machine) sendProbe(e *registry.Entry, p *proof) {
 	}
 }
 
-func (m *Machine) onCalleeProbe(from *Peer, request *calleeProbe) {
+func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
 	started := m.ping(request.Session)
 	switch {
 	case started == nil && m.sessionHandle(request.Session) != nil:
-		m.answerProbe(from, request.Session)
+		m.answerPing(from, request.Session)
 		return
 	case started == nil:
 		return
@@ -158,18 +158,18 @@ func (m *Machine) sessionHandle(session wamp.ID) registry.CalleeHandle {
 
 // ping pings a session here, unless a ping is unanswered. It returns nil if the connection cannot be checked.
 func (m *Machine) ping(session wamp.ID) *ping {
-	pings := m.failover.probes.pings
+	pings := m.failover.liveness.pings
 	if pings[session] != nil {
 		return pings[session]
 	}
-	prober, ok := m.sessionHandle(session).(handover.Prober)
+	callee, ok := m.sessionHandle(session).(handover.Pingable)
 	if !ok || m.Resume == nil {
 		return nil
 	}
-	pings[session] = &ping{prober: prober}
+	pings[session] = &ping{callee: callee}
 	m.Out.Callbacks = append(m.Out.Callbacks, func() {
 		answered := func() { m.Resume(func(m *Machine) { m.onPong(session, true) }) }
-		if !prober.Probe(answered) {
+		if !callee.Probe(answered) {
 			m.Resume(func(m *Machine) { m.onPong(session, false) })
 		}
 	})
@@ -180,21 +180,21 @@ func (m *Machine) ping(session wamp.ID) *ping {
 // the doubt, except when its lease runs out: it has shown then that it can speak, and has stopped.
 func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	defer m.EndStep()
-	answered := m.failover.probes.pings[session]
+	answered := m.failover.liveness.pings[session]
 	if answered == nil {
 		return
 	}
 	askers := answered.askers
 	answered.askers = nil
 	if pinged || answered.dropAt.IsZero() {
-		delete(m.failover.probes.pings, session)
+		delete(m.failover.liveness.pings, session)
 	}
 	for _, asker := range askers {
-		m.answerProbe(asker, session)
+		m.answerPing(asker, session)
 	}
 }
 
-func (m *Machine) answerProbe(to *Peer, session wamp.ID) {
+func (m *Machine) answerPing(to *Peer, session wamp.ID) {
 	if to == nil {
 		m.onCalleeAlive(session)
 		return
@@ -203,7 +203,7 @@ func (m *Machine) answerProbe(to *Peer, session wamp.ID) {
 }
 
 func (m *Machine) onCalleeAlive(session wamp.ID) {
-	p := m.failover.probes.proofs[session]
+	p := m.failover.liveness.proofs[session]
 	if p == nil {
 		return
 	}
@@ -218,14 +218,14 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 
 // expireProofs forgets the proofs that nothing needs, and ends the sessions that have been silent for too long.
 func (m *Machine) expireProofs() {
-	probes := &m.failover.probes
-	for session, p := range probes.proofs {
+	liveness := &m.failover.liveness
+	for session, p := range liveness.proofs {
 		if m.Now.Sub(p.usedAt) > proofMemory {
-			delete(probes.proofs, session)
+			delete(liveness.proofs, session)
 		}
 	}
 	var overdue []wamp.ID
-	for session, p := range probes.pings {
+	for session, p := range liveness.pings {
 		// After a pause of this process, the answer may be waiting in the socket.
 		if !p.dropAt.IsZero() && !m.Now.Before(p.dropAt) && m.Now.Sub(m.failover.resumedAt) >= proofLife {
 			overdue = append(overdue, session)
@@ -233,10 +233,10 @@ func (m *Machine) expireProofs() {
 	}
 	slices.Sort(overdue)
 	for _, session := range overdue {
-		p := probes.pings[session]
-		delete(probes.pings, session)
+		p := liveness.pings[session]
+		delete(liveness.pings, session)
 		m.setUnreachable(session, true) // other replicas report that as the cause of the take-over
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.prober.Drop(lapseReason) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(lapseReason) })
 	}
 }
 
@@ -244,27 +244,27 @@ func (m *Machine) expireProofs() {
 func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	f := &m.failover
 	if !added && info.Member == m.Self {
-		delete(f.probes.pings, info.Session)
+		delete(f.liveness.pings, info.Session)
 		m.election.CloseSession(info.Session)
 	}
 	instance, named := info.Instance()
 	if !named {
 		return
 	}
-	sessions := slices.DeleteFunc(f.probes.named[instance], func(session wamp.ID) bool { return session == info.Session })
+	sessions := slices.DeleteFunc(f.liveness.named[instance], func(session wamp.ID) bool { return session == info.Session })
 	if added {
 		// Sessions that share a name in large numbers are not all pinged.
 		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
 	}
-	f.probes.named[instance] = sessions
+	f.liveness.named[instance] = sessions
 	if len(sessions) == 0 {
-		delete(f.probes.named, instance)
+		delete(f.liveness.named, instance)
 	}
 }
 
-// probeNamesakes pings the other sessions of the same instance that have the registration that a session asks for. It
+// pingNamesakes pings the other sessions of the same instance that have the registration that a session asks for. It
 // reports whether one of them may still turn out to be dead.
-func (m *Machine) probeNamesakes(k registry.RecordKey, since time.Time) (undecided bool) {
+func (m *Machine) pingNamesakes(k registry.RecordKey, since time.Time) (undecided bool) {
 	info, ok := m.Table.Sessions.Get(k.Session)
 	if !ok {
 		return false
@@ -274,11 +274,11 @@ func (m *Machine) probeNamesakes(k registry.RecordKey, since time.Time) (undecid
 		return false
 	}
 	instance, named := info.Instance()
-	sessions := m.failover.probes.named[instance]
+	sessions := m.failover.liveness.named[instance]
 	if !named || len(sessions) < 2 {
 		return false
 	}
-	probed := 0
+	pinged := 0
 	for _, session := range sessions {
 		e := p.Callees().Find(func(e *registry.Entry) bool { return e.Session == session && !e.Left() })
 		if e == nil || session == k.Session {
@@ -287,11 +287,11 @@ func (m *Machine) probeNamesakes(k registry.RecordKey, since time.Time) (undecid
 		proof := m.proofOf(session)
 		answered := !proof.answeredAt.Before(since.Add(-proofLife / 5))
 		if !answered && proof.unansweredSince.IsZero() {
-			m.sendProbe(e, proof)
+			m.requestPing(e, proof)
 		}
 		undecided = undecided || !proof.unansweredSince.IsZero() && m.Now.Sub(since) < namesakeWait
-		probed++
-		if probed == maxNamesakes {
+		pinged++
+		if pinged == maxNamesakes {
 			break
 		}
 	}
@@ -301,7 +301,7 @@ func (m *Machine) probeNamesakes(k registry.RecordKey, since time.Time) (undecid
 // awaitsNamesake pings the namesakes of an ask, and reports whether the ask should wait for the result. That is so for
 // the policy single, where a dead session would cause a refusal.
 func (m *Machine) awaitsNamesake(a *pendingAsk) bool {
-	if !m.probeNamesakes(a.key, a.deadline.Add(-OwnerTimeout)) {
+	if !m.pingNamesakes(a.key, a.deadline.Add(-OwnerTimeout)) {
 		return false
 	}
 	d := m.Table.Declaration(a.key.Procedure())
@@ -313,12 +313,12 @@ func (m *Machine) awaitsNamesake(a *pendingAsk) bool {
 
 // noteInput handles that a session here has sent a request, which answers its ping.
 func (m *Machine) noteInput(session wamp.ID) {
-	p := m.failover.probes.pings[session]
+	p := m.failover.liveness.pings[session]
 	if p == nil {
 		return
 	}
-	delete(m.failover.probes.pings, session)
+	delete(m.failover.liveness.pings, session)
 	for _, asker := range p.askers {
-		m.answerProbe(asker, session)
+		m.answerPing(asker, session)
 	}
 }

@@ -3,54 +3,69 @@
 //
 // # Words
 //
-//   - An election chooses among the records of one list. Its candidates are the callees of a procedure, or the sessions
-//     that have procedures of a service. Only a candidate's own router writes its record; all routers have copies.
-//   - A tenure is what a candidate has from its claim until it is a standby again. It has a term, a number, and a scope,
-//     the set of procedures that its router declared for the election when it began. The scope never changes.
-//   - The holder is the candidate whose tenure is in phase Active, Stopping or Finishing.
-//   - A lease is the holder's right to run a background job for a time. It has the term and the scope of the tenure.
-//   - Two tenures or leases overlap if they are in one election, or if their scopes have a procedure in common.
-//   - A router backs a holder if it has voted for it on their present link, and has confirmed a heartbeat of the holder's
-//     router within the last 0.8 s.
-//   - A place orders the candidates: it is the stamp of an instance's first registration.
+// A router lists each registration of its sessions as a record, with a stamp that orders it, and copies its records to the
+// other routers over links; see package control. exclusive is failover.exclusive, and Majority the partitionPolicy.
+//
+//   - An election chooses among candidates: the callees of a procedure, or the sessions that have procedures of a service.
+//     Only a candidate's own router writes its record. What that router alone knows about it is its seat.
+//   - A place orders the candidates. It is the stamp of an instance's first registration.
+//   - A tenure is what a candidate has from its claim until it is a standby again. It has a term, which is a number, and a
+//     scope: the procedures that its router declared for the election when it began. The scope never changes.
+//   - The holder is the candidate in phase Active, Stopping or Finishing. In a pool all instances get calls, so being the
+//     holder only allows the lease, and an instance becomes a candidate by asking for that.
+//   - A lease is the right to run a background job for a time. It has the term and the scope of the holder's tenure, and
+//     lasts until it is released or runs out, even if tenure, session or router end before.
+//   - Two tenures or leases overlap if they are in one election, or if their scopes have a procedure in common. Those with
+//     the same election and scope form a territory.
+//   - A router backs a holder if its vote on their present link counts (rule 7), and it has confirmed a heartbeat that the
+//     holder's router sent within the last 0.8 s.
 //
 // # States
 //
 //	Standby → Claiming → Active ⇄ Stopping → Finishing → Released → Standby
 //
-// Finishing can also return to Active, and every phase can return to Standby. A callee that is serving when its procedure
-// gets an election goes from Standby to Active without a term, only to hand over. phase.go has the table, and the one
-// function that changes a phase. [Machine.Check] verifies it.
+// A candidate in Claiming collects votes, and may begin anew with a larger term. In Stopping it still gets calls, and its job
+// is recalled: asked to stop, which the callee reads as "release". In Finishing new calls wait for the open ones. In Released
+// it has named a successor and waits for that one to be active; the name does not refer to a lease. Finishing can return to
+// Active, and every phase to Standby. A callee that is serving when its procedure gets an election goes from Standby to
+// Active without a term, only to hand over. phase.go has the table and the one function that changes a phase.
 //
 // # Rules
 //
-//  1. Choice. succession.Choose says who should be the holder, from the records alone (handover.go, describe.go).
+//  1. Choice. Package succession says who should be the holder, from the records alone: by health, completeness, preference
+//     and place. The holder's router acts on that. Without a holder, the router of the chosen candidate does, and a named
+//     successor or a holder that resumes comes first. A candidate that is drained, or barred for its role, never claims.
 //  2. Claim. A candidate that is chosen claims with a term above all that its router has seen. It waits while its router
 //     knows an overlapping holder or lease, its own included (claim.go).
 //  3. Vote. A router votes for a tenure unless it lists an overlapping one of another session that holds or that has its
-//     vote. It sends the overlapping leases that it knows, and the largest term that has ended, ahead of its vote. A claim
-//     whose term is not larger begins anew. A router keeps a record, and so its vote, for 1 s after the link broke.
-//  4. Activation. A claim wins when all reachable routers have voted, or after 2 s. With exclusive and Majority it needs
-//     a majority that backs it, and each call checks that again. A holder that loses its majority claims a new term.
+//     vote. With its answer it sends the overlapping leases that it knows, and the largest term that has ended. A claim whose
+//     term is not larger begins anew. A router keeps a record, and so its vote, for 1 s after the link broke. When it drops
+//     the record, that term has ended.
+//  4. Activation. A claim wins when all reachable routers have voted for it, or after 2 s in any case. With exclusive and
+//     Majority it also needs a majority that backs it, with votes of the last second, and each call checks the backing
+//     again. A holder that loses its majority claims a new term.
 //  5. Lease. The holder's router sends each renewal to all routers. With exclusive and Majority it answers the callee when
 //     a majority has acknowledged it. A router acknowledges on the conditions on which it would vote (lease.go).
-//  6. Handover. The holder's router makes every change in the same steps: the job stops, the open calls finish, the tenure
-//     ends (handover.go). If its declarations give the holder another scope, the holder is its own successor, and
+//  6. Handover. The holder's router makes every planned change in the same steps: the job stops, the open calls finish, the
+//     tenure ends (handover.go). If its declarations give the holder another scope, the holder is its own successor, and
 //     tenures that are merged take each step together (grouping.go).
-//  7. Restart. A router that has started knows no votes and no leases. Its vote is binding for a claim after 1 s, and
-//     once it has the lists of all others or a leaseDuration has passed (leasetable.go).
+//  7. Restart. A router that has started knows no votes, leases or terms. Its vote counts towards a majority only after 1 s,
+//     and for a claim only once it has the leases of all others or a leaseDuration has passed (leasetable.go). It learns
+//     the largest ended term on each new link. Terms also follow the clock, for when all routers that knew one are lost.
 //
 // # Why P8 holds
 //
-// Take one procedure, with exclusive and Majority. All tenures and leases that have it in their scope overlap, whatever
-// their elections are called and whichever declarations each router has. A callee gets calls only for procedures in the scope
-// of its tenure.
+// P8 of docs/guarantees.md promises that one callee at a time gets the calls of a procedure, that terms grow, and that no two
+// jobs run at once. Take one procedure, with exclusive and Majority. All tenures and leases that have it in their scope
+// overlap, whatever their elections are called and whichever declarations each router has. A callee gets calls only for
+// procedures in the scope of its tenure.
 //
-// One holder: two majorities have a router in common. By rules 3 and 7, that router votes for the second tenure only after
-// the first has ended or its link has been broken for 1 s. By then it no longer backs the first, so by rule 4 the first gets
-// no calls.
+// One holder: by rule 4, two tenures that get calls at the same moment are both backed by a majority, so some router backs
+// both. By rules 3 and 7, it voted for the later one only after the earlier one had ended or their link had been broken for
+// 1 s. Backing lasts 0.8 s, so it cannot back both.
 //
-// Growing terms: the common router has seen the first term end before it votes, and by rule 3 the claim gets a larger one.
+// Growing terms: the majorities of two tenures have a router in common. It saw the earlier term end before it voted again, and
+// by rule 3 the claim got a larger one. If it restarted in between, rule 7 takes the place of its memory.
 //
 // One job: a lease that a callee was told of is known to a majority. The common router acknowledged it before it voted for
 // the next claim, since it would have refused afterwards. So by rules 3 and 7 the claim learns of the lease, and by rule 2
@@ -60,6 +75,6 @@
 //
 // # Checks
 //
-// search_test.go runs three machines through every order of events within a bound. Package simulation runs them with real
-// lists, links and calls, from random seeds.
+// [Machine.Check] verifies the states. search_test.go runs three machines through every order of events within a bound.
+// Package simulation runs them with real lists, links and calls, from random seeds.
 package election

@@ -38,7 +38,7 @@ func printAims(out io.Writer, results Results) {
 	for _, w := range Works {
 		for _, e := range w.entries() {
 			if e.Server == Ours {
-				compare(w.Work, e, rival(e, Baseline), cost, 1.05, fmt.Sprintf("CPU of that of the baseline, %d replicas", e.Replicas))
+				compare(w.Work, e, rival(e, Baseline), cost, 1.05, fmt.Sprintf("CPU of that of the baseline, %s, %d replicas", e.Protocol, e.Replicas))
 			}
 		}
 	}

@@ -119,7 +119,7 @@ func (w Work) entries() []Entry {
 		return []Entry{e, rival(e, Baseline), rival(e, NATS)}
 	}
 	return []Entry{
-		raw, rival(raw, Baseline), plain, web, nats, nexus, rival(web, Nexus),
-		raw2, rival(raw2, Baseline), {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, rival(raw2, NATS), bare,
+		raw, rival(raw, Baseline), plain, web, rival(web, Baseline), nats, nexus, rival(web, Nexus),
+		raw2, rival(raw2, Baseline), {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, {Baseline, wire.Web, 2}, rival(raw2, NATS), bare,
 	}
 }

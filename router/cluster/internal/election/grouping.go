@@ -176,6 +176,10 @@ func (m *Machine) deriveGroup(c *candidate) {
 	}
 	s.Service = wanted
 	joined := m.stand(key, c.entry, place)
+	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() { // records join in any order
+		joined.next.Place = c.entry.Stamp
+		m.store(joined)
+	}
 	if c.former != nil && joined.phase == Standby {
 		joined.former = c.former
 		m.agenda.moving = append(m.agenda.moving, seatKey{key, c.entry.Session})

@@ -41,6 +41,8 @@ type Fence struct {
 	CutOff func(call *Work) bool
 	// Forgotten: all routers that knew the term of the earlier work were lost or cut off, and clocks differ.
 	Forgotten func(earlier, later *Work) bool
+	// LeaseLost: all routers that knew the lease of a job were lost.
+	LeaseLost func(job *Work) bool
 
 	// open has the work of each procedure that had not ended when the last one began.
 	open map[string][]*Work
@@ -54,7 +56,9 @@ func (f *Fence) Begin(w *Work) {
 		f.open = map[string][]*Work{}
 		f.latest = map[string]*Work{}
 	}
-	open := slices.DeleteFunc(f.open[w.Procedure], func(other *Work) bool { return other.Life.To <= w.Life.From })
+	open := slices.DeleteFunc(f.open[w.Procedure], func(other *Work) bool {
+		return other.Life.To <= w.Life.From || other.Job && applies(f.LeaseLost, other)
+	})
 	f.open[w.Procedure] = open
 	if w.Term == 0 {
 		f.checkWithoutTerm(w, open)

@@ -107,6 +107,7 @@ func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
 	w.world = servicetest.New(w.scenario, w, w.size)
 	w.world.Fence.CutOff = w.cutOff
 	w.world.Fence.Forgotten = w.forgotten
+	w.world.Fence.LeaseLost = w.leaseLost
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -219,6 +220,14 @@ func (w *simEdits) cutOff(call *judge.Work) bool {
 func (w *simEdits) forgotten(earlier, later *judge.Work) bool {
 	n := servicetest.ConnOf(later).(*simClient).node
 	return w.terms.unknownAt(n, earlier.Term) && w.terms.withinSkew(w.net, earlier.Term, later.Term)
+}
+
+// leaseLost reports whether the router of a job died while its first message about the lease was still on the way. With
+// Majority, a job begins only after other routers have acknowledged that message.
+func (w *simEdits) leaseLost(job *judge.Work) bool {
+	const inFlight = 5 * time.Millisecond
+	n := servicetest.ConnOf(job).(*simClient).node
+	return !w.scenario.Majority && n.dead && n.died.Sub(simEpoch)-job.Life.From < inFlight
 }
 
 // Now implements servicetest.Driver.

@@ -60,7 +60,8 @@ type Config struct {
 	// otherwise to the same one, so that a slow address keeps its precedence.
 	RedialAfter time.Duration
 	// SilenceTimeout is how long a router may send nothing, despite a ping, while the client waits for an answer or
-	// has a registration. The client then connects again. The time that connecting took is added, for slow lines.
+	// has a registration, and at any time in a [Service]. The client then connects again. The time that connecting took is
+	// added, for slow lines.
 	// The default is 2 s at routers that announce heartbeats in WELCOME, as those of this project do.
 	// At other routers, and with a negative value, only KeepAlive applies.
 	SilenceTimeout time.Duration
@@ -93,11 +94,13 @@ type Client struct {
 	cfg Config
 	// overtakes reports whether a slow attempt to connect is overtaken at the next address.
 	overtakes bool
-	ctx       context.Context // ends with Close
-	stop      context.CancelFunc
-	running   sync.WaitGroup
-	live      atomic.Pointer[session]
-	waiters   sync.Pool
+	// watchesIdle reports whether Config.SilenceTimeout also applies while the client is idle, as in a Service.
+	watchesIdle bool
+	ctx         context.Context // ends with Close
+	stop        context.CancelFunc
+	running     sync.WaitGroup
+	live        atomic.Pointer[session]
+	waiters     sync.Pool
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when there is another session

@@ -25,7 +25,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_AUTHID           the principal to log in as
 //	WAMP_TICKET_FILE      a file with a ticket or token, which is read at each log-in
 //	WAMP_AUTHMETHOD       anonymous, ticket, wampcra, scram, cryptosign or tls; default ticket with WAMP_TICKET_FILE
-//	WAMP_SECRET_FILE      a file with the secret of that method; for cryptosign, 32 bytes in hex
+//	WAMP_SECRET_FILE      a file with the secret of that method, which is read at each log-in; for cryptosign, 32 bytes in hex
 //	WAMP_CA_FILE          the certificate authorities to trust; default those of the system
 //	WAMP_CERT_FILE        the client certificate, which is read at each connection
 //	WAMP_KEY_FILE         its private key
@@ -74,13 +74,11 @@ func loginFromEnv() (*Login, error) {
 	case "ticket":
 		return ticketFromEnv(authID)
 	case "wampcra":
-		secret, err := readSecret("WAMP_SECRET_FILE")
-		return CRA(authID, secret), err
+		return secretFromEnv(func(secret string) (*Login, error) { return CRA(authID, secret), nil })
 	case "scram", "wamp-scram":
-		secret, err := readSecret("WAMP_SECRET_FILE")
-		return SCRAM(authID, secret), err
+		return secretFromEnv(func(secret string) (*Login, error) { return SCRAM(authID, secret), nil })
 	case "cryptosign":
-		return cryptosignFromEnv(authID)
+		return secretFromEnv(func(secret string) (*Login, error) { return cryptosignFromHex(authID, secret) })
 	}
 	return nil, fmt.Errorf("WAMP_AUTHMETHOD is %q, and must be anonymous, ticket, wampcra, scram, cryptosign or tls", method)
 }
@@ -90,21 +88,42 @@ func ticketFromEnv(authID string) (*Login, error) {
 	if os.Getenv(variable) == "" && os.Getenv("WAMP_SECRET_FILE") != "" {
 		variable = "WAMP_SECRET_FILE"
 	}
-	if _, err := readSecret(variable); err != nil {
+	file := os.Getenv(variable)
+	if _, err := readSecret(variable, file); err != nil {
 		return nil, err
 	}
-	file := os.Getenv(variable)
 	return TicketFunc(authID, func() (string, error) {
 		ticket, err := os.ReadFile(file)
 		return strings.TrimSpace(string(ticket)), err
 	}), nil
 }
 
-func cryptosignFromEnv(authID string) (*Login, error) {
-	secret, err := readSecret("WAMP_SECRET_FILE")
+// secretFromEnv returns a Login that reads WAMP_SECRET_FILE at each log-in, so that the secret can be rotated.
+func secretFromEnv(login func(secret string) (*Login, error)) (*Login, error) {
+	file := os.Getenv("WAMP_SECRET_FILE")
+	read := func() (*Login, error) {
+		secret, err := readSecret("WAMP_SECRET_FILE", file)
+		if err != nil {
+			return nil, err
+		}
+		return login(secret)
+	}
+	first, err := read()
 	if err != nil {
 		return nil, err
 	}
+	return &Login{method: first.method, authID: first.authID, begin: func() proof {
+		current, err := read()
+		if err == nil {
+			return current.begin()
+		}
+		failing := first.begin() // its HELLO gets a challenge, at which the attempt fails with the cause
+		failing.answer = func(map[string]any) (string, map[string]any, error) { return "", nil, err }
+		return failing
+	}}, nil
+}
+
+func cryptosignFromHex(authID, secret string) (*Login, error) {
 	seed, err := hex.DecodeString(strings.TrimSpace(secret))
 	if err != nil || len(seed) != ed25519.SeedSize {
 		return nil, errors.New("WAMP_SECRET_FILE: the key for cryptosign must be 32 bytes in hex")
@@ -113,8 +132,7 @@ func cryptosignFromEnv(authID string) (*Login, error) {
 }
 
 // readSecret returns the content of the file that a variable names, without its line break.
-func readSecret(variable string) (string, error) {
-	file := os.Getenv(variable)
+func readSecret(variable, file string) (string, error) {
 	if file == "" {
 		return "", fmt.Errorf("WAMP_AUTHMETHOD=%s needs %s", os.Getenv("WAMP_AUTHMETHOD"), variable)
 	}

@@ -70,6 +70,11 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	close(c.changed)
 	c.changed = make(chan struct{})
 	c.mu.Unlock()
+	if c.watchesIdle {
+		s.mu.Lock()
+		s.startSilenceWatch()
+		s.mu.Unlock()
+	}
 	go s.read()
 	return s, nil
 }

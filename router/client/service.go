@@ -56,8 +56,10 @@ func NewService(configure ...func(*Config)) *Service {
 	if cfg.OnError == nil {
 		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
 	}
+	c := newClient(cfg)
+	c.watchesIdle = true
 	return &Service{
-		client:   newClient(cfg),
+		client:   c,
 		invalid:  cmp.Or(err, checkAddresses(cfg.Addresses)),
 		ready:    make(chan struct{}),
 		handlers: map[string]Handler{},

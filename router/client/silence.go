@@ -16,7 +16,7 @@ const (
 )
 
 // silenceWatch ends a connection whose router sends nothing while the session depends on it: while a request is
-// open or a procedure is registered. At other times it has no timer, and Config.KeepAlive applies.
+// open or a procedure is registered, and always in a Service. At other times it has no timer, and Config.KeepAlive applies.
 //
 // It counts checks and not time, so a pause of this process is not taken for a silence of the router.
 // The fields that change are guarded by session.mu.
@@ -62,7 +62,8 @@ func (s *session) startSilenceWatch() {
 func (s *session) checkSilence() {
 	w := s.silence
 	s.mu.Lock()
-	if s.over || s.open.n == 0 && s.serving.n == 0 && len(s.procedures) == 0 {
+	idle := s.open.n == 0 && s.serving.n == 0 && len(s.procedures) == 0
+	if s.over || idle && !s.c.watchesIdle {
 		w.running = false
 		s.mu.Unlock()
 		return

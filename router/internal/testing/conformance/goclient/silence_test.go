@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -67,6 +68,33 @@ func TestIdleCalleeLeavesAFrozenRouter(t *testing.T) {
 		time.Sleep(2500 * time.Millisecond)
 		if _, err := caller.Call(t.Context(), "com.example.echo"); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// A Service that only subscribes, or that has made no request yet, does not wait for Config.KeepAlive.
+func TestIdleServiceLeavesADeadRouter(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+		subscriber := newService(c, "subscriber", 0, 1)
+		subscriber.Subscribe("com.example.news", func(*client.Event) {})
+		services := []*client.Service{subscriber, newService(c, "caller", 0, 1)}
+		for _, service := range services {
+			startService(t, service)
+		}
+		for _, service := range services {
+			first := service.Client().Session()
+			time.Sleep(time.Minute)
+			if service.Client().Session() != first {
+				t.Errorf("%s left a healthy router", service.Instance())
+			}
+			router := slices.Index(virtual(c, 0, 1).Addresses, first.Address)
+			c.Pause(router)
+			time.Sleep(3 * time.Second)
+			if now := service.Client().Session(); now.ID == 0 || now.Address == first.Address {
+				t.Errorf("%s has the session %+v", service.Instance(), now)
+			}
+			c.Resume(router)
+			time.Sleep(time.Minute)
 		}
 	})
 }

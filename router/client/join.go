@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
@@ -90,7 +91,7 @@ func (c *Client) greet(conn transport.Conn) (*wamp.Message, error) {
 	if l == nil {
 		l = &Login{method: "anonymous"}
 	}
-	details := map[string]any{"roles": roles, "agent": "wamp-operator-go", "authmethods": []string{l.method}}
+	details := map[string]any{"roles": roles, "agent": "wamp-operator-go", "authmethods": l.methods()}
 	if l.authID != "" {
 		details["authid"] = l.authID
 	}
@@ -132,7 +133,7 @@ func (c *Client) greet(conn transport.Conn) (*wamp.Message, error) {
 		case wamp.Abort:
 			return nil, newError(m)
 		case wamp.Challenge:
-			if proof.answer == nil || m.Text != l.method {
+			if proof.answer == nil || !slices.Contains(l.methods(), m.Text) {
 				return nil, fmt.Errorf("the router asks for the log-in %q", m.Text)
 			}
 			extra, err := m.Dict.Decode()

@@ -23,6 +23,20 @@ type Login struct {
 	begin          func() proof // nil: HELLO is enough
 }
 
+// A principal's keys are for one of two variants of SCRAM: that of the specification, or that of Autobahn|Python.
+const (
+	scramMethod    = "wamp-scram"
+	oldSCRAMMethod = "scram"
+)
+
+// methods returns the methods that HELLO offers.
+func (l *Login) methods() []string {
+	if l.method == scramMethod {
+		return []string{scramMethod, oldSCRAMMethod}
+	}
+	return []string{l.method}
+}
+
 // proof is one attempt to log in.
 type proof struct {
 	extra  map[string]any // HELLO.Details.authextra
@@ -66,9 +80,10 @@ func CRA(authID, secret string) *Login {
 	}}
 }
 
-// SCRAM logs in with a password that the router neither gets nor has, and checks that the router knows it.
+// SCRAM logs in with a password that the router neither gets nor has, and checks that the router knows it. It also
+// works for a principal whose keys were derived for Autobahn|Python.
 func SCRAM(authID, secret string) *Login {
-	return &Login{method: "wamp-scram", authID: authID, begin: func() proof {
+	return &Login{method: scramMethod, authID: authID, begin: func() proof {
 		nonce := rand.Text()
 		nonce = base64.StdEncoding.EncodeToString([]byte(nonce))
 		p := proof{extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
@@ -80,7 +95,10 @@ func SCRAM(authID, secret string) *Login {
 		p.check = func(welcome *wamp.Message) error {
 			extra, _ := welcome.Dict.Get("authextra")
 			details, _ := extra.Dict()
-			got, _ := details.Str("verifier")
+			got, ok := details.Str("verifier")
+			if !ok {
+				got, _ = details.Str("scram_server_signature")
+			}
 			if verifier == "" || subtle.ConstantTimeCompare([]byte(got), []byte(verifier)) != 1 {
 				return errors.New("the router did not prove that it knows the password")
 			}
@@ -111,8 +129,12 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 		return "", "", err
 	}
 	name := strings.NewReplacer("=", "=3D", ",", "=2C").Replace(authID)
-	message := "n=" + name + ",r=" + nonce + ",r=" + both + ",s=" + salt + ",i=" + strconv.Itoa(iterations) +
-		",c=" + base64.StdEncoding.EncodeToString([]byte("n,,")) + ",r=" + both
+	binding := base64.StdEncoding.EncodeToString([]byte("n,,"))
+	if kdf == password.Argon2Old { // that variant does not escape names and has no channel binding
+		name = authID
+		binding = ""
+	}
+	message := "n=" + name + ",r=" + nonce + ",r=" + both + ",s=" + salt + ",i=" + strconv.Itoa(iterations) + ",c=" + binding + ",r=" + both
 	key := mac(salted, "Client Key")
 	stored := sha256.Sum256(key)
 	subtle.XORBytes(key, key, mac(stored[:], message))

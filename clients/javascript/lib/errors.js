@@ -64,9 +64,12 @@ class PayloadError extends Error {
     return this.error === INVALID_PAYLOAD ? new TypeError(message) : new CallError(this.error, [message], {}, true);
   }
 
-  /** Returns the text for a call with such an answer. */
-  forAnswer() {
-    return `the answer of a handler cannot be sent: ${this.message}`;
+  /**
+   * Returns the text for a call with such an answer.
+   * @param {string} procedure
+   */
+  forAnswer(procedure) {
+    return `the answer of ${procedure} cannot be sent: ${this.message}`;
   }
 }
 

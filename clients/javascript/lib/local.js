@@ -69,7 +69,7 @@ class LocalSession {
       });
       return toValue(value instanceof autobahn.Result ? this.#convert(value.args, value.kwargs) : this.#convert([value]));
     } catch (error) {
-      throw error instanceof PayloadError ? new CallError(error.error, [error.forAnswer()]) : error;
+      throw error instanceof PayloadError ? new CallError(error.error, [error.forAnswer(this.#procedure.uri)]) : error;
     }
   }
 

@@ -59,7 +59,7 @@ class Procedure {
         procedure: call.procedure,
         term: details._term ?? 0,
         transactionHash: details.transaction_hash,
-        signal: /** @type {AbortController} */ (session.invocations.get(request)).signal,
+        signal: session.accept(request, call.procedure),
         details,
       };
       return this.begin(session, args, kwargs, invocation, call.progress);
@@ -123,8 +123,9 @@ class Procedure {
    */
   #failure(error, invocation) {
     if (error instanceof PayloadError) {
-      this.#logger.error(error.forAnswer());
-      return new autobahn.Error(error.error, [error.forAnswer()]);
+      const message = error.forAnswer(invocation.procedure);
+      this.#logger.error(message);
+      return new autobahn.Error(error.error, [message]);
     }
     // Such a URI describes the handler's own call. The caller must not take it for the fate of this one.
     const nested = error instanceof CallError && error.error.startsWith('wamp.');

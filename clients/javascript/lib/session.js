@@ -41,7 +41,7 @@ class Session {
   abilities = {};
   /** The INVOCATION or EVENT that Autobahn is dispatching. @type {any[]} */
   dispatched = [];
-  /** The invocations without an answer, by request id. @type {Map<number, AbortController>} */
+  /** The invocations without an answer, by request id. @type {Map<number, {interrupt: AbortController, procedure: string}>} */
   invocations = new Map();
   /** Set whenever an invocation is answered, or the session ends. */
   answered = new Flag();
@@ -116,7 +116,7 @@ class Session {
     this.autobahn._id = null; // makes isOpen false, as Autobahn's Connection does
     for (const fail of this.#requests) fail();
     this.#requests.clear();
-    for (const invocation of this.invocations.values()) invocation.abort();
+    for (const { interrupt } of this.invocations.values()) interrupt.abort();
     this.invocations.clear();
     this.answered.set();
   }
@@ -137,6 +137,17 @@ class Session {
       if (quiet === 2) this.#socket.ping();
       if (quiet === CHECKS) this.end(`the router sent nothing for ${(timeout / 1000).toFixed(1)} s`);
     }, timeout / CHECKS);
+  }
+
+  /**
+   * Records an invocation until it is answered, and returns the signal that INTERRUPT aborts.
+   * @param {number} request
+   * @param {string} procedure
+   */
+  accept(request, procedure) {
+    const interrupt = this.invocations.get(request)?.interrupt ?? new AbortController();
+    this.invocations.set(request, { interrupt, procedure });
+    return interrupt.signal;
   }
 
   /** The number of bytes that wait to be sent. */
@@ -216,10 +227,10 @@ class Session {
         return;
       }
       if (type === INTERRUPT) {
-        this.invocations.get(request)?.abort();
+        this.invocations.get(request)?.interrupt.abort();
         return;
       }
-      if (type === INVOCATION) this.invocations.set(request, new AbortController());
+      if (type === INVOCATION) this.accept(request, 'a handler'); // also one that was registered through Autobahn
       if (type === INVOCATION || type === EVENT) this.dispatched = message;
       dispatch(message);
       if ((type === UNREGISTERED || type === UNSUBSCRIBED) && request === 0) this.revoked.set();
@@ -254,8 +265,9 @@ class Session {
       encoded = encode(message, this.#maxMessageSize);
     } catch (error) {
       const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
-      this.#logger.error(failure.forAnswer());
-      encoded = JSON.stringify([ERROR, INVOCATION, request, {}, failure.error, [failure.forAnswer()]]);
+      const cause = failure.forAnswer(this.invocations.get(request)?.procedure ?? 'a handler');
+      this.#logger.error(cause);
+      encoded = JSON.stringify([ERROR, INVOCATION, request, {}, failure.error, [cause]]);
     }
     this.#socket.send(encoded);
     this.invocations.delete(request);

@@ -26,7 +26,7 @@ test('each handler has the term of its own call', async (t) => {
 });
 
 test('whatever a handler throws or returns fails only its call', async (t) => {
-  const { service, join } = await setUp(t);
+  const { service, join, log } = await setUp(t);
   const circular = Object.create(null);
   circular.self = circular;
   const cases = [
@@ -46,6 +46,7 @@ test('whatever a handler throws or returns fails only its call', async (t) => {
   for (const [i, [, uri]] of cases.entries()) {
     peer.send(INVOCATION, i + 1, 1, { receive_progress: true }, [i]);
     assert.equal((await peer.expect(ERROR))[4], uri, `case ${i}`);
+    assert.equal(log.filter((line) => /^the (answer|handler) of com\.p /.test(line)).length, i + 1, `case ${i}`);
   }
 });
 

@@ -77,6 +77,24 @@ class HandlersTest(RouterTest):
             peer.send(INVOCATION, request, 1, {}, [exits])
             self.assertEqual((await peer.expect(ERROR))[4], "wamp.error.runtime_error")
 
+    async def test_only_an_interrupt_is_answered_as_canceled(self) -> None:
+        @self.service.procedure("com.p")
+        async def handler(cancels: bool) -> None:
+            pending = asyncio.get_running_loop().create_future()
+            if cancels:
+                pending.cancel()
+            await pending
+
+        peer = await self.join()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {}, [False])
+        peer.send(INTERRUPT, 1, {})
+        self.assertEqual((await peer.expect(ERROR))[4], "wamp.error.canceled")
+        self.assertNotIn("failed", "".join(self.log))
+        peer.send(INVOCATION, 2, 1, {}, [True])
+        self.assertEqual((await peer.expect(ERROR))[4], "wamp.error.runtime_error")
+        self.assertIn("the handler of com.p failed", "".join(self.log))
+
     async def test_large_answer_fails_only_its_call(self) -> None:
         @self.service.procedure("com.p")
         def handler(size: int) -> Iterator[str]:

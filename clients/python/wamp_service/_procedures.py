@@ -90,15 +90,29 @@ class Procedure:
         invocation = Invocation(msg.procedure or self.uri, details.get("_term", 0), msg.transaction_hash, details)
         task = asyncio.create_task(self._answer(session, msg, invocation))
         self.running.add(task)
-        session.interrupts[msg.request] = task.cancel
+        interrupted = False
+
+        def interrupt() -> None:
+            nonlocal interrupted
+            interrupted = True
+            task.cancel()
+
+        session.interrupts[msg.request] = interrupt
 
         def on_done(_: object) -> None:
             self.running.discard(task)
             del session.interrupts[msg.request]
-            if task.cancelled():
-                session.send(_error(msg, CANCELED, ["the handler was canceled"]))
-            elif task.exception():  # the handler's error could not be described
-                log.error("the handler of %s failed", invocation.procedure, exc_info=task.exception())
+            try:
+                task.result()
+            except asyncio.CancelledError as error:
+                if interrupted:
+                    session.send(_error(msg, CANCELED, ["the handler was canceled"]))
+                    return
+                # The handler has awaited a canceled task. CANCELED would make a caller repeat an idempotent call.
+                log.error("the handler of %s failed", invocation.procedure, exc_info=error)
+                session.send(_error(msg, _RUNTIME_ERROR, ["the handler has awaited something that was canceled"]))
+            except BaseException as error:  # the handler's error could not be described
+                log.error("the handler of %s failed", invocation.procedure, exc_info=error)
                 session.send(_error(msg, _RUNTIME_ERROR, ["the handler failed"]))
 
         task.add_done_callback(on_done)

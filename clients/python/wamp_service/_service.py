@@ -81,7 +81,8 @@ class Service:
             spread=spread,
             max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
         )
-        settings.tls()  # reports bad files now
+        if _settings.has_tls_files(ca_file, cert_file, key_file):  # loading the system's authorities is slow
+            settings.tls()  # reports bad files now
         self.instance = settings.instance
         """The name of this instance in the status of its WampService."""
         self._max_message_size = settings.max_message_size

@@ -93,6 +93,11 @@ def login(authid: str | None, method: str | None, ticket_file: str | None, secre
     return Login(method or ("ticket" if file else "anonymous"), authid or variable("WAMP_AUTHID"), file)
 
 
+def has_tls_files(*given: str | None) -> bool:
+    """Reports whether an argument or a variable names a file for TLS."""
+    return any(given) or any(map(variable, ("WAMP_CA_FILE", "WAMP_CERT_FILE", "WAMP_KEY_FILE")))
+
+
 def tls(ca_file: str | None, cert_file: str | None, key_file: str | None) -> ssl.SSLContext:
     cert_file = cert_file or variable("WAMP_CERT_FILE")
     key_file = key_file or variable("WAMP_KEY_FILE")

@@ -1,6 +1,7 @@
 package goclient_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -95,6 +96,35 @@ func TestIdleServiceLeavesADeadRouter(t *testing.T) {
 			}
 			c.Resume(router)
 			time.Sleep(time.Minute)
+		}
+	})
+}
+
+// unannouncedConn hides the ability x_heartbeats in WELCOME.
+type unannouncedConn struct{ net.Conn }
+
+func (c unannouncedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	copy(b, bytes.ReplaceAll(b[:n], []byte("x_heartbeats"), []byte("x_irrelevant")))
+	return n, err
+}
+
+// The silence of a router that announces no heartbeats may be that of a busy one, whatever its version.
+func TestSilenceWithoutHeartbeatsKeepsTheSession(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		cfg := virtual(c, 0)
+		cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			nc, err := c.NetDial(ctx, network, address)
+			return unannouncedConn{nc}, err
+		}
+		callee := dial(t, cfg)
+		register(t, callee, "com.example.echo", echo)
+		first := callee.Session()
+		c.Pause(0)
+		defer c.Resume(0)
+		time.Sleep(10 * time.Second)
+		if callee.Session() != first {
+			t.Error("the client left the router")
 		}
 	})
 }

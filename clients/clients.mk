@@ -3,28 +3,32 @@
 ##@ Client packages
 
 # Debian has the oldest supported Autobahn|Python. The newest one and the linters come from conda-forge.
-# cryptosign needs pynacl, base58 and ecdsa.
-CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa ruff=0.16.9 mypy=2.3.0
+# cryptosign needs pynacl, base58 and ecdsa, and scram needs argon2 and passlib.
+CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa argon2-cffi passlib ruff=0.16.9 mypy=2.3.0
 CLIENTS_ENV = $(WAMP_CACHE)/clients/$(shell echo '$(CLIENTS_CONDA)' | cksum | cut -d ' ' -f 1)
-CLIENTS_DEBIAN := python3-autobahn python3-nacl python3-pip python3-setuptools python3-wheel
+CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
 OLDEST_PYTHON ?= /usr/bin/python3
 CLIENTS_MODULES := clients/node_modules/.package-lock.json test/contract/oldest/node_modules/.package-lock.json
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests test/contract/programs/program.py test/chaos/ledger/service.py examples/python
 JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript
 
-# The scenarios mostly wait.
-CONTRACT = cd test && $(GO_TEST) -timeout 1h -parallel 6 ./contract
-CONTRACT_PYTHONS = -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
+CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract
+CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
 CONTRACT_RUN ?= .
 
+# The parts run side by side, because the tests often wait and each linter uses one processor.
 .PHONY: test-clients
-test-clients: lint-clients test-clients-unit ## Lint and test the packages, and run the contract suite in three languages (CONTRACT_RUN=Contract/go/Rollout); needs npm, and micromamba or conda
-	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_PYTHONS)
+test-clients: ## Lint and test the packages, and run the contract suite in three languages (CONTRACT_RUN=Contract/go/Rollout); needs npm, and micromamba or conda
+	@$(MAKE) --no-print-directory -j 3 test-contract lint-clients test-clients-unit
+
+.PHONY: test-contract
+test-contract: clients-tools tested-programs
+	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS)
 
 .PHONY: test-clients-long
-test-clients-long: clients-tools ## Run the contract suite three times, and all of it with the oldest and the newest Autobahn
-	@$(CONTRACT) -count=3 -run '$(CONTRACT_RUN)' -args $(CONTRACT_PYTHONS) -long
+test-clients-long: clients-tools tested-programs ## Run the contract suite three times, and all of it with the oldest and the newest Autobahn
+	@$(CONTRACT) -count=3 -parallel 6 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS) -long
 
 .PHONY: test-clients-unit
 test-clients-unit: clients-tools
@@ -42,7 +46,7 @@ lint-clients: clients-tools ## Run Ruff, mypy, ESLint and tsc on the packages an
 
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
-	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, nacl, pip, wheel' 2>/dev/null || hack/apt-install $(CLIENTS_DEBIAN)
+	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel' 2>/dev/null || hack/apt-install $(CLIENTS_DEBIAN)
 	@[ -e '$(CLIENTS_ENV)/complete' ] && exit 0; \
 	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(CLIENTS_CONDA)"; exit 1; }; \
 	echo "Installing from conda-forge: $(CLIENTS_CONDA)"; \

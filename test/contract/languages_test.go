@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
 var (
@@ -21,7 +23,7 @@ var (
 var scratch string
 
 func TestMain(m *testing.M) {
-	flag.Parse()
+	testrun.Parallel(10) // the scenarios wait for leases, restarts and back-offs
 	dir, err := os.MkdirTemp("", "contract-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -90,7 +92,7 @@ var routerProgram = sync.OnceValues(func() (string, error) {
 
 func goBuild(name, module, pkg string) (string, error) {
 	program := filepath.Join(scratch, name)
-	if out, err := exec.Command("go", "build", "-C", module, "-o", program, pkg).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-C", module, "-ldflags=-s -w", "-o", program, pkg).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building %s: %w\n%s", pkg, err, out)
 	}
 	return program, nil

@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"math/big"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -73,44 +74,65 @@ func expiredToken(t *testing.T, w *world) {
 	})
 }
 
-// Each method logs in over TLS, with a name in the certificate that is not the host of the address.
+// Each method logs in over TLS, with a name in the certificate that is not the host of the address. A secret is read
+// again for each attempt.
 func logIn(t *testing.T, w *world) {
 	certificate, key := selfSigned(t, w)
 	public, private, err := ed25519.GenerateKey(nil)
 	must(t, err)
 	const password = "a long one that nobody guesses"
+	scramSecret, scramPrincipal := scramCredential(t, "bob", password)
 	w.start(setup{
 		tls:       &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key, ClientCAFile: certificate},
-		documents: fmt.Sprintf(secretDocument, password),
+		documents: fmt.Sprintf(secretDocument, password) + "---\n" + scramSecret,
 		realm: fmt.Sprintf(`principals:
   - authid: alice
     role: all
     ticket: {secretRef: {name: secret, key: value}}
     wampcra: {secretRef: {name: secret, key: value}}
     cryptosign: {publicKeys: ["%x"]}
-    certificate: {subjects: [CN=contract.invalid]}`, public),
+    certificate: {subjects: [CN=contract.invalid]}
+  %s`, public, strings.ReplaceAll(scramPrincipal, "\n", "\n  ")),
 	})
 	common := []string{
 		at("wss://" + w.replicas[0].Address + "/ws"), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_AUTHID=alice",
 	}
-	for _, env := range [][]string{
+	logins := [][]string{
 		{"WAMP_TICKET_FILE=" + w.write("ticket", password+"\n")},
-		{"WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE=" + w.write("secret", password)},
 		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", hex.EncodeToString(private.Seed()))},
 		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
-	} {
+	}
+	if w.command[0] != "node" { // Autobahn|JS has no SCRAM
+		logins = append(logins, []string{"WAMP_AUTHMETHOD=scram", "WAMP_AUTHID=bob", "WAMP_SECRET_FILE=" + w.write("password", password)})
+	}
+	for _, env := range logins {
 		w.caller(slices.Concat(common, env)...).stop()
 	}
-	for cause, setting := range map[string]string{
-		"authentication_denied": "WAMP_TICKET_FILE=" + w.write("wrong", "wrong"),
-		"certificate":           "WAMP_SERVER_NAME=other.invalid",
-	} {
-		p := w.launch("caller", "refused", append(slices.Clone(common), setting)...)
+
+	refused := func(cause string, env ...string) *process {
+		p := w.launch("caller", "refused", slices.Concat(common, env)...)
 		eventually(t, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
 		if len(p.all("ready", "")) > 0 {
-			t.Errorf("connected with %s", setting)
+			t.Errorf("connected with %s", env)
 		}
+		return p
 	}
+	refused("certificate", "WAMP_SERVER_NAME=other.invalid").kill()
+	rotated := refused("authentication_denied", "WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE="+w.write("secret", "outdated"))
+	w.write("secret", password)
+	rotated.first("ready", "")
+}
+
+// scramCredential returns the Secret and the principal that the command of docs/authentication.md prints.
+func scramCredential(t *testing.T, authid, password string) (secret, principal string) {
+	t.Helper()
+	var stderr strings.Builder
+	command := exec.CommandContext(t.Context(), built(t, routerProgram), "credential", "scram", "--kdf", "argon2id-13", authid)
+	command.Stdin = strings.NewReader(password)
+	command.Stderr = &stderr
+	stdout, err := command.Output()
+	must(t, err)
+	return string(stdout), strings.Replace(stderr.String(), "role: user", "role: all", 1)
 }
 
 // selfSigned writes a certificate for contract.invalid, for routers and clients, and returns its file and that of its key.

@@ -88,9 +88,22 @@ e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pod
 
 ##@ Tests
 
+# go build does not link a program again that is up to date in bin/, so the targets of the gate share these two.
+.PHONY: tested-programs
+tested-programs:
+	@mkdir -p bin
+	@go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/wamp-router ./cmd/wamp
+
+INTEROP_TOOLS := $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client tested-programs
+INTEROP_TEST = cd $(TEST_SRC) && export WAMP_ROUTER="$${WAMP_ROUTER:-$(CURDIR)/bin/wamp-router}" WAMP='$(CURDIR)/bin/wamp' && $(GO_TEST) -count=1
+
 .PHONY: interop
-interop: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
-	@cd $(TEST_SRC) && $(GO_TEST) -count=1 ./app ./demo ./e2e ./interop ./previous
+interop: $(INTEROP_TOOLS) ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
+	@$(INTEROP_TEST) -p 4 ./interop ./previous ./demo ./e2e
+
+.PHONY: interop-long
+interop-long: $(INTEROP_TOOLS) ## Run the scenarios of interop in all combinations of transport, serialization and routers
+	@$(INTEROP_TEST) ./interop -parallel 8 -args -long
 
 # 13 seeds have each kind of load once, and 156 have it on each mixture of releases, with and without faults.
 MIXED_SEEDS ?= 13

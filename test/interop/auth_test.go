@@ -118,13 +118,7 @@ func TestClientsLogIn(t *testing.T) {
 		t.Run(l.name, func(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
-			for _, at := range layouts {
-				for _, speech := range l.speaks {
-					t.Run(at.name+"/"+strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
-						runAll(t, l, d, at, speech, authScenarios())
-					})
-				}
-			}
+			runOnLayouts(t, l, d, authScenarios())
 		})
 	}
 }

@@ -57,14 +57,14 @@ func pythonDriver() (*driver, error) {
 }
 
 // python finds the Python that has the library: Debian's, which need not be the first in PATH.
-func python() (string, error) {
+var python = sync.OnceValues(func() (string, error) {
 	for _, program := range []string{"/usr/bin/python3", "python3"} {
 		if exec.Command(program, "-c", "import autobahn, argon2, cbor2, passlib").Run() == nil {
 			return program, nil
 		}
 	}
 	return "", fmt.Errorf("Autobahn|Python is not installed: run `make interop`, which installs it with apt-get (packages python3-autobahn, python3-argon2 and python3-cbor2)")
-}
+})
 
 // use gives the running driver.
 func (l *library) use(t *testing.T) *driver {
@@ -163,14 +163,23 @@ func TestClients(t *testing.T) {
 		t.Run(l.name, func(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
-			for _, at := range layouts {
-				for _, speech := range l.speaks {
-					t.Run(at.name+"/"+strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
-						runAll(t, l, d, at, speech, scenarios())
-					})
-				}
-			}
+			runOnLayouts(t, l, d, scenarios())
 		})
+	}
+}
+
+// runOnLayouts runs scenarios with each transport and serialization of a library. Without -long, these take turns on
+// the layouts.
+func runOnLayouts(t *testing.T, l *library, d *driver, all []scenario) {
+	for i, at := range layouts {
+		for j, speech := range l.speaks {
+			if !*long && (j+1)%len(layouts) != i {
+				continue
+			}
+			t.Run(at.name+"/"+strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
+				runAll(t, l, d, at, speech, all)
+			})
+		}
 	}
 }
 

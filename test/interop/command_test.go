@@ -114,21 +114,9 @@ func TestGoClientWithNexus(t *testing.T) {
 	}
 }
 
-// buildCommand builds the program wamp.
-func buildCommand(t *testing.T) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "wamp")
-	build := exec.Command("go", "build", "-o", path, "./cmd/wamp")
-	build.Dir = "../.."
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return path
-}
-
 // The command wamp works with nexus's router and with this project's.
 func TestCommandWithOtherRouters(t *testing.T) {
-	tool := buildCommand(t)
+	tool := built(t, commandProgram)
 	for name, address := range map[string]string{"nexus": nexusRouter(t), "wamp-router": webSocket(0)} {
 		t.Run(name, func(t *testing.T) {
 			prepare := func(args ...string) *exec.Cmd {

@@ -13,12 +13,13 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
 // cluster is a `wamp-router dev` that all tests of the package share; each test has procedures and
@@ -35,11 +36,10 @@ var (
 // program is the wamp-router that is tested.
 var program string
 
+var long = flag.Bool("long", false, "run each scenario in all combinations, and make the checks that need an idle machine")
+
 func TestMain(m *testing.M) {
-	// More at once than there are processors: wrong log-ins are answered late, and tests wait for that.
-	if err := flag.Set("test.parallel", "8"); err != nil {
-		panic(err)
-	}
+	testrun.Parallel(10) // tests wait for programs, for leases, and for the late answers to wrong log-ins
 	code, err := runWithRouters(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "interop:", err)
@@ -61,16 +61,10 @@ func runWithRouters(m *testing.M) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	// WAMP_ROUTER names the program to test; without it, it is built.
-	binary := os.Getenv("WAMP_ROUTER")
-	if binary == "" {
-		binary = filepath.Join(dir, "wamp-router")
-		build := exec.Command("go", "build", "-o", binary, "./cmd/wamp-router")
-		build.Dir = "../.."
-		build.Stdout, build.Stderr = os.Stderr, os.Stderr
-		if err := build.Run(); err != nil {
-			return 0, fmt.Errorf("building wamp-router: %w", err)
-		}
+	scratch = dir
+	binary, err := routerProgram()
+	if err != nil {
+		return 0, err
 	}
 	program = binary
 	for c, replicas := range map[*cluster]int{&dev: 3, &alone: 1} {

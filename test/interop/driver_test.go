@@ -13,7 +13,7 @@ import (
 )
 
 // patience is how long a test waits for anything to happen; only what is broken takes as long.
-const patience = time.Minute
+const patience = 4 * time.Minute
 
 // command is what a test tells a driver: a small program around one client library, which does
 // with the library what it is told and reports what comes of it. Both are lines of JSON. The
@@ -155,11 +155,20 @@ func (d *driver) read(out io.Reader) {
 	}
 }
 
+// backlog returns how many reports of a command may wait to be read. The channels of all commands live until the tests
+// end, so only those with an unbounded number of reports are large.
+func (c command) backlog() int {
+	if c.Op == "register" || c.Op == "subscribe" {
+		return 4096
+	}
+	return 16
+}
+
 // do gives a command; what it reports comes on the channel.
 func (d *driver) do(c command) (id int, reports chan *report) {
 	d.writing.Lock()
 	defer d.writing.Unlock()
-	reports = make(chan *report, 4096)
+	reports = make(chan *report, c.backlog())
 	d.mu.Lock()
 	d.last++
 	c.ID = d.last

@@ -53,7 +53,7 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			died := time.Now()
 			service.prints("the router sent nothing for")
 			caller.prints("the router sent nothing for")
-			if took := time.Since(died); took > 9*time.Second {
+			if took := time.Since(died); *long && took > 9*time.Second {
 				t.Errorf("the dead router was found after %v", took)
 			}
 			caller.prints("Hello world, from one")
@@ -70,7 +70,7 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 			router := startDev(t)
 			slow := newLine(t, router)
 			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.url)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			caller, err := own.Dial(ctx, own.Config{Addresses: []string{"ws://" + router}, Realm: "realm1"})
 			if err != nil {
@@ -128,7 +128,7 @@ func TestExamplesLogInOverTLS(t *testing.T) {
 func TestScriptForCI(t *testing.T) {
 	t.Parallel()
 	script := exec.CommandContext(t.Context(), "../../examples/ci.sh", "../../examples/wamp.yaml",
-		"sh", "-c", `echo "$WAMP_ADDRESS"; "$0" call wamp.session.count && "$0" status --admin "$WAMP_ADMIN" && exit 7`, buildCommand(t))
+		"sh", "-c", `echo "$WAMP_ADDRESS"; "$0" call wamp.session.count && "$0" status --admin "$WAMP_ADMIN" && exit 7`, built(t, commandProgram))
 	script.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "WAMP_CONFIG="+filepath.Join(t.TempDir(), "none"))
 	out, _ := script.CombinedOutput()
 	if script.ProcessState.ExitCode() != 7 || strings.Count(string(out), "/ws,ws://") != 2 {

@@ -52,7 +52,7 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 // prints waits for a text after the last one that was awaited, and returns what came between them.
 func (p *exampleProcess) prints(text string) string {
 	p.t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		p.mu.Lock()
 		before, _, found := strings.Cut(p.out[p.read:], text)
 		p.mu.Unlock()
@@ -68,7 +68,7 @@ func (p *exampleProcess) prints(text string) string {
 func (p *exampleProcess) stop() {
 	p.t.Helper()
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	defer time.AfterFunc(time.Minute, func() { _ = p.cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() }).Stop()
 	if err := p.cmd.Wait(); err != nil {
 		p.t.Errorf("%s after SIGTERM: %v", p.cmd, err)
 	}
@@ -76,18 +76,13 @@ func (p *exampleProcess) stop() {
 
 // exampleCommands returns the commands of a language's Deployments, adapted to this machine, by container.
 func exampleCommands(t *testing.T, language string) map[string][]string {
-	dir, bin := filepath.Join("../../examples", language), t.TempDir()
+	dir := filepath.Join("../../examples", language)
 	manifests, err := os.ReadFile(filepath.Join(dir, "deployment.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	interpreter := "node"
-	switch language {
-	case "go":
-		if out, err := exec.Command("go", "build", "-C", dir, "-o", bin+"/", "./...").CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	case "python":
+	if language == "python" {
 		if interpreter = os.Getenv("EXAMPLES_PYTHON"); interpreter == "" {
 			if interpreter, err = python(); err != nil {
 				t.Fatal(err)
@@ -104,7 +99,7 @@ func exampleCommands(t *testing.T, language string) map[string][]string {
 			t.Fatal(err)
 		}
 		if c := d.Spec.Template.Spec.Containers[0]; language == "go" {
-			commands[c.Name] = []string{filepath.Join(bin, filepath.Base(c.Command[0]))}
+			commands[c.Name] = []string{filepath.Join(built(t, goExamples), filepath.Base(c.Command[0]))}
 		} else {
 			commands[c.Name] = []string{interpreter, filepath.Join(dir, c.Command[1])}
 		}
@@ -165,7 +160,7 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	}
 	answers("one")
 
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	admin, err := own.Dial(ctx, own.Config{Addresses: []string{url(2)}, Realm: "realm1"})
 	if err == nil {

@@ -106,7 +106,7 @@ type reconnectProbe struct {
 var reconnectingPrograms = []string{"python", "javascript"}
 
 func newReconnectProbe(t *testing.T, url string, keepAlive bool) *reconnectProbe {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	t.Cleanup(cancel)
 	must := func(_ any, err error) {
 		t.Helper()

@@ -15,6 +15,7 @@ import (
 // A router that stops takes no application with it: the libraries whose users leave it to them to connect
 // again do so, though the router went as gently as in a rolling update.
 func TestClientsStayWhenTheRouterStops(t *testing.T) {
+	t.Parallel()
 	for _, library := range []string{"autobahn", "wampy"} {
 		t.Run(library, func(t *testing.T) {
 			t.Parallel()

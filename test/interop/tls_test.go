@@ -77,12 +77,16 @@ func tlsScenarios() []scenario {
 
 // Every library goes on to work when the transport is encrypted, and shows a certificate if it can.
 func TestClientsOverTLS(t *testing.T) {
+	t.Parallel()
 	at := places{name: "two replicas", cluster: &secure, near: 0, far: 1}
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
 			for _, speech := range l.speaks {
+				if !*long && !strings.HasSuffix(speech, "/json") { // TLS is below the serialization
+					continue
+				}
 				t.Run(strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
 					if l.clearRawSocket && strings.HasPrefix(speech, "rawsocket") {
 						t.Skipf("%s: its RawSocket knows no TLS", l.name)

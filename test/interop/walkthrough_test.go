@@ -26,9 +26,11 @@ type walkthrough struct {
 func newWalkthrough(t *testing.T) *walkthrough {
 	t.Helper()
 	w := &walkthrough{t: t, dir: t.TempDir()}
-	bin := filepath.Dir(buildCommand(t))
-	if err := os.Symlink(program, filepath.Join(bin, "wamp-router")); err != nil {
-		t.Fatal(err)
+	bin := t.TempDir()
+	for name, path := range map[string]string{"wamp": built(t, commandProgram), "wamp-router": program} {
+		if err := os.Symlink(path, filepath.Join(bin, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	w.env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "WAMP_CONFIG=" + filepath.Join(w.dir, "no-contexts")}
 	w.createVirtualenv()
@@ -174,7 +176,7 @@ func (w *walkthrough) awaitCallee(instance, role string) {
 	w.t.Helper()
 	listed := regexp.MustCompile(`(?m)\b` + instance + `\b.*\b` + role + `\b|\b` + role + `\b.*\b` + instance + `\b`)
 	var out string
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
 		out, _ = w.output("wamp callees com.example.greet") // fails until a callee has registered
 		if listed.MatchString(out) {
 			return

@@ -109,6 +109,7 @@ func nexusClient(t *testing.T, url, procedure string) worker {
 // A callee that is stopped as docs/scaling.md describes it gets no further call, and answers those that it
 // has.
 func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
+	t.Parallel()
 	r := newRestarted(t)
 	r.start(t)
 	url := fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port)

@@ -30,11 +30,14 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	new := filepath.Join(t.TempDir(), "wamp-router")
-	build := exec.CommandContext(ctx, "go", "build", "-o", new, "./cmd/wamp-router")
-	build.Dir = repo
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building wamp-router: %v\n%s", err, out)
+	new := os.Getenv("WAMP_ROUTER")
+	if new == "" {
+		new = filepath.Join(t.TempDir(), "wamp-router")
+		build := exec.CommandContext(ctx, "go", "build", "-o", new, "./cmd/wamp-router")
+		build.Dir = repo
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("building wamp-router: %v\n%s", err, out)
+		}
 	}
 
 	const lanes = 12

@@ -125,12 +125,13 @@ func TestCallAndRegister(t *testing.T) {
 	var said, calls output
 	ended := make(chan int, 1)
 	go func() {
-		ended <- run([]string{"register", "com.example.echo", "--echo", "--count", "5"}, strings.NewReader(""), &calls, &said)
+		ended <- run([]string{"register", "com.example.echo", "--echo", "--count", "6"}, strings.NewReader(""), &calls, &said)
 	}()
 	said.until(t, "registered com.example.echo at "+address)
 	expect(t, "2\ntwo\n2\n[1,{\"a\":null}]\n", "", "call", "com.example.echo", "2", "two", `"2"`, `[1, {"a": null}]`)
 	expect(t, `{"args":["a<b",1],"kwargs":{"n":1.5}}`+"\n", "", "call", "com.example.echo", "a<b", "1", "-k", "n=1.5", "-o", "json")
 	expect(t, "{\"from\":\"stdin\"}\nx: y\n", `{"from": "stdin"}`, "call", "com.example.echo", "-", "-k", "x=y")
+	expect(t, "---\nargs:\n  - 2\n  - two\n", "", "call", "com.example.echo", "2", "two", "-o", "yaml")
 	expect(t, "9007199254740993\n", "", "call", "com.example.echo", "9007199254740993")
 	expect(t, "\x1b[2J\n", "", "call", "com.example.echo", `"\u001b[2J"`)
 	if code := <-ended; code != 0 {

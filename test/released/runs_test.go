@@ -40,7 +40,7 @@ var commandLines = []string{
 	`wamp call echo --realm unknown`,
 	`wamp call echo --address unix://$PWD/none`,
 	`wamp call`,
-	`wamp call echo -o yaml`,
+	`wamp call echo -o xml`,
 	`wamp publish news hello`,
 	`printf '{"item": "cha' | wamp publish news - --address $WAMP_ADDRESS`,
 	`wamp subscribe silence --count 1 --timeout 50ms`,

@@ -66,8 +66,8 @@ func (t *tool) call(cmd *cobra.Command, c *client.Client, procedure string, args
 
 // show prints the arguments of a message.
 func (t *tool) show(cmd *cobra.Command, m *client.Message) error {
-	if t.output == "json" {
-		return printJSON(cmd.OutOrStdout(), m)
+	if t.output.forScripts() {
+		return t.output.print(cmd.OutOrStdout(), m)
 	}
 	c, err := contentOf(m)
 	if err != nil {

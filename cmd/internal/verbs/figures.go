@@ -24,16 +24,16 @@ type figures struct {
 	Errors map[string]uint64 `json:"errors,omitempty"`
 }
 
-// printer prints figures, as text or as JSON.
+// printer prints figures, in the format of -o.
 type printer struct {
 	cmd    *cobra.Command
-	output string
+	output format
 }
 
 const benchLine = "%8s  %10s  %9s  %9s  %9s  %9s  %9s  %8s\n"
 
 func (p *printer) head() {
-	if p.output == "text" {
+	if !p.output.forScripts() {
 		fmt.Fprintf(p.cmd.OutOrStdout(), benchLine, "time", "calls/s", "p50", "p90", "p99", "p99.9", "max", "failed")
 	}
 }
@@ -42,8 +42,8 @@ func (p *printer) head() {
 func (p *printer) line(f *figures, at time.Duration) { p.print(f, at.Round(time.Second).String()) }
 
 func (p *printer) print(f *figures, at string) {
-	if p.output == "json" {
-		_ = printJSON(p.cmd.OutOrStdout(), f)
+	if p.output.forScripts() {
+		_ = p.output.print(p.cmd.OutOrStdout(), f)
 		return
 	}
 	fmt.Fprintf(p.cmd.OutOrStdout(), benchLine, at, fmt.Sprintf("%.0f", f.Rate), millis(f.P50), millis(f.P90), millis(f.P99), millis(f.P999), millis(f.Max), fmt.Sprint(f.Failed))
@@ -52,7 +52,7 @@ func (p *printer) print(f *figures, at string) {
 // total prints the last figures. It returns an error when calls failed.
 func (p *printer) total(f *figures) error {
 	p.print(f, "all")
-	if p.output == "text" {
+	if !p.output.forScripts() {
 		fmt.Fprintf(p.cmd.OutOrStdout(), "\n%d calls in %.1f s, %d failed\n", f.Calls+f.Failed, f.Seconds, f.Failed)
 	}
 	if f.Failed == 0 {
@@ -83,9 +83,9 @@ type Relay struct {
 	err   error
 }
 
-// NewRelay returns a Relay that writes where cmd does. output is text or json.
+// NewRelay returns a Relay that writes where cmd does. output is the value of -o.
 func NewRelay(cmd *cobra.Command, output string) *Relay {
-	return &Relay{p: printer{cmd: cmd, output: output}}
+	return &Relay{p: printer{cmd: cmd, output: format(output)}}
 }
 
 // Line takes one line. What has no figures goes to standard error.

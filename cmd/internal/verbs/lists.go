@@ -129,8 +129,8 @@ func (l list[T]) command(t *tool, cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if t.output == "json" {
-			return printJSON(cmd.OutOrStdout(), append([]T{}, all...))
+		if t.output.forScripts() {
+			return t.output.print(cmd.OutOrStdout(), append([]T{}, all...))
 		}
 		rows := make([][]string, 0, len(all))
 		for _, entry := range all {

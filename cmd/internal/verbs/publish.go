@@ -55,7 +55,7 @@ value on each line is one event for each line.
 	return cmd
 }
 
-// event is one as it is printed in JSON.
+// event is one as it is printed for scripts.
 type event struct {
 	Topic       string `json:"topic"`
 	Publication uint64 `json:"publication"`
@@ -155,8 +155,8 @@ func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
 	if err != nil {
 		return err
 	}
-	if t.output == "json" {
-		return printJSON(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c})
+	if t.output.forScripts() {
+		return t.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c})
 	}
 	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+clean(e.Topic)+"  "+strings.Join(c.inLine(), "  "))
 }

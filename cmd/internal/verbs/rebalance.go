@@ -83,8 +83,8 @@ if clients do not connect again. The role needs the permission to call wamp.sess
 				return s, err
 			}
 			return rebalance(cmd.Context(), rate, move, func(s spread) error {
-				if t.output == "json" {
-					return printJSON(cmd.OutOrStdout(), map[string]any{"sessions": s.Sessions})
+				if t.output.forScripts() {
+					return t.output.print(cmd.OutOrStdout(), map[string]any{"sessions": s.Sessions})
 				}
 				return printLine(cmd.OutOrStdout(), s.String())
 			})

@@ -213,8 +213,8 @@ func (a *answering) note(c *call) {
 	a.print.Lock()
 	defer a.print.Unlock()
 	var err error
-	if !a.quiet && a.t.output == "json" {
-		err = printJSON(a.cmd.OutOrStdout(), c)
+	if !a.quiet && a.t.output.forScripts() {
+		err = a.t.output.print(a.cmd.OutOrStdout(), c)
 	} else if !a.quiet {
 		line := append([]string{time.Now().Format(time.TimeOnly), c.Procedure}, c.inLine()...)
 		if c.Error != "" {

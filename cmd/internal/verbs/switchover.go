@@ -85,8 +85,8 @@ The role needs permission to call ` + switchoverURI + `.`,
 				return fmt.Errorf("switchover needs wamp-router 0.3.0 or later: %w", err)
 			case err != nil:
 				return err
-			case t.output == "json":
-				return printJSON(cmd.OutOrStdout(), result)
+			case t.output.forScripts():
+				return t.output.print(cmd.OutOrStdout(), result)
 			}
 			return printSwitched(cmd, result)
 		},

@@ -168,8 +168,8 @@ func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look 
 		case cmd.Context().Err() != nil:
 			return nil
 		case err != nil:
-		case t.output == "json":
-			err = printJSON(out, screen)
+		case t.output.forScripts():
+			err = t.output.print(out, screen)
 		default:
 			if printable.IsTerminal(out) {
 				fmt.Fprint(out, clear)

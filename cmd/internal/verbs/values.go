@@ -73,16 +73,6 @@ func printLine(w io.Writer, line string) error {
 	return err
 }
 
-// printJSON writes one line.
-func printJSON(w io.Writer, v any) error {
-	if printable.IsTerminal(w) {
-		w = printable.JSON{To: w}
-	}
-	e := json.NewEncoder(w)
-	e.SetEscapeHTML(false)
-	return e.Encode(v)
-}
-
 // table writes lines of cells in columns, as kubectl does. An empty cell is a dash.
 func table(w io.Writer, head []string, rows [][]string) error {
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)

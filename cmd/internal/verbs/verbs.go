@@ -25,7 +25,7 @@ type Connect func(cmd *cobra.Command, change func(*client.Config)) (*client.Clie
 type tool struct {
 	connect  Connect
 	calls    WatchCalls // may be nil
-	output   string
+	output   format
 	timeout  time.Duration
 	instance string
 	behind   int // arguments that are the program's own
@@ -86,15 +86,12 @@ func (t *tool) commands(name string) []*cobra.Command {
 		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
 	}
 	for _, cmd := range all {
-		cmd.Flags().StringVarP(&t.output, "output", "o", "text", "text (or table) or json")
-		CompleteFlag(cmd, "output", "text", "json")
+		cmd.Flags().StringVarP((*string)(&t.output), "output", "o", "text", "text (or table), json or yaml")
+		CompleteFlag(cmd, "output", "text", "json", "yaml")
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if t.output == "table" { // the word of the commands that print reports
-				t.output = "text"
-			}
-			if t.output != "text" && t.output != "json" {
-				return fmt.Errorf("-o %q: must be text or json", t.output)
+			if err := t.output.check(); err != nil {
+				return err
 			}
 			return check(cmd, args)
 		}
@@ -105,7 +102,7 @@ func (t *tool) commands(name string) []*cobra.Command {
 	return all
 }
 
-// failure is an error as it is printed in JSON.
+// failure is an error as it is printed for scripts.
 type failure struct {
 	// Error is the URI, if a router or a callee answered.
 	Error   string          `json:"error,omitempty"`
@@ -114,12 +111,12 @@ type failure struct {
 	Kwargs  json.RawMessage `json:"kwargs,omitempty"`
 }
 
-// printFailures makes cmd print its error to standard output too, if that is JSON.
+// printFailures makes cmd print its error to standard output too, if that is for scripts.
 func (t *tool) printFailures(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
-		if err == nil || t.output != "json" || cmd.Context().Err() != nil {
+		if err == nil || !t.output.forScripts() || cmd.Context().Err() != nil {
 			return err
 		}
 		out := failure{Message: printable.Text(errorMessage(err), "\n\t")}
@@ -129,7 +126,7 @@ func (t *tool) printFailures(cmd *cobra.Command) {
 				out.Args, out.Kwargs = p.Args, p.Kwargs
 			}
 		}
-		_ = printJSON(cmd.OutOrStdout(), out) // err is the more useful one
+		_ = t.output.print(cmd.OutOrStdout(), out) // err is the more useful one
 		return err
 	}
 }

@@ -66,7 +66,7 @@
 - command: wamp call
   output: ""
   status: 2
-- command: wamp call echo -o yaml
+- command: wamp call echo -o xml
   output: ""
   status: 2
 - command: wamp publish news hello

@@ -71,17 +71,19 @@ func resourceOf(id string) []string {
 
 // remedies returns the commands that help with a problem of a procedure or service.
 func (h *hub) remedies(problem *problems.Problem) []command {
+	// Figures of callees do not help if no calls have reached them.
+	noFigures := problem.Calls == nil || problem.Reason == problems.CallsUnserved
 	switch {
-	case problem.Calls == nil && problem.Service != "":
+	case noFigures && problem.Service != "":
 		return h.command("Find out why", "explain", resourceOf(problem.Service)...)
-	case problem.Calls == nil:
+	case noFigures:
 		return nil
 	}
 	var out []command
 	if problem.Match == v1alpha1.MatchExact {
 		out = h.command("Compare the callees", "top", append([]string{"--realm", problem.Realm}, operand(problem.URI)...)...)
 	}
-	if declared := h.served.services[problem.Service]; declared != nil && problem.Reason != problems.CallsUnserved {
+	if declared := h.served.services[problem.Service]; declared != nil {
 		state := h.liveServices()[problem.Service]
 		isStandby := func(instance v1alpha1.RouterInstanceState) bool {
 			return problems.RoleOf(&instance, declared.Spec.Invoke, state.Active) == problems.RoleStandby

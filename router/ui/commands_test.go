@@ -47,6 +47,19 @@ func TestCommandsOfAService(t *testing.T) {
 	}
 }
 
+func TestRemedyDependsOnWhetherCallsReachACallee(t *testing.T) {
+	for reason, want := range map[problems.Reason]string{
+		problems.CallsFail:     "kubectl wamp top --realm shop com.mail.send",
+		problems.CallsUnserved: "kubectl wamp explain -n apps wampservice/mail",
+	} {
+		subject := problems.Subject{Realm: "shop", Service: "apps/mail", URI: "com.mail.send", Match: v1alpha1.MatchExact}
+		problem := &problems.Problem{Reason: reason, Subject: subject, Calls: &problems.Calls{}}
+		if got := newHub(withKubectl{}).remedies(problem); len(got) != 1 || got[0].Line != want {
+			t.Errorf("%s: got %v, want %q", reason, got, want)
+		}
+	}
+}
+
 func TestSumOfSeriesEndsWhereAllRoutersDo(t *testing.T) {
 	got := sumSeries(map[string]*inspection.Series{
 		"a":        {First: 100, Latest: 115, Points: []inspection.Point{{At: 100, Calls: 1}, {At: 110, Calls: 2, P99: 3}, {At: 115, Calls: 4}}},

@@ -47,7 +47,7 @@ export function routersTable() {
       { title: "Version", class: "version", order: (router) => router.version ?? "", cell: (router) => router.version },
       { title: "Links", label: "links", class: "number", cell: links },
       figure("Sessions", "sessions", (router) => router.sessions, count),
-      figure("Callees", "callees", (router) => router.callees, count),
+      figure("Registrations", "registrations", (router) => router.callees, count),
       figure("Memory", "memory", (router) => resources[router.name]?.memoryBytes, (bytes) => `${count(Math.round(bytes / 2 ** 20))} MiB`),
       figure("CPU", "CPU", (router) => resources[router.name]?.cpu, (processors) => `${rate(100 * processors)}%`),
       figure("Calls/s", "calls/s", (router) => store.replicas[router.name]?.calls, rate),

@@ -183,7 +183,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		rest.RealmLimits = nil
 		if !reflect.ValueOf(rest).IsZero() {
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf(
-				"%s:%d: of %s %s a router uses spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits; all else in it is for the operator",
+				"%s:%d: routers use only spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits of %s %s; its other fields are for the operator",
 				path, doc.Line, kind, cluster.Name))
 		}
 	}

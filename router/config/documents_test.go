@@ -135,7 +135,7 @@ func TestClusterDocument(t *testing.T) {
 		if err != nil || len(docs.Realms) != 1 || docs.Cluster == nil || docs.Quorum() != want.quorum || (len(docs.Ignored) > 0) != want.ignored {
 			t.Errorf("%s: %+v, %v", spec, docs, err)
 		}
-		if want.ignored && docs.Ignored[0] != "d.yaml:1: of WampCluster wamp a router uses spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits; all else in it is for the operator" {
+		if want.ignored && docs.Ignored[0] != "d.yaml:1: routers use only spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits of WampCluster wamp; its other fields are for the operator" {
 			t.Errorf("%s", docs.Ignored[0])
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -45,6 +46,8 @@ type Port struct {
 type Reader struct {
 	port   Port
 	client http.Client
+	// timedOut is when a request last got no answer in time, or nil.
+	timedOut atomic.Pointer[time.Time]
 }
 
 // NewReader returns a reader of a port. Close it.
@@ -109,7 +112,20 @@ func (r *Reader) figures(ctx context.Context, of *merged.ProcedureKey) (*v1alpha
 	return out, r.get(ctx, "/v1/figures", query, out)
 }
 
+// get reads the answer to a request into out. After a timeout it fails at once for a while: a command makes
+// several requests, and would otherwise wait for a frozen router in each of them.
 func (r *Reader) get(ctx context.Context, path string, query url.Values, out any) error {
+	if at := r.timedOut.Load(); at != nil && time.Since(*at) < patience {
+		return errPatience
+	}
+	err := r.read(ctx, path, query, out)
+	if errors.Is(err, errPatience) {
+		r.timedOut.Store(new(time.Now()))
+	}
+	return err
+}
+
+func (r *Reader) read(ctx context.Context, path string, query url.Values, out any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, errPatience)
 	defer cancel()
 	response, err := r.Request(ctx, path+"?"+query.Encode())

@@ -1,0 +1,36 @@
+package routers
+
+import (
+	"context"
+	"io"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		frozen := func(context.Context) (net.Conn, error) {
+			ours, theirs := net.Pipe()
+			go func() { _, _ = io.Copy(io.Discard, theirs) }()
+			return ours, nil
+		}
+		all := Readers{"router-0": NewReader(Port{URL: "http://router-0", Dial: frozen})}
+		defer all.Close()
+		// The second command stands for a later refresh of top, which has to ask the router again.
+		for range 2 {
+			began := time.Now()
+			var c Cluster
+			all.Look(t.Context(), &c)
+			_, trouble := all.Histories(t.Context())
+			if took := time.Since(began); took != patience {
+				t.Errorf("the requests took %v, want %v", took, patience)
+			}
+			if want := errPatience.Error(); c.Trouble["router-0"] != want || trouble["router-0"] != want {
+				t.Errorf("got %q and %q, want %q", c.Trouble, trouble, want)
+			}
+			time.Sleep(patience)
+		}
+	})
+}

@@ -107,13 +107,17 @@ func (all replicas) Look(context.Context) (*ui.Cluster, error) {
 	return out, nil
 }
 
-// anotherPage serves a page of the cluster that knows nothing but what the routers report from now on.
-func (s *site) anotherPage() string {
+func (s *site) replicas() replicas {
 	var all replicas
 	for i, r := range s.dev.Routers {
 		all = append(all, &replica{Name: fmt.Sprint("dev-", i), Admin: r.AdminAddress()})
 	}
-	page := ui.New(all)
+	return all
+}
+
+// pageOf serves another page, which knows nothing but what the routers report from now on.
+func (s *site) pageOf(source ui.Source) string {
+	page := ui.New(source)
 	server := httptest.NewServer(page)
 	s.Cleanup(func() {
 		page.Close()
@@ -124,6 +128,7 @@ func (s *site) anotherPage() string {
 
 // The process of a replica is killed, with no time to say goodbye.
 func TestReplicaIsKilled(t *testing.T) {
+	t.Parallel()
 	all := startReplicas(t, 3)
 	page := ui.New(all)
 	server := httptest.NewServer(page)

@@ -65,6 +65,7 @@ const fitsWidth = `document.documentElement.scrollWidth <= innerWidth && [...doc
 // Whoever opens the page after a router and an active instance were lost sees what has happened, what callers
 // noticed, and what is still wrong.
 func TestPageOpenedAfterAnIncident(t *testing.T) {
+	t.Parallel()
 	s := startServing(t, service("orders", "idempotent: true")+service("prices", "invoke: roundrobin")+service("search", "invoke: roundrobin"))
 	s.instance(0, "orders-1", 50, nil)
 	s.instance(1, "orders-2", 50, nil)
@@ -87,7 +88,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 
 	// This page has not seen the incident, and the router that did not survive it cannot be asked.
 	s.dev.Routers[0].Close()
-	late := s.anotherPage()
+	late := s.pageOf(s.replicas())
 	for _, window := range windows {
 		b := open(t, window.width, window.height)
 		b.do(chromedp.Navigate(late))
@@ -113,6 +114,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 }
 
 func TestServicesAreListedWorstFirst(t *testing.T) {
+	t.Parallel()
 	documents := service("idle", "standbys: 0")
 	for _, name := range []string{"accounts", "billing", "catalog", "delivery", "export"} {
 		documents += service(name, "")
@@ -148,6 +150,7 @@ func TestServicesAreListedWorstFirst(t *testing.T) {
 }
 
 func TestViewOfAService(t *testing.T) {
+	t.Parallel()
 	s := startServing(t, service("orders", ""))
 	active := s.instance(0, "orders-1", 5, nil)
 	s.instance(1, "orders-2", 5, nil)
@@ -188,6 +191,7 @@ func TestViewOfAService(t *testing.T) {
 
 // The procedures that matter are found among 2,000, although none of them is in the window at first.
 func TestRankingOfManyProcedures(t *testing.T) {
+	t.Parallel()
 	s := startServing(t, service("catalog", "standbys: 0"))
 	const busy, slow, failing = "com.catalog.p1900", "com.catalog.p777", "com.catalog.p950"
 	s.instance(0, "catalog-1", 2000, func(_ context.Context, call *client.Invocation) (any, error) {

@@ -1,19 +1,23 @@
 package ui
 
 import (
+	"context"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
 const grayedOut = `!document.getElementById("stale").hidden && !!document.querySelector("main.stale") && !document.querySelector(".fine")`
 
 func TestPageWithoutServer(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	b := open(t, 1280, 860)
 	for i, name := range people[:2] {
@@ -28,7 +32,45 @@ func TestPageWithoutServer(t *testing.T) {
 	b.await(time.Now(), "a gray page", grayedOut)
 }
 
+// slowSource is a cluster whose routers do not answer until answer is closed.
+type slowSource struct {
+	replicas
+	answer chan struct{}
+}
+
+// Look implements ui.Source.
+func (s slowSource) Look(ctx context.Context) (*ui.Cluster, error) {
+	cluster, err := s.replicas.Look(ctx)
+	for i := range cluster.Routers {
+		get := cluster.Routers[i].Get
+		cluster.Routers[i].Get = func(ctx context.Context, path string) (*http.Response, error) {
+			<-s.answer
+			return get(ctx, path)
+		}
+	}
+	return cluster, err
+}
+
+// Routers that have not answered yet are not shown as an outage.
+func TestPageBeforeTheFirstAnswer(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.register(s.join(0, "alice"), "com.shop.orders", "first")
+	source := slowSource{replicas: s.replicas(), answer: make(chan struct{})}
+	url := s.pageOf(source)
+	answer := sync.OnceFunc(func() { close(source.answer) })
+	defer answer()
+	b := open(t, 1280, 860)
+	b.do(chromedp.Navigate(url))
+	b.await(time.Now(), "a neutral page", text(".replicas .badge", "connecting")+" && "+reads(".pill.wait", "connecting…")+" && !"+text(".verdict", "ready"))
+	b.show("#/procedures")
+	b.await(time.Now(), "no count of procedures", text(".tools", "Busiest")+" && !"+text(".tools", "0 procedures"))
+	answer()
+	b.await(time.Now(), "the answers", text(".pill", "3 of 3 routers ready")+" && "+text(".tools", "1 procedure"))
+}
+
 func TestActivityCountsHTTPCalls(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.register(s.join(0, "alice"), "com.shop.orders", "first")
 	for _, uri := range []string{"com.shop.orders", "com.shop.missing"} {
@@ -50,6 +92,7 @@ func TestActivityCountsHTTPCalls(t *testing.T) {
 }
 
 func TestPageShowsSwitchover(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	var callees []*client.Client
 	for i, name := range people[:3] {

@@ -1,6 +1,6 @@
 // The frame of the page: which view is shown, and what every view has around it.
 import { plural, setText } from "./dom.js";
-import { connect, stale, store, watch } from "./store.js";
+import { connect, connecting, stale, store, watch } from "./store.js";
 import { sentence } from "./events.js";
 import { eventsView } from "./incidents.js";
 import { overview } from "./overview.js";
@@ -56,7 +56,7 @@ function summary() {
   const c = store.cluster;
   let kind = "wait", text = "connecting…";
   if (!store.live && c) text = "not live: reconnecting…";
-  else if (store.live && c) {
+  else if (store.live && c && !connecting()) {
     const ready = c.routers.filter((r) => r.state === "ready").length;
     const good = ready >= c.replicas && !c.problems.length;
     kind = good ? "good" : !ready || c.problems.some((p) => p.severity === "error") ? "bad" : "warning";

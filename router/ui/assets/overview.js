@@ -6,7 +6,7 @@ import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
 import { badge, cards } from "./problems.js";
 import { routersTable } from "./routers.js";
-import { briefNameOf, sharesCalls, stale, store } from "./store.js";
+import { briefNameOf, connecting, sharesCalls, stale, store } from "./store.js";
 import { table } from "./table.js";
 
 const rank = { error: 0, warning: 1, risk: 2, none: 3 };
@@ -197,6 +197,7 @@ function judge(cluster, rows) {
     return line("error", `${names}${more} ${failing.length === 1 ? "is" : "are"} failing.`, attention, routers);
   }
   if (cluster.problems.some((problem) => problem.severity === "error")) return line("error", attention, routers);
+  if (connecting()) return line("idle", "Reading the routers…");
   if (!cluster.loaded || !store.services) return line(problems ? "warning" : "idle", attention || "Reading the routers…", routers);
   if (problems || ready < cluster.replicas || rows.some((row) => row.severity)) {
     return served ? line("warning", served, attention, routers) : line("warning", attention || routers, attention && routers);

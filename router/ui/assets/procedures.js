@@ -83,7 +83,8 @@ export function procedureList(service, wantedByView) {
     chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
     uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;
-    setText(total, found.length === all.length ? plural(all.length, "procedure") : `${count(found.length)} of ${plural(all.length, "procedure")}`);
+    const counted = found.length === all.length ? plural(all.length, "procedure") : `${count(found.length)} of ${plural(all.length, "procedure")}`;
+    setText(total, store.loaded ? counted : "");
     empty.replaceChildren(...(found.length || !store.loaded ? [] : nothing(all.length, service)));
     draw();
   }

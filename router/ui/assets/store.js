@@ -177,3 +177,6 @@ export const briefNameOf = (c) => c.instance || (!c.authid?.startsWith("anonymou
 
 // stale reports whether the lists are from the past: the server or all routers are out of reach.
 export const stale = () => !!store.cluster && (!store.live || (store.cluster.loaded && !store.cluster.routers.some((r) => r.heard)));
+
+/** connecting reports whether a router's first answer is awaited, and nothing is known to be wrong. */
+export const connecting = () => !store.cluster?.problems.length && !!store.cluster?.routers.some((r) => r.state === "connecting");

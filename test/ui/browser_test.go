@@ -22,6 +22,9 @@ type browser struct {
 
 type step = chromedp.Action[chromedp.Void]
 
+// browserParts are features of Chromium that no test uses.
+const browserParts = "Translate,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,WebUIReloadButton"
+
 // chromium starts a browser for all tests. CHROMIUM names another program.
 var chromium = sync.OnceValues(func() (context.Context, error) {
 	path := os.Getenv("CHROMIUM")
@@ -32,6 +35,8 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 		return nil, err
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.StartTimeout(patience))
+	// The browser's own toolbars, and the emulation of a graphics card, cost more processor time than the page.
+	options = append(options, chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-features", browserParts))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}
@@ -99,7 +104,7 @@ func value[T any](b *browser, expression string) T {
 // await waits until an expression is true in the page, and returns how long that took since began.
 func (b *browser) await(began time.Time, what, expression string) time.Duration {
 	b.Helper()
-	_, err := chromedp.Run(b.ctx, chromedp.Poll[chromedp.Void](expression, chromedp.WithPollingInterval(5*time.Millisecond), chromedp.WithPollingTimeout(patience)))
+	_, err := chromedp.Run(b.ctx, chromedp.Poll[chromedp.Void](expression, chromedp.WithPollingInterval(25*time.Millisecond), chromedp.WithPollingTimeout(patience)))
 	took := time.Since(began)
 	if err != nil {
 		b.Fatalf("%s: %v; the page shows:\n%s", what, err, value[string](b, "document.body.innerText"))

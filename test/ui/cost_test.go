@@ -28,7 +28,6 @@ func TestCost(t *testing.T) {
 	if *cost == 0 {
 		t.Skip("no duration given: -args -cost 20s")
 	}
-	patience = 3 * time.Minute // the machine may have other work: processor time is measured
 	const port, all = 18480, 15000
 	binary := filepath.Join(t.TempDir(), "wamp-router")
 	build := exec.Command("go", "build", "-o", binary, "./cmd/wamp-router")

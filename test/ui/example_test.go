@@ -19,6 +19,7 @@ import (
 
 // The page of examples/browser calls the service and shows its event.
 func TestBrowserExample(t *testing.T) {
+	t.Parallel()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

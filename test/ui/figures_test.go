@@ -14,6 +14,7 @@ import (
 
 // The list and the view of a procedure show what becomes of its calls, in all and at each callee.
 func TestFiguresOfCalls(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	var calls atomic.Int64
 	half := func(context.Context, *client.Invocation) (any, error) {

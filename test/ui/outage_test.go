@@ -33,6 +33,7 @@ func onScreen(selector string) string {
 // During an outage the page names what is wrong, and shows states and figures at both widths, also for callees
 // with the names of pods.
 func TestOutage(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	failing := func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("the database is down") }
 	for i, pod := range []string{"x2k4q", "m8z7w", "p5n3c"} {
@@ -70,6 +71,7 @@ func TestOutage(t *testing.T) {
 }
 
 func TestServiceWithCanary(t *testing.T) {
+	t.Parallel()
 	s := start(t, `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

@@ -17,6 +17,7 @@ func text(selector, content string) string {
 
 // The page shows what happens to callees and replicas while it happens.
 func TestPageIsLive(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page()))
@@ -68,6 +69,7 @@ func TestPageIsLive(t *testing.T) {
 
 // Names that clients choose are text, wherever they are shown.
 func TestNamesAreText(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	const name = `com.shop.<img/src=x/onerror=document.title='broken'><b>bold</b>`
 	const markup = "<b>instance</b>"

@@ -20,7 +20,7 @@ import (
 var people = []string{"alice", "bob", "carol", "dora", "erik"}
 
 // patience bounds what has to happen soon. The tests print how long it took.
-var patience = time.Minute
+const patience = 3 * time.Minute
 
 // site is a running cluster.
 type site struct {

@@ -38,15 +38,32 @@ func helm(t *testing.T, args ...string) ([]byte, error) {
 
 func render(t *testing.T, sets ...string) []*unstructured.Unstructured {
 	t.Helper()
-	args := []string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}
+	var flags []string
 	for _, s := range sets {
-		args = append(args, "--set", s)
+		flags = append(flags, "--set", s)
 	}
-	out, err := helm(t, args...)
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	return renderWith(t, flags...)
+}
+
+// rendered caches the results of renderWith by their flags: half of the renderings are of the same few.
+var rendered = map[string][]*unstructured.Unstructured{}
+
+// renderWith returns the objects that helm template prints with flags. The caller may change them.
+func renderWith(t *testing.T, flags ...string) []*unstructured.Unstructured {
+	t.Helper()
+	key := strings.Join(flags, " ")
+	if rendered[key] == nil {
+		out, err := helm(t, append([]string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}, flags...)...)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		rendered[key] = split(t, out)
 	}
-	return split(t, out)
+	var objects []*unstructured.Unstructured
+	for _, object := range rendered[key] {
+		objects = append(objects, object.DeepCopy())
+	}
+	return objects
 }
 
 func split(t *testing.T, data []byte) (objects []*unstructured.Unstructured) {

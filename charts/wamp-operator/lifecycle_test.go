@@ -112,9 +112,10 @@ func (r *release) run(ctx context.Context, pod corev1.PodSpec) error {
 	if err != nil {
 		return err
 	}
-	timeout := 4 * time.Second
-	if args[0] == "apply" {
-		timeout = 50 * time.Second // what is refused ends at once
+	// What the API server refuses ends at once, but the check waits for an operator until its deadline.
+	timeout := 50 * time.Second
+	if args[0] != "apply" && r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: lease}, &coordinationv1.Lease{}) != nil {
+		timeout = time.Second
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -207,6 +208,8 @@ func TestLifecycle(t *testing.T) {
 	}
 	r := &release{serve(t), t}
 	r.namespace(t, releaseNamespace)
+	chart := lightChart(t)
+	defer r.removeCRDs()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { r.node(ctx); close(ended) }()
@@ -217,20 +220,20 @@ func TestLifecycle(t *testing.T) {
 	}
 	realm := `,"realms":{"realm1":{"anonymous":{"role":"guest"},"roles":[{"name":"guest"}]}}`
 	first := `{"a":{"realm":"realm1","uri":"com.a"},"b":{"realm":"realm1","uri":"com.b","invoke":"last"}}`
-	r.must(append([]string{"install", "wamp-operator", "."}, values(first, realm)...)...)
+	r.must(append([]string{"install", "wamp-operator", chart}, values(first, realm)...)...)
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	var cluster v1alpha1.WampCluster
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil || *cluster.Spec.Replicas != 2 {
 		t.Fatalf("%+v, %v", cluster.Spec, err)
 	}
 
-	r.must(append([]string{"upgrade", "wamp-operator", "."}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
+	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "first", "c": "single"})
 	r.must("rollback", "wamp-operator", "1", "--timeout", "180s")
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 
 	// Nothing that the API server refuses passes for done, and what others made is left alone.
-	if err := r.helm(append([]string{"upgrade", "wamp-operator", "."}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
+	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
 		t.Error("a procedure that the API server refuses ends in a good upgrade")
 	}
 	other := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: "other", Namespace: releaseNamespace},
@@ -238,14 +241,14 @@ func TestLifecycle(t *testing.T) {
 	if err := r.admin.Create(ctx, other); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.helm(append([]string{"upgrade", "wamp-operator", "."}, values(`{"other":{"realm":"realm1","uri":"com.other"}}`, realm)...)...); err == nil {
+	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"other":{"realm":"realm1","uri":"com.other"}}`, realm)...)...); err == nil {
 		t.Error("a procedure of somebody else is taken over")
 	}
 	if err := r.admin.Delete(ctx, other); err != nil {
 		t.Fatal(err)
 	}
 	// Nor is anything left of the upgrades that failed.
-	r.must(append([]string{"upgrade", "wamp-operator", "."}, values(first, realm)...)...)
+	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(first, realm)...)...)
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	// Their Job is gone, with its pods: one that is deleted without them stays here, where no controller ends that.
 	var jobs batchv1.JobList
@@ -254,7 +257,7 @@ func TestLifecycle(t *testing.T) {
 	}
 
 	// One that failed is deleted with the ConfigMap, also by a rollback to a release without the Job.
-	if err := r.helm(append([]string{"upgrade", "wamp-operator", "."}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
+	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
 		t.Error("a procedure that the API server refuses ends in a good upgrade")
 	}
 	if err := r.admin.List(ctx, &jobs, client.InNamespace(releaseNamespace)); err != nil || len(jobs.Items) != 1 {
@@ -266,7 +269,7 @@ func TestLifecycle(t *testing.T) {
 
 	r.tested()
 
-	r.must("upgrade", "wamp-operator", ".", "--reset-values", "--timeout", "180s")
+	r.must("upgrade", "wamp-operator", chart, "--reset-values", "--timeout", "180s")
 	if r.owner() != nil {
 		t.Error("with cluster.enabled=false the owner of the WampCluster is still there")
 	}

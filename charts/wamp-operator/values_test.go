@@ -133,24 +133,13 @@ func leaves(values map[string]any, prefix string, visit func(string)) {
 	}
 }
 
-// rendered keeps what flags give: half of the renderings are of the same few.
-var rendered = map[string][]*unstructured.Unstructured{}
-
 // text renders one object as YAML; nothing when there is none.
 func text(t *testing.T, object string, flags ...string) string {
 	t.Helper()
 	if !strings.HasPrefix(object, "CustomResourceDefinition ") {
 		flags = append([]string{"--set", "crds.install=false"}, flags...) // they are most of the work
 	}
-	objects, known := rendered[strings.Join(flags, " ")]
-	if !known {
-		out, err := helm(t, append([]string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}, flags...)...)
-		if err != nil {
-			t.Fatalf("%s", out)
-		}
-		objects = split(t, out)
-		rendered[strings.Join(flags, " ")] = objects
-	}
+	objects := renderWith(t, flags...)
 	i := slices.IndexFunc(objects, func(u *unstructured.Unstructured) bool { return u.GetKind()+" "+u.GetName() == object })
 	if i < 0 {
 		return ""

@@ -98,17 +98,14 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 func TestInstallAfterAnotherRelease(t *testing.T) {
 	r := installer(t)
 	r.namespace(t, "shown")
-	defer func() {
-		if out, err := r.kubectl(t.Context(), nil, append([]string{"delete", "crd", "--ignore-not-found"}, crds...)...); err != nil {
-			t.Error(out)
-		}
-	}()
-	r.must("install", "wamp-operator", ".", "--namespace", "shown", "--no-hooks", "--take-ownership")
+	chart := lightChart(t)
+	defer r.removeCRDs()
+	r.must("install", "wamp-operator", chart, "--namespace", "shown", "--no-hooks", "--take-ownership")
 	r.must("uninstall", "wamp-operator", "--namespace", "shown", "--no-hooks")
-	if out, err := r.output("install", "own", ".", "--no-hooks"); err == nil || !strings.Contains(out, "invalid ownership metadata") {
+	if out, err := r.output("install", "own", chart, "--no-hooks"); err == nil || !strings.Contains(out, "invalid ownership metadata") {
 		t.Errorf("definitions of another release: %v\n%s", err, out)
 	}
-	r.must("install", "own", ".", "--no-hooks", "--take-ownership")
+	r.must("install", "own", chart, "--no-hooks", "--take-ownership")
 	r.must("uninstall", "own", "--no-hooks")
 	var accounts corev1.ServiceAccountList
 	if err := r.admin.List(t.Context(), &accounts); err != nil || slices.ContainsFunc(accounts.Items, func(a corev1.ServiceAccount) bool { return strings.HasPrefix(a.Name, "own-") }) {

@@ -54,20 +54,27 @@ chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on
 test-operator: kube-tool ## Run the part of make test that is about the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
 
+##@ Tests on pods
+
 # Like deploy, these targets use kubectl's current context.
 KUBECTL ?= kubectl
 
-# The CRDs are marked as those of the release that deploy installs. Helm would refuse them otherwise.
+# A CRD that belongs to no release is marked as part of the one that deploy installs. Helm would refuse it otherwise.
 .PHONY: install
 install: ## Install the CRDs into kubectl's current cluster
 	$(KUBECTL) apply --server-side --force-conflicts --field-manager=helm -k $(CRD_DIR)
-	@$(KUBECTL) label --overwrite -k $(CRD_DIR) app.kubernetes.io/managed-by=Helm >/dev/null
-	@$(KUBECTL) annotate --overwrite -k $(CRD_DIR) meta.helm.sh/release-name=wamp-operator meta.helm.sh/release-namespace=$(NAMESPACE) >/dev/null
+	@owners=$$($(KUBECTL) get -k $(CRD_DIR) -o 'jsonpath={range .items[*]}crd/{.metadata.name} {.metadata.annotations.meta\.helm\.sh/release-name}{"\n"}{end}') || exit 1; \
+	unowned=$$(echo "$$owners" | awk 'NF == 1'); \
+	[ -n "$$unowned" ] || exit 0; \
+	$(KUBECTL) label --overwrite $$unowned app.kubernetes.io/managed-by=Helm >/dev/null && \
+	$(KUBECTL) annotate --overwrite $$unowned meta.helm.sh/release-name=wamp-operator meta.helm.sh/release-namespace='$(NAMESPACE)' >/dev/null
 
 .PHONY: uninstall
 uninstall: ## Remove the CRDs from kubectl's current cluster, and with them all WampClusters and their routers
 	$(KUBECTL) delete --ignore-not-found -k $(CRD_DIR)
 
+# Like deploy, undeploy gets helm if the machine has none.
 .PHONY: undeploy
-undeploy: ## Remove the operator that deploy has installed (NAMESPACE=); CRDs and routers stay
-	$(or $(HELM),helm) uninstall wamp-operator --namespace $(NAMESPACE) --ignore-not-found --wait
+undeploy: kube-tool ## Remove the operator that deploy has installed (NAMESPACE=); CRDs and routers stay
+	@helm=$$(command -v '$(or $(HELM),helm)') || helm=$$($(KUBE) binaries helm)/helm || exit 1; \
+	"$$helm" uninstall wamp-operator --namespace '$(NAMESPACE)' --ignore-not-found --wait

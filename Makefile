@@ -138,7 +138,7 @@ test-large: test-flaws ## Test the cluster protocol with 300 seeds, 100 members,
 .PHONY: test-long
 test-long: test-large kube-tool ## Run the simulations and the tests of size and of faults at their full length
 	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
-		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7
+		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40
 	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
 
 # Further packages in which make test-growth counts work, such as slices,maps. All that import them are compiled anew.

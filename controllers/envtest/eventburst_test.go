@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-var burstProcedures = flag.Int("burst.procedures", 150, "how many procedures change at once in TestManyTransitionsAtOnce")
+var burstProcedures = flag.Int("burst.procedures", 75, "how many procedures change at once in TestManyTransitionsAtOnce")
 
 // latencies keeps how long writes take, by resource.
 type latencies struct {

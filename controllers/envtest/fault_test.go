@@ -25,8 +25,8 @@ var (
 	faultSeeds  = flag.Int("fault.seeds", 1, "how many seeds TestFaults runs")
 	faultFirst  = flag.Uint64("fault.first", 1, "the first seed of TestFaults")
 	faultSeed   = flag.Uint64("fault.seed", 0, "the only seed of TestFaults, unless 0")
-	faultRounds = flag.Int("fault.rounds", 2, "in how many rounds at most things happen in TestFaults/last; 7 are all")
-	faultSteps  = flag.Int("fault.steps", 40, "how many steps users take in TestFaults")
+	faultRounds = flag.Int("fault.rounds", 1, "in how many rounds at most things happen in TestFaults/last; 7 are all")
+	faultSteps  = flag.Int("fault.steps", 12, "how many steps users take in TestFaults")
 )
 
 // Whatever an API server answers, or does not, while users change things: when it is well again, all
@@ -156,7 +156,7 @@ func userLists() []client.ObjectList {
 // quiet returns all that the operator made and wrote, once nothing of it has changed for a while.
 func (w *world) quiet(other string) map[string]string {
 	w.t.Helper()
-	const calm, limit = 6 * time.Second, time.Minute // a name that is taken is tried again after 5 s
+	const calm, limit = 6 * time.Second, 3 * patient // a name that is taken is tried again after 5 s
 	last, since := w.everything(other), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; {
 		if time.Since(begin) > limit {

@@ -168,7 +168,7 @@ func named(path string) bool {
 // often as it does in that time: on a machine that is busy nothing happens for a while, and is still to come.
 func (f *faults) calm(w *world, during time.Duration) {
 	w.t.Helper()
-	const limit = 2 * time.Minute
+	const limit = 3 * patient
 	begin, looks := time.Now(), w.looks.Load()
 	for last := f.last.Load(); time.Since(begin) < limit; <-time.After(20 * time.Millisecond) {
 		if now := f.last.Load(); now != last {

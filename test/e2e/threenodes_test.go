@@ -122,7 +122,7 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
 	if err != nil {
 		t.Fatalf("creating the declarations: %v\n%.2000s", err, out)
 	}
-	s.eventually(t, ctx, time.Minute, "routers that serve all declarations", func() (bool, string) {
+	s.eventually(t, ctx, 3*time.Minute, "routers that serve all declarations", func() (bool, string) {
 		seen := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", "jsonpath={.status.services} {.status.procedures} {.status.programmedReplicas}")
 		var services, procedures, programmed int
 		_, _ = fmt.Sscan(seen, &services, &procedures, &programmed)

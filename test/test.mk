@@ -97,9 +97,11 @@ tested-programs:
 INTEROP_TOOLS := $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client tested-programs
 INTEROP_TEST = cd $(TEST_SRC) && export WAMP_ROUTER="$${WAMP_ROUTER:-$(CURDIR)/bin/wamp-router}" WAMP='$(CURDIR)/bin/wamp' && $(GO_TEST) -count=1
 
+# ./previous runs alone: it expects an exact rotation, which routers that are starved of CPU can miss.
 .PHONY: interop
 interop: $(INTEROP_TOOLS) ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
-	@$(INTEROP_TEST) -p 4 ./interop ./previous ./demo ./e2e
+	@$(INTEROP_TEST) ./interop ./demo ./e2e
+	@$(INTEROP_TEST) ./previous
 
 .PHONY: interop-long
 interop-long: $(INTEROP_TOOLS) ## Run the scenarios of interop in all combinations of transport, serialization and routers

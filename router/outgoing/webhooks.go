@@ -24,9 +24,11 @@ type Webhooks struct {
 	memory *budget.Budget
 	log    *slog.Logger
 
-	mu     sync.Mutex
-	all    map[webhookKey]*webhook
-	closed bool
+	mu  sync.Mutex
+	all map[webhookKey]*webhook
+	// byRealm has the same webhooks. Exporters keep its slices, so Apply makes new ones.
+	byRealm map[string][]*webhook
+	closed  bool
 }
 
 // NewWebhooks returns an empty set whose queues take a part of memory.
@@ -48,6 +50,7 @@ func (ws *Webhooks) Apply(p *Plan) {
 			delete(ws.all, key)
 		}
 	}
+	ws.byRealm = map[string][]*webhook{}
 	for key, spec := range p.webhooks {
 		w := ws.all[key]
 		if w == nil {
@@ -56,6 +59,7 @@ func (ws *Webhooks) Apply(p *Plan) {
 		}
 		w.memory.SetLimit(cmp.Or(ws.memory.Limit()/queuesPart, defaultQueuesMemory) / int64(len(p.webhooks)))
 		w.update(spec)
+		ws.byRealm[key.realm] = append(ws.byRealm[key.realm], w)
 	}
 }
 
@@ -64,12 +68,7 @@ func (ws *Webhooks) Apply(p *Plan) {
 func (ws *Webhooks) Exporter(realm string) func(*cluster.Event) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	var ofRealm []*webhook
-	for key, w := range ws.all {
-		if key.realm == realm {
-			ofRealm = append(ofRealm, w)
-		}
-	}
+	ofRealm := ws.byRealm[realm]
 	if ofRealm == nil {
 		return nil
 	}
@@ -101,6 +100,7 @@ func (ws *Webhooks) Close() {
 		w.close()
 	}
 	clear(ws.all)
+	clear(ws.byRealm)
 }
 
 // WebhookStats are the totals of a webhook on this replica.

@@ -16,6 +16,8 @@ const (
 	releaseLease = "wamp.service.release"
 	// leaseRetry is the pause after a request for a lease has failed.
 	leaseRetry = 200 * time.Millisecond
+	// refusalRetry is that pause after a refusal that lasts until the declarations or the permissions change.
+	refusalRetry = time.Second
 	// releaseTimeout bounds the wait for a release. A lease that is not released expires.
 	releaseTimeout = 2 * time.Second
 )
@@ -78,11 +80,16 @@ func (r *Registration) whileActive(ctx context.Context, job func(context.Context
 			reported = ""
 			continue
 		}
-		if refusal, ok := errors.AsType[*Error](err); ok && refusal.URI != wamp.ErrUnavailable && refusal.URI != reported {
+		refusal, ok := errors.AsType[*Error](err)
+		if !ok || refusal.URI == wamp.ErrUnavailable {
+			pause(ctx, leaseRetry)
+			continue
+		}
+		if refusal.URI != reported {
 			reported = refusal.URI
 			r.reportLease(fmt.Errorf("no lease for %s: %w", r.uri, err))
 		}
-		pause(ctx, leaseRetry)
+		pause(ctx, refusalRetry)
 	}
 	return nil
 }

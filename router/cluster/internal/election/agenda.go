@@ -13,22 +13,36 @@ import (
 
 // The election is level-triggered: an input only marks candidates as due, and Run derives what each of them has to do
 // from the present state. So the order of inputs within a step does not matter.
+//
+// What a step leaves over is the backlog. Heartbeats are confirmed behind the changes that it causes, and a holder whose
+// confirmations are late loses its term. So new inputs go first, and the backlog is worked off at ticks, as fast as the other
+// routers follow.
 
 const (
-	// maxDerivations bounds the work of one Run. The next one continues.
+	// maxDerivations bounds the work of one Run, and minDerivations that of a Run which yields to other work.
 	maxDerivations = 512
+	minDerivations = 16
+	// maxConfirmationAge is the age of a router's last confirmed heartbeat from which on the backlog yields to it.
+	maxConfirmationAge = registry.LeaseDuration * 3 / 8
 	// maxStandbys is how many standbys of an election are derived before other elections have their turn.
 	maxStandbys = 32
+	// maxPolls bounds the candidates that one Tick polls. Many that wait at the same time take turns, so that polling does
+	// not keep the router from the work that they wait for.
+	maxPolls = 64
 )
 
 // agenda has the work that is due.
 type agenda struct {
-	// queue has the elections whose field queued is set, each once.
-	queue []Key
+	// queue and backlog together have the elections whose field queued is set, each once. queue is empty after a Run.
+	queue, backlog []Key
+	// ticked reports that the present step is a tick.
+	ticked bool
 	// moving has the records of a regrouping. They are derived in the step in which it ends its tenure, so that no other
 	// router sees the procedures without a tenure.
 	moving []seatKey
 	timers timers
+	// polls has the candidates that wait for a condition which no input announces.
+	polls timers
 }
 
 // pending is the part of the agenda that is kept with each election.
@@ -75,8 +89,31 @@ func (m *Machine) wakeAt(c *candidate, at time.Time) {
 	}
 }
 
-// poll derives a candidate again at the next tick.
-func (m *Machine) poll(c *candidate) { m.wakeAt(c, m.now) }
+// poll derives a candidate again at the next tick, or when it has its turn.
+func (m *Machine) poll(c *candidate) { m.pollAfter(c, 0) }
+
+// pollAfter is poll after a pause. Any other derivation of the candidate cancels it.
+func (m *Machine) pollAfter(c *candidate, pause time.Duration) {
+	at := m.now.Add(pause)
+	if c.pollsAt.IsZero() || at.Before(c.pollsAt) {
+		c.pollsAt = at
+		heap.Push(&m.agenda.polls, timer{at: at, key: c.key, session: c.entry.Session})
+	}
+}
+
+// runPolls marks the candidates whose turn it is.
+func (m *Machine) runPolls() {
+	polled := 0
+	for polled < maxPolls && len(m.agenda.polls) > 0 && !m.now.Before(m.agenda.polls[0].at) {
+		t := heap.Pop(&m.agenda.polls).(timer)
+		el := m.elections[t.key]
+		if el != nil && el.seats[t.session] != nil && el.seats[t.session].pollsAt.Equal(t.at) {
+			el.seats[t.session].pollsAt = noTime
+			m.wakeSession(t.key, t.session)
+			polled++
+		}
+	}
+}
 
 func (m *Machine) enqueue(el *election) {
 	if !el.queued {
@@ -116,17 +153,26 @@ func (m *Machine) Pending(key Key) bool {
 
 // Tick handles the passing of time. It must be called every few tens of milliseconds, before Run.
 func (m *Machine) Tick() {
+	m.agenda.ticked = true
 	m.advanceFailbacks()
+	m.runPolls()
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
 		t := heap.Pop(&m.agenda.timers).(timer)
 		el := m.elections[t.key]
 		switch {
 		case t.session == 0:
 			m.expireLease(t.key)
-			m.Wake(t.key)
+			if el != nil && el.compareAt.Equal(t.at) {
+				m.enqueue(el)
+			}
 		case el != nil && el.seats[t.session] != nil && el.seats[t.session].wakesAt.Equal(t.at):
-			el.seats[t.session].wakesAt = time.Time{}
-			m.wakeSession(t.key, t.session)
+			s := el.seats[t.session]
+			s.wakesAt = noTime
+			if s.phase.holds() && len(s.requests) > 0 {
+				m.deriveHolder(t.key, t.session)
+			} else {
+				m.wakeSession(t.key, t.session)
+			}
 		}
 	}
 }
@@ -135,17 +181,58 @@ func (m *Machine) Tick() {
 func (m *Machine) Run() {
 	m.deriveMoving()
 	m.advanceSwitchovers()
-	limit := m.Derivations + maxDerivations
+	limit := m.Derivations + m.allowance()
+	m.admitOldest()
 	m.runQueue(limit)
 	m.endSwitchovers()
 	m.runQueue(limit)
 	m.cache = cache{}
+	m.agenda.backlog = append(m.agenda.backlog, m.agenda.queue...)
+	m.agenda.queue = m.agenda.queue[:0]
+	m.agenda.ticked = false
+}
+
+// admitOldest puts the oldest election of the backlog first at a tick, so that new inputs cannot starve the backlog.
+func (m *Machine) admitOldest() {
+	a := &m.agenda
+	if a.ticked && len(a.backlog) > 0 {
+		a.queue = slices.Insert(a.queue, 0, a.backlog[0])
+		a.backlog = a.backlog[1:]
+	}
+}
+
+// allowance returns how many candidates a Run may derive.
+func (m *Machine) allowance() int {
+	isLate := func(peer *registry.Member) bool {
+		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
+	}
+	if len(m.agenda.backlog) == 0 || m.agenda.ticked && !slices.ContainsFunc(m.host.Peers(), isLate) {
+		return maxDerivations
+	}
+	return minDerivations
+}
+
+// next removes the election whose turn it is. It reports false if there is none.
+func (a *agenda) next() (key Key, ok bool) {
+	from := &a.queue
+	if len(a.queue) == 0 && a.ticked {
+		from = &a.backlog
+	}
+	if len(*from) == 0 {
+		return Key{}, false
+	}
+	key = (*from)[0]
+	*from = (*from)[1:]
+	return key, true
 }
 
 func (m *Machine) runQueue(limit int) {
-	for len(m.agenda.queue) > 0 && m.Derivations < limit {
-		el := m.elections[m.agenda.queue[0]]
-		m.agenda.queue = m.agenda.queue[1:]
+	for m.Derivations < limit {
+		key, ok := m.agenda.next()
+		if !ok {
+			return
+		}
+		el := m.elections[key]
 		el.queued = false
 		m.reconcile(el)
 		m.deriveMoving()

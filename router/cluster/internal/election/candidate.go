@@ -16,8 +16,8 @@ type seat struct {
 	phaseSince time.Time
 	// handoverSince is when a planned handover began. It is zero exactly in the phases without one.
 	handoverSince time.Time
-	// wakesAt is the earliest timer of the seat, or zero.
-	wakesAt time.Time
+	// wakesAt is the earliest timer of the seat, and pollsAt its next poll. Each is zero if there is none.
+	wakesAt, pollsAt time.Time
 	// settings are the last failover that was declared. A holder needs them to finish after the declaration is gone.
 	settings *registry.Failover
 	// pool reports that these were the settings of a pool.
@@ -115,6 +115,7 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 	owner := m.sessions[id]
 	delete(owner.seats, el.key)
 	delete(owner.finishing, el.key)
+	delete(owner.callbacks, el.key)
 	if len(owner.seats) == 0 && (!owner.retiring || owner.closed) {
 		delete(m.sessions, id)
 	}
@@ -144,6 +145,7 @@ func (m *Machine) deriveSession(key Key, session wamp.ID) {
 // derive brings the record of a candidate up to date, or else makes one change of its phase.
 func (m *Machine) derive(c *candidate) {
 	m.Derivations++
+	c.pollsAt = noTime
 	if c.key.IsService() && !m.maintainCandidacy(c) {
 		return
 	}
@@ -178,7 +180,7 @@ func (m *Machine) derive(c *candidate) {
 // needsNoSeat reports whether a record is at rest: the candidacy of its service decides for it, or it has no election.
 func (m *Machine) needsNoSeat(c *candidate) bool {
 	rests := c.next.Service != "" || !c.next.Declared && !c.list.Held
-	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && len(c.requests) == 0
+	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 
 // store writes the derived standing into the record, and reports whether that has changed it.

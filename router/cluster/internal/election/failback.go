@@ -38,7 +38,7 @@ func (m *Machine) mayFailBack(c *candidate) bool {
 		m.failbacks[c.entry.Session] = f
 	}
 	add(&f.due, c.key)
-	m.poll(c)
+	m.wakeAt(c, m.now) // it must ask at each tick
 	return f.pause > 0 || f.stops && c.phase != Finishing
 }
 

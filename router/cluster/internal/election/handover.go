@@ -66,7 +66,7 @@ func (m *Machine) hold(c *candidate) {
 			m.enter(c, Finishing) // calls are counted only after no more can be delivered
 		}
 	case !m.mayComplete(c, next):
-		c.next.Callbacks = m.needsCallbacks(c) || next.regroups && m.awaitsPartnerCalls(c)
+		m.setCallbacks(c, m.needsCallbacks(c) || next.regroups && m.awaitsPartnerCalls(c))
 		c.next.Idle = next.regroups && m.workOf(c).Done()
 		m.poll(c)
 	case next.regroups:
@@ -141,7 +141,7 @@ func (m *Machine) successor(c *candidate) change {
 		if !next.planned {
 			return next
 		}
-		m.wakeAt(c, m.now.Add(recheck))
+		m.pollAfter(c, recheck)
 		why := m.whyUnfit(c, to, reason)
 		if why == "" {
 			return next
@@ -309,7 +309,7 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 		return true
 	}
 	own := m.workOf(c)
-	all := m.workOfSession(session)
+	all := m.workOfSession(c)
 	switch {
 	case all.Done() && !all.callbacks && own.Done():
 		return true
@@ -371,21 +371,42 @@ type sessionWork struct {
 	callbacks bool // it can still get more
 }
 
-func (m *Machine) workOfSession(session wamp.ID) sessionWork {
+// workOfSession returns the work of the session of a candidate.
+func (m *Machine) workOfSession(c *candidate) sessionWork {
+	session := c.entry.Session
 	all, known := m.cache.work[session]
 	if known {
 		return all
 	}
+	all.callbacks = len(m.sessions[session].callbacks) > 0
+	if !hasInvocations(c.entry) {
+		return all
+	}
 	for key := range m.sessions[session].finishing {
-		c := m.find(key, session)
-		all.Add(m.workOf(c))
-		all.callbacks = all.callbacks || c.next.Callbacks
+		all.Add(m.workOf(m.find(key, session)))
 	}
 	if m.cache.work == nil {
 		m.cache.work = map[wamp.ID]sessionWork{}
 	}
 	m.cache.work[session] = all
 	return all
+}
+
+// hasInvocations reports false if the session of a callee is known to work on no call of any procedure.
+func hasInvocations(e *registry.Entry) bool {
+	callee, ok := e.Handle.(handover.ServiceCallee)
+	return !ok || !callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, noTime).Done()
+}
+
+// setCallbacks sets whether a candidate gets calls of other services while it is finishing.
+func (m *Machine) setCallbacks(c *candidate, gets bool) {
+	c.next.Callbacks = gets
+	s := m.session(c.entry.Session)
+	if gets {
+		add(&s.callbacks, c.key)
+	} else {
+		delete(s.callbacks, c.key)
+	}
 }
 
 // needsCallbacks reports whether the open calls of a finishing holder may wait for calls back from other services. WAMP
@@ -400,5 +421,5 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if c.next.Left || waited < callbacksAfter || waited >= limit/2 {
 		return false
 	}
-	return m.workOfSession(c.entry.Session).Calling && (waited >= limit/8 || !m.workOf(c).Calling)
+	return m.workOfSession(c).Calling && (waited >= limit/8 || !m.workOf(c).Calling)
 }

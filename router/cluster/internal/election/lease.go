@@ -122,13 +122,30 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	}
 }
 
-// serveNow derives a candidate ahead of the agenda, so that a change of many other services costs it no lease. One that has
-// yet to be compared with its rivals waits for its turn.
+// serveNow serves the lease requests of a candidate. Only one that has yet to be compared with its rivals waits for its turn.
 func (m *Machine) serveNow(c *candidate) {
-	if c.phase.holds() {
-		m.derive(c)
-	} else {
+	switch {
+	case !c.election.queued:
+		m.serveLease(c)
+	case c.phase.holds():
+		m.deriveHolder(c.key, c.entry.Session)
+	default:
 		m.wakeSession(c.key, c.entry.Session)
+	}
+}
+
+// deriveHolder derives a holder ahead of the agenda until its record is up to date, which serves its lease requests. So a
+// change of many other services costs it no lease.
+func (m *Machine) deriveHolder(key Key, session wamp.ID) {
+	const maxChanges = 4
+	c := m.lookUp(key, session)
+	for i := 0; i < maxChanges && c != nil && c.phase.holds(); i++ {
+		before := *c.entry.Standing()
+		m.derive(c)
+		c = m.lookUp(key, session)
+		if c != nil && *c.entry.Standing() == before {
+			return
+		}
 	}
 }
 
@@ -256,7 +273,7 @@ func (m *Machine) serveLease(c *candidate) {
 		told := c.told[r.Procedure]
 		switch {
 		case !final:
-			m.wakeAt(c, m.now.Add(recheck))
+			m.pollAfter(c, recheck)
 			return false
 		case m.now.Before(r.answerBy) && (grant == told || !grant.Held && !told.Held):
 			m.wakeAt(c, r.answerBy)

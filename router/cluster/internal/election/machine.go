@@ -146,6 +146,8 @@ type election struct {
 type session struct {
 	// seats has the elections in which it has a seat, and finishing those in which it is in phase Finishing.
 	seats, finishing map[Key]struct{}
+	// callbacks has those of finishing in which it still gets calls of other services.
+	callbacks map[Key]struct{}
 	// jobs has the procedures that its lease requests have named.
 	jobs map[Key]struct{}
 	// revoked has the procedures that it has lost with their permission, and has not registered since.
@@ -218,6 +220,9 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	case e.Member != m.self:
 	case next == nil:
 		m.removeSeat(el, e.Session)
+		for _, key := range m.proceduresOf(p.Key, e.Session) {
+			m.wakeSession(key, e.Session)
+		}
 	default:
 		el.markDue(e.Session)
 	}

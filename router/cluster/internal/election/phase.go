@@ -64,7 +64,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	c.phase = to
 	c.phaseSince = m.now
 	c.next.Phase = phases[to].published
-	c.next.Callbacks = false
+	m.setCallbacks(c, false)
 	c.next.Idle = false
 	c.stepsBack = c.stepsBack && to.holds()
 

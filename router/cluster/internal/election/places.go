@@ -171,8 +171,7 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	if !c.next.Away {
 		return false
 	}
-	if c.next.Service != "" { // it stays as long as its candidacy
-		m.wakeAt(c, m.now.Add(recheck))
+	if c.next.Service != "" { // it stays as long as its candidacy, whose removal wakes it
 		return m.list(serviceKey(c.key, c.next.Service)).FindSession(m.self, c.entry.Session) != nil
 	}
 	if m.sessionOpen(c.entry.Session) {

@@ -215,7 +215,7 @@ func (r *router) step(input func()) {
 	}
 	m.SetMembers(members)
 	m.Run()
-	if len(m.agenda.queue) > 0 {
+	if len(m.agenda.backlog) > 0 {
 		w.fail("r%d does not come to rest", r.index)
 	}
 	r.flush()

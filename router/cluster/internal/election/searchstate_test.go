@@ -33,7 +33,7 @@ var notCopied = map[string]bool{"logger": true, "parts": true}
 
 // notCompared are the fields that follow from others, or only count.
 var notCompared = map[string]bool{
-	"logger": true, "parts": true, "headLengths": true, "timers": true, "declared": true, "table": true, "host": true, "stage": true,
+	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
 	"Derivations": true, "overlaps": true, "scope": true,
 }
 

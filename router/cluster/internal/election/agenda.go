@@ -156,6 +156,7 @@ func (m *Machine) Tick() {
 	m.agenda.ticked = true
 	m.advanceFailbacks()
 	m.runPolls()
+	var holders []timer // they are derived afterwards, since they may set a timer that is due at once
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
 		t := heap.Pop(&m.agenda.timers).(timer)
 		el := m.elections[t.key]
@@ -169,11 +170,14 @@ func (m *Machine) Tick() {
 			s := el.seats[t.session]
 			s.wakesAt = noTime
 			if s.phase.holds() && len(s.requests) > 0 {
-				m.deriveHolder(t.key, t.session)
+				holders = append(holders, t)
 			} else {
 				m.wakeSession(t.key, t.session)
 			}
 		}
+	}
+	for _, t := range holders {
+		m.deriveHolder(t.key, t.session)
 	}
 }
 

@@ -220,9 +220,7 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	case e.Member != m.self:
 	case next == nil:
 		m.removeSeat(el, e.Session)
-		for _, key := range m.proceduresOf(p.Key, e.Session) {
-			m.wakeSession(key, e.Session)
-		}
+		m.wakeAwayRecords(p.Key, e)
 	default:
 		el.markDue(e.Session)
 	}

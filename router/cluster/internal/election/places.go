@@ -186,6 +186,17 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	return !m.hasReturned(c) && m.now.Before(deadline)
 }
 
+// wakeAwayRecords derives the records that have stayed for a candidacy, when that is removed.
+func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
+	r := m.rosters[service][candidacy.Session]
+	if r == nil || r.registered == len(r.procedures) {
+		return
+	}
+	for _, key := range sortedKeys(r.procedures) {
+		m.wakeSession(key, candidacy.Session)
+	}
+}
+
 // placesOf returns the places that an election remembers, for another router.
 func (m *Machine) placesOf(el *election) (places []RememberedPlace) {
 	for _, identity := range slices.Sorted(maps.Keys(el.places)) {

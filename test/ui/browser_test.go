@@ -74,6 +74,11 @@ func open(t *testing.T, width, height int64) *browser {
 	t.Cleanup(cancel)
 	b := &browser{T: t, ctx: ctx}
 	b.do(chromedp.EmulateViewport(width, height))
+	// Tests run side by side in one browser, and the page fetches no figures in a hidden tab.
+	_, err = chromedp.Call(ctx, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
+	if err != nil {
+		t.Fatal(err)
+	}
 	if width < 700 {
 		if _, err := chromedp.Call(ctx, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
 			Width: width, Height: height, DeviceScaleFactor: 2, Mobile: true,

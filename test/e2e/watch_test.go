@@ -66,6 +66,9 @@ func (s *site) unready(t *testing.T, ctx context.Context, replicas int) (worst f
 		now.known = max(now.known, n)
 		if now.known >= replicas { // the watch begins with the pods that there are, one by one
 			now.most = max(now.most, replicas-n)
+			if replicas-n > 1 {
+				t.Logf("ready routers: %v, after %s of %s with the conditions %+v", there, event, p.Name, p.Status.Conditions)
+			}
 		}
 		reports <- now
 	}, "pods", "-l", "wamp-operator.io/cluster="+s.cluster)

@@ -85,7 +85,7 @@ func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) 
 	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override)
 }
 
-// noteIfTaken tells the election of a REGISTER in a service with the policy single if another session has the procedure.
+// noteIfTaken reports a REGISTER to the election of a service with the policy single, if another session has the procedure.
 func (m *Machine) noteIfTaken(service registry.ProcedureKey, k registry.RecordKey) {
 	p, registered := m.Table.Find(k.Procedure())
 	if registered && entryOf(p, m.Self, k.Session) == nil && m.occupied(p.Callees(), k.Session) {

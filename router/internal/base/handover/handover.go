@@ -43,7 +43,7 @@ type Rules interface {
 // are frozen.
 var SetRules func(node any, rules Rules)
 
-// NoteRevoked tells a *cluster.Realm that a session is about to lose a registration, because it is no longer permitted.
+// NoteRevoked records in a *cluster.Realm that a session is about to lose a registration for lack of permission.
 // Package cluster sets it.
 var NoteRevoked func(realm any, session wamp.ID, match wamp.Match, uri string)
 

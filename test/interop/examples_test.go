@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -38,7 +39,10 @@ func (p *exampleProcess) Write(b []byte) (int, error) {
 func startExampleProcess(t *testing.T, command []string, env ...string) *exampleProcess {
 	t.Helper()
 	p := &exampleProcess{t: t, cmd: exec.CommandContext(t.Context(), command[0], command[1:]...)}
-	p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = append(os.Environ(), env...), p, p
+	// Unbuffered, Python writes each argument of print separately, and another thread's log can come between them.
+	p.cmd.Env = slices.Concat(os.Environ(), []string{"PYTHONUNBUFFERED="}, env)
+	p.cmd.Stdout = p
+	p.cmd.Stderr = p
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -272,6 +272,12 @@ func (m *Machine) regroup(c *candidate) {
 	if m.isOutdated(c) || former.Term == 0 { // no callee that is listed now is a newcomer in the next election
 		former.Horizon = max(former.Horizon, m.latestPlace(c))
 	}
+	// A record cannot join a service in which its session still has a tenure, and would be without one until that ends.
+	for _, t := range m.partners(c) {
+		if slices.ContainsFunc(t.tenures, func(partner *tenure) bool { return partner.session == session }) {
+			m.agenda.moving = append(m.agenda.moving, seatKey{t.election, session})
+		}
+	}
 	m.resign(c)
 	c.former = &former
 	if moves {

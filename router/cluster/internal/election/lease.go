@@ -69,8 +69,8 @@ type leaseRequest struct {
 	// term, serial and renewedAt are those of the renewal that the request has caused; zero before that.
 	term, serial uint64
 	renewedAt    time.Time
-	// confirmed reports that enough routers know that renewal.
-	confirmed bool
+	// awaitsAcks reports that the answer is due, and waits for the routers to acknowledge that renewal.
+	awaitsAcks bool
 }
 
 func leaseDuration(settings *registry.Failover) time.Duration {
@@ -140,10 +140,14 @@ func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 	const maxChanges = 4
 	c := m.lookUp(key, session)
 	for i := 0; i < maxChanges && c != nil && c.phase.holds(); i++ {
-		before := *c.entry.Standing()
+		list := c.list
+		before := c.next
 		m.derive(c)
+		if c.procedure.Callees() == list {
+			return
+		}
 		c = m.lookUp(key, session)
-		if c != nil && *c.entry.Standing() == before {
+		if c != nil && c.next == before {
 			return
 		}
 	}
@@ -271,12 +275,14 @@ func (m *Machine) serveLease(c *candidate) {
 		}
 		grant, final := m.grant(c, r)
 		told := c.told[r.Procedure]
+		r.awaitsAcks = false
 		switch {
-		case !final:
-			m.pollAfter(c, recheck)
-			return false
 		case m.now.Before(r.answerBy) && (grant == told || !grant.Held && !told.Held):
 			m.wakeAt(c, r.answerBy)
+			return false
+		case !final:
+			r.awaitsAcks = true
+			m.pollAfter(c, recheck)
 			return false
 		}
 		c.tell(r.Procedure, grant)
@@ -312,8 +318,8 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 	})
 }
 
-// grant renews the lease for a request if it may, and returns the answer that the request would get now. final is false
-// while the renewal waits for the other routers.
+// grant renews the lease for a request if it may, and returns the answer that the request would get. final is false while
+// that answer must not be sent, because the renewal waits for the other routers.
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
 	exclusive := c.list.Exclusive && !m.members.Older && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
@@ -328,17 +334,17 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	if m.ownLease(c) == nil || !c.phase.holds() || c.next.Term != r.term || !m.mayRunJob(c, r.Procedure) {
 		return grant, true
 	}
-	r.confirmed = m.isConfirmed(c, r.serial)
-	if !r.confirmed {
-		if m.now.Sub(r.renewedAt) >= min(voteWait, r.duration/4) {
-			r.serial = 0 // the renewal is sent again, since a link may have lost it
-		}
-		return grant, m.now.Sub(r.askedAt) >= r.duration
+	confirmed := m.isConfirmed(c, r.serial)
+	if !confirmed && m.now.Sub(r.renewedAt) >= min(voteWait, r.duration/4) {
+		r.serial = 0 // the renewal is sent again, since a link may have lost it
+	}
+	if !confirmed && m.now.Sub(r.askedAt) >= r.duration {
+		return grant, true
 	}
 	grant.Held = true
 	grant.Term = r.term
 	grant.Recalled = m.mustStop(c)
-	return grant, true
+	return grant, confirmed
 }
 
 // renewLease makes the lease of a holder last for a duration from now, and returns the serial of that change.
@@ -350,9 +356,11 @@ func (m *Machine) renewLease(c *candidate, job Key, duration time.Duration) uint
 	if old != nil && old.until.After(l.until) { // the duration was longer then
 		l.until = old.until
 	}
-	l.jobs = map[Key]time.Time{}
 	if old != nil {
-		maps.Copy(l.jobs, old.jobs)
+		l.jobs = old.jobs
+	}
+	if l.jobs == nil {
+		l.jobs = map[Key]time.Time{}
 	}
 	l.jobs[job] = l.until
 	l.territory = m.tenureOf(c.key, c.entry).territory
@@ -380,15 +388,20 @@ func (m *Machine) isConfirmed(c *candidate, serial uint64) bool {
 }
 
 func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
-	c := m.find(ack.Election, ack.Session)
-	if c == nil {
+	el := m.elections[ack.Election]
+	if el == nil || el.seats[ack.Session] == nil {
 		return
 	}
-	if c.acks == nil {
-		c.acks = map[string]uint64{}
+	s := el.seats[ack.Session]
+	if s.acks == nil {
+		s.acks = map[string]uint64{}
 	}
-	c.acks[from.Replica] = max(c.acks[from.Replica], ack.Serial)
-	if slices.ContainsFunc(c.requests, func(r *leaseRequest) bool { return r.serial != 0 && !r.confirmed }) {
+	s.acks[from.Replica] = max(s.acks[from.Replica], ack.Serial)
+	if !slices.ContainsFunc(s.requests, func(r *leaseRequest) bool { return r.serial != 0 && r.awaitsAcks }) {
+		return
+	}
+	c := m.lookUp(ack.Election, ack.Session)
+	if c != nil {
 		m.serveNow(c)
 	}
 }

@@ -9,6 +9,10 @@ const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
 	// counts from the ping, so a handler may block for all of it. After new output the ping is sent sooner.
 	pingAfter = interval * 3 / 2
+	// A callee without an open call may be quiet for longer: for Limits.Unresponsive divided by idlePingsPerLimit, and at most
+	// for maxIdlePingAfter. No caller waits for such a callee, and the renewals of a default lease then replace the pings.
+	idlePingsPerLimit = 8
+	maxIdlePingAfter  = 1250 * time.Millisecond
 	// elicitAfter is how long a replaceable callee goes without anything to acknowledge. It means the second check,
 	// even if that comes a little early. So the failure of a host is noticed within three intervals and minSilence,
 	// and the take-over ends within 1.5 s.
@@ -108,10 +112,15 @@ func (c *check) ping(received uint32, output bool, elapsed time.Duration) {
 	if c.conn.Reading() {
 		c.quiet += elapsed
 	}
-	if !c.pinged && (c.quiet >= pingAfter || output && c.quiet > 0) {
+	if !c.pinged && (output && c.quiet > 0 || c.isQuietTooLong()) {
 		c.pinged, c.quiet = true, 0
 		c.conn.Ping()
 	}
+}
+
+func (c *check) isQuietTooLong() bool {
+	idlePingAfter := min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
+	return c.quiet >= pingAfter && (c.quiet >= idlePingAfter || c.callee.Working())
 }
 
 // due returns the time from the last run until a silence reaches its limit, or 0.

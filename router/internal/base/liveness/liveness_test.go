@@ -56,6 +56,7 @@ type peer struct {
 	line                  line
 	limits                Limits
 	noPings, backPressure bool
+	noCalls               bool
 	pongAfter             time.Duration
 	began                 time.Time
 	watch                 atomic.Pointer[Watch]
@@ -75,6 +76,7 @@ func (p *peer) SetRawSocketPings(bool)   {}
 func (p *peer) CanPing() bool            { return !p.noPings }
 func (p *peer) Ping()                    { time.AfterFunc(p.pongAfter, p.Watch().Input) }
 func (p *peer) Limits() Limits           { return p.limits }
+func (p *peer) Working() bool            { return !p.noCalls }
 func (p *peer) Replaceable() bool        { return false }
 func (p *peer) PassOver()                {}
 
@@ -181,6 +183,36 @@ func TestIdleCalleeIsNotChecked(t *testing.T) {
 			t.Errorf("%d samples, want two after each output", p.samples)
 		}
 	})
+}
+
+// A frozen callee without a call is noticed a little later. The first call after it froze waits no longer for that.
+func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		limit, calledAt, dropped time.Duration
+	}{
+		"short limit":   {limit: 2 * time.Second, dropped: 2300 * ms},
+		"default limit": {limit: 10 * time.Second, dropped: 11300 * ms},
+		"long limit":    {limit: 40 * time.Second, dropped: 41300 * ms},
+		"called":        {limit: 10 * time.Second, calledAt: 450 * ms, dropped: 10500 * ms},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := &peer{line: idle, limits: Limits{Unresponsive: c.limit}, pongAfter: time.Hour, noCalls: true}
+				p.start(t)
+				p.Watch().Input()
+				if c.calledAt > 0 {
+					time.AfterFunc(c.calledAt, p.Watch().Wake)
+				}
+				time.Sleep(time.Minute)
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				if (p.dropped - c.dropped).Abs() > interval {
+					t.Errorf("dropped at %v, want %v", p.dropped, c.dropped)
+				}
+			})
+		})
+	}
 }
 
 func TestPausedRouterDropsNoCallee(t *testing.T) {

@@ -43,6 +43,8 @@ type Callee interface {
 	Limits() Limits
 	// SetUnreachable is called when the host becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
+	// Working reports whether it has an open call.
+	Working() bool
 	// Replaceable reports whether it has an open call that PassOver would send to another callee.
 	Replaceable() bool
 	// PassOver is called at every check while the host is unreachable.

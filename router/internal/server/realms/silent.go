@@ -83,6 +83,11 @@ func (c watchedCallee) SetUnreachable(unreachable bool) {
 	}
 }
 
+func (c watchedCallee) Working() bool {
+	_, invocations := c.dealer.OpenCalls()
+	return invocations > 0
+}
+
 func (c watchedCallee) Replaceable() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
 func (c watchedCallee) PassOver()         { c.dealer.GiveUpCalls(c.canResend) }
 

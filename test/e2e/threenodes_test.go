@@ -136,8 +136,13 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
 	}
 	for _, instance := range []string{"one", "two"} {
 		callee := dial(instance)
-		for _, uri := range uris {
-			_, err := callee.Register(ctx, uri, func(context.Context, *client.Invocation) (any, error) { return instance, nil })
+		answer := func(context.Context, *client.Invocation) (any, error) { return instance, nil }
+		for i, uri := range uris {
+			invoke := "roundrobin"
+			if i < manyServices {
+				invoke = "first"
+			}
+			_, err := callee.Register(ctx, uri, answer, client.Options{"invoke": invoke})
 			must(t, err)
 		}
 	}

@@ -71,7 +71,7 @@ func fleetDocuments(prefix string, count int) []any {
 }
 
 func (b *Bench) measureFleet(ctx context.Context, title string, perSession int) ([]Row, error) {
-	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: fleetDocuments("", 0), DrainTimeout: 20 * time.Second}))
+	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Direct: true, Documents: fleetDocuments("", 0), DrainTimeout: 20 * time.Second}))
 	if err != nil {
 		return nil, err
 	}

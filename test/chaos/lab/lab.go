@@ -24,6 +24,9 @@ type Config struct {
 	Hosts int
 	// Dir takes the configurations and the logs; it must exist.
 	Dir string
+	// Direct has the kernel carry the packets between replicas. There is no Switch then, and Hosts must be 0. Use it when
+	// clients keep this process so busy that it would delay the packets.
+	Direct bool
 	// Seed decides which packets are lost.
 	Seed uint64
 	// Documents are what the routers serve, resources that are written as JSON: WampRealm,
@@ -115,19 +118,28 @@ func (l *Lab) build() (err error) {
 		}
 		l.spaces = append(l.spaces, space)
 		inner := fmt.Sprintf("%s.%d", clusterNet, i+1)
-		device, err := space.openTUN(inner + "/24")
-		if err != nil {
-			return err
-		}
-		ports = append(ports, Port{device, netip.MustParseAddr(inner)})
 		if err := l.plug(i, space); err != nil {
 			return err
+		}
+		if l.cfg.Direct {
+			if err := l.route(i, space, inner); err != nil {
+				return err
+			}
+		} else {
+			device, err := space.openTUN(inner + "/24")
+			if err != nil {
+				return err
+			}
+			ports = append(ports, Port{device, netip.MustParseAddr(inner)})
 		}
 		r := newReplica(l, i, space)
 		if err := l.writeConfiguration(r); err != nil {
 			return err
 		}
 		l.Replicas = append(l.Replicas, r)
+	}
+	if l.cfg.Direct {
+		return l.clients.do(func() error { return os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0) })
 	}
 	for range l.cfg.Hosts {
 		port, err := l.addHost()
@@ -152,6 +164,18 @@ func (l *Lab) plug(i int, space *namespace) error {
 		return err
 	}
 	return space.ip(fmt.Sprintf("addr add %s.%d.2/24 dev clients", clientNets, i+1), "link set clients up")
+}
+
+// route lets a replica reach the others through the namespace of the clients. inner is its address in clusterNet.
+func (l *Lab) route(i int, space *namespace, inner string) error {
+	err := space.ip(
+		fmt.Sprintf("addr add %s/32 dev clients", inner),
+		fmt.Sprintf("route add %s.0/24 via %s.%d.1 src %s", clusterNet, clientNets, i+1, inner),
+	)
+	if err != nil {
+		return err
+	}
+	return l.clients.ip(fmt.Sprintf("route add %s/32 via %s.%d.2", inner, clientNets, i+1))
 }
 
 func (l *Lab) write(name string, content []byte) error {

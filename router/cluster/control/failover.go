@@ -26,8 +26,10 @@ type failoverState struct {
 	watches map[wamp.ID]*watch
 	// dirty are observed at the end of the step, timed at the next tick.
 	dirty, timed map[wamp.ID]struct{}
-	members      election.Members
-	resumedAt    time.Time // the end of the last pause of the process
+	// awaiting has the watches that are observed when their election has no work left.
+	awaiting  map[registry.ProcedureKey]wamp.ID
+	members   election.Members
+	resumedAt time.Time // the end of the last pause of the process
 	// peers is the memory for electionHost.Peers.
 	peers []*registry.Member
 	// requests are the switchovers that were asked for here and passed on. orders are those away from callees here.
@@ -41,7 +43,8 @@ type failoverState struct {
 func newFailoverState() failoverState {
 	return failoverState{
 		watches: map[wamp.ID]*watch{}, dirty: map[wamp.ID]struct{}{}, timed: map[wamp.ID]struct{}{},
-		orders: map[uint64]switchoverOrder{}, liveness: newPingState(),
+		awaiting: map[registry.ProcedureKey]wamp.ID{},
+		orders:   map[uint64]switchoverOrder{}, liveness: newPingState(),
 	}
 }
 

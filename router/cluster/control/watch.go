@@ -50,6 +50,13 @@ func (m *Machine) touchAll() {
 // observeDirty reports the changes of active callees, and drops the watches that are not needed.
 func (m *Machine) observeDirty() {
 	f := &m.failover
+	for _, key := range m.election.Out.Settled {
+		id, waits := f.awaiting[key]
+		if waits {
+			delete(f.awaiting, key)
+			f.dirty[id] = struct{}{}
+		}
+	}
 	if len(f.dirty) == 0 {
 		return
 	}
@@ -57,7 +64,11 @@ func (m *Machine) observeDirty() {
 	f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
 	for _, id := range ids {
 		w := f.watches[id]
-		if w != nil && !m.observeWatch(w) {
+		switch {
+		case w == nil:
+		case m.election.Await(w.key):
+			f.awaiting[w.key] = id
+		case !m.observeWatch(w):
 			f.timed[id] = struct{}{}
 		}
 	}
@@ -71,7 +82,7 @@ func (m *Machine) observeWatch(w *watch) bool {
 		v = p.Callees()
 		w.publicID = p.PublicID()
 	}
-	if m.election.Pending(w.key) || !m.observe(w, v) {
+	if !m.observe(w, v) {
 		return false
 	}
 	// Most procedures have only ever had one callee. Their state follows from the list.

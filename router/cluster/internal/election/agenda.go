@@ -48,6 +48,8 @@ type agenda struct {
 // pending is the part of the agenda that is kept with each election.
 type pending struct {
 	queued bool
+	// awaited reports that the host wants to know when the election is no longer queued.
+	awaited bool
 	// due has the sessions to derive, and allDue stands for all of this router. Candidates that have a tenure or are
 	// next in line are derived without a mark. So a change costs the same however many standbys there are.
 	due    map[wamp.ID]struct{}
@@ -151,6 +153,16 @@ func (m *Machine) Pending(key Key) bool {
 	return el != nil && el.queued
 }
 
+// Await is Pending. If there is work left, it also has the election listed in Out.Settled when that work is done.
+func (m *Machine) Await(key Key) (pending bool) {
+	el := m.elections[key]
+	if el == nil || !el.queued {
+		return false
+	}
+	el.awaited = true
+	return true
+}
+
 // Tick handles the passing of time. It must be called every few tens of milliseconds, before Run.
 func (m *Machine) Tick() {
 	m.agenda.ticked = true
@@ -240,6 +252,10 @@ func (m *Machine) runQueue(limit int) {
 		el.queued = false
 		m.reconcile(el)
 		m.deriveMoving()
+		if el.awaited && !el.queued {
+			el.awaited = false
+			m.Out.Settled = append(m.Out.Settled, key)
+		}
 	}
 }
 

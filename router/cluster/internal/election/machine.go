@@ -75,6 +75,8 @@ type Output struct {
 	Outcomes []Outcome
 	// Changed are the elections whose lease has changed, for reports.
 	Changed []Key
+	// Settled are the elections that [Machine.Await] has found pending, and that have no work left.
+	Settled []Key
 }
 
 // Machine is the part that one router has in all elections. It does no I/O, starts no goroutine and reads no clock. The

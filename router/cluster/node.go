@@ -163,6 +163,9 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 	n.wg.Go(n.tick)
+	if c.Network != nil {
+		n.wg.Go(n.checkLinks)
+	}
 	n.wg.Go(n.admit)
 	n.wg.Go(func() { n.metaEvents.serve(n.ctx, n.publish) })
 	n.wg.Go(func() { n.callbacks.serve(n.ctx, func(tell *func()) { (*tell)() }) })

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -60,9 +61,14 @@ func (m *Machine) summarizeMembers() election.Members {
 	quorum := m.Table.Quorum.Load()
 	s := election.Members{Hash: uint64(quorum)<<8 | uint64(m.State), CutOff: true}
 	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
+	reached := 1
 	for _, p := range m.Peers {
+		backs := quorum != 0 && max(p.LastConfirmed.Load(), hidden.Of(p.Member).Load()) > recent
+		if backs {
+			reached++
+		}
 		state := p.linkCount
-		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), quorum != 0 && p.LastConfirmed.Load() > recent} {
+		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), backs} {
 			state <<= 1
 			if bit {
 				state++
@@ -72,7 +78,7 @@ func (m *Machine) summarizeMembers() election.Members {
 		s.Older = s.Older || p.Live() && !p.supportsServices()
 		s.CutOff = s.CutOff && !p.Up.Load()
 	}
-	s.CutOff = s.CutOff || !m.Table.HasLease(m.Now)
+	s.CutOff = s.CutOff || !m.Table.HasLease(m.Now) && !m.isMajority(reached)
 	return s
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/succession"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 )
@@ -277,12 +278,13 @@ type Vote struct {
 	Links  uint64 // Member.LinkCount at the time
 }
 
-// Backed reports whether this replica and the voters that have confirmed a recent heartbeat are a majority.
+// Backed reports whether this replica and the voters that have answered a recent heartbeat or link check are a majority.
 // A voter keeps the callee's record for longer than that, and votes for no other callee while it does.
 func (t *Table) Backed(votes []Vote, now time.Time) bool {
 	backers, since := int64(1), MonotonicNanos(now)-int64(LeaseDuration)
 	for _, v := range votes {
-		if v.Member.LastConfirmed.Load() > since && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(FlawEndlessTerm) {
+		answered := v.Member.LastConfirmed.Load() > since || hidden.Of(v.Member).Load() > since
+		if answered && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(FlawEndlessTerm) {
 			backers++
 		}
 	}

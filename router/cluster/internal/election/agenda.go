@@ -14,9 +14,8 @@ import (
 // The election is level-triggered: an input only marks candidates as due, and Run derives what each of them has to do
 // from the present state. So the order of inputs within a step does not matter.
 //
-// What a step leaves over is the backlog. Heartbeats are confirmed behind the changes that it causes, and a holder whose
-// confirmations are late loses its term. So new inputs go first, and the backlog is worked off at ticks, as fast as the other
-// routers follow.
+// What a step leaves over is the backlog. Lease renewals, and the heartbeats that an owner needs, wait behind the changes
+// that it causes. So new inputs go first, and the backlog is worked off at ticks, as fast as the other routers follow.
 
 const (
 	// maxDerivations bounds the work of one Run, and minDerivations that of a Run which yields to other work.

@@ -17,8 +17,8 @@
 //     lasts until it is released or runs out, even if tenure, session or router end before.
 //   - Two tenures or leases overlap if they are in one election, or if their scopes have a procedure in common. Those with
 //     the same election and scope form a territory.
-//   - A router backs a holder if its vote on their present link counts (rule 7), and it has confirmed a heartbeat that the
-//     holder's router sent within the last 0.8 s.
+//   - A router backs a holder if its vote on their present link counts (rule 7), and it has answered a heartbeat or a link
+//     check that the holder's router sent within the last 0.8 s.
 //
 // # States
 //

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// A heartbeat is confirmed behind the control messages before it, so a long step at either end delays the confirmation. An
+// owner needs that order. The holder of an election only needs to know that its voters still have their links, and would lose
+// its term for nothing. So while confirmations are late, a router checks the link on the connection for calls, which waits for
+// no step. A link check is a wire.Fence whose number is the time of its sending, and every release answers it.
+
+const (
+	// isLinkCheck distinguishes the number of a link check from that of a barrier, or of a fence of the control protocol.
+	isLinkCheck = 1 << 63
+	// checkLinkAfter is the age from which a confirmed heartbeat is late.
+	checkLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
+	// checkLinkUntil is the age at which the checks end, so that they do not keep a link whose control connection is broken.
+	checkLinkUntil = 5 * time.Second
+)
+
+// checkLinks sends link checks until the node closes.
+func (n *Node) checkLinks() {
+	ticker := time.NewTicker(link.CheckInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		if n.table.Quorum.Load() == 0 {
+			continue
+		}
+		now := registry.MonotonicNanos(time.Now())
+		n.table.Members.Range(func(_, value any) bool {
+			m := value.(*registry.Member)
+			age := time.Duration(now - m.LastConfirmed.Load())
+			if age > checkLinkAfter && age < checkLinkUntil {
+				peer.Send(m, nil, wire.Fence{Number: isLinkCheck | uint64(now)})
+			}
+			return true
+		})
+	}
+}
+
+// receiveLinkCheck handles the answer to a link check, and reports whether the frame is one.
+func receiveLinkCheck(from *registry.Member, f *wire.Frame) bool {
+	if f.Kind != wire.KindFenced || f.Fenced().Number&isLinkCheck == 0 {
+		return false
+	}
+	sent := int64(f.Fenced().Number &^ isLinkCheck)
+	if sent <= registry.MonotonicNanos(time.Now()) {
+		hidden.Of(from).Store(sent)
+	}
+	return true
+}

@@ -323,6 +323,10 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
 	exclusive := c.list.Exclusive && !m.members.Older && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
+	// The callee counts the lease from its request. A job that began this late would lose it before the first renewal.
+	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
+		return grant, true
+	}
 	if r.serial == 0 {
 		if !m.mayLease(c, r.Procedure) {
 			return grant, true

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -131,5 +132,30 @@ func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 	s.register(s.standby)
 	if took := s.untilStandbyIsActive(t); took > control.LeaseExpiry {
 		t.Errorf("the activation took %v", took)
+	}
+}
+
+// A busy router refuses a request that has used up half of the lease, and grants the next one.
+func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(3)
+	s.pass(2 * control.LeaseExpiry)
+	s.register(s.holder)
+	s.pass(time.Second)
+	var held []bool
+	ask := func() {
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
+		s.holder.step(func(m *control.Machine) {
+			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
+		})
+	}
+
+	ask()
+	s.holder.work(sceneLease*3/4, toilHeard)
+	s.pass(sceneLease*3/4 + time.Second)
+	ask()
+	s.pass(time.Second)
+	if !slices.Equal(held, []bool{false, true}) {
+		t.Errorf("the answers report the lease as held: %v; want only the second one to", held)
 	}
 }

@@ -52,4 +52,4 @@ spec:
   - {uri: com.example.greet, idempotent: true}
   failover:
     unresponsiveAfter: 5s # replaces a frozen instance; longer than any handler blocks
-    leaseDuration: 5s     # if the active instance holds a lease and is lost, the standby waits this long
+    leaseDuration: 5s     # if the active instance holds a lease and is lost, the standby waits about this long

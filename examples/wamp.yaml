@@ -37,4 +37,4 @@ spec:
   - {uri: com.example.greet, idempotent: true} # a call that is lost with its instance goes to the standby
   failover:
     unresponsiveAfter: 5s # a frozen instance is replaced
-    leaseDuration: 2s     # after a crash, the standby waits this long; block the event loop for less than half of it
+    leaseDuration: 2s     # after a crash, the standby waits about this long; block the event loop for less than half of it

@@ -91,6 +91,7 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 		changes = append(changes, r.compareInstances(subject, state, callees[subject], pending.since)...)
 		changes = append(changes, r.compareActive(subject, state)...)
 	}
+	slices.SortStableFunc(changes, func(a, b incidents.Change) int { return orderSubjects(a.Subject, b.Subject) })
 	changes = limitAlike(changes)
 	for _, change := range changes {
 		if change.Kind != incidents.InstanceJoined {
@@ -100,7 +101,7 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	return changes
 }
 
-// changedSubjects returns the subjects of the pending changes, sorted. If that is all of them, it forgets those that
+// changedSubjects returns the subjects of the pending changes. If that is all of them, it forgets those that
 // are not declared any more.
 func (r *Recorder) changedSubjects(pending pendingChanges) []problems.Subject {
 	found := map[problems.Subject]bool{}
@@ -124,9 +125,11 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []problems.Subject {
 		}
 		maps.DeleteFunc(r.subjects, func(subject problems.Subject, _ *subjectState) bool { return !found[subject] })
 	}
-	return slices.SortedFunc(maps.Keys(found), func(a, b problems.Subject) int {
-		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
-	})
+	return slices.Collect(maps.Keys(found))
+}
+
+func orderSubjects(a, b problems.Subject) int {
+	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }
 
 func keyOf(subject problems.Subject) cluster.ProcedureKey {

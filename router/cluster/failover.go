@@ -164,19 +164,22 @@ func (r *Realm) StartSwitchover(s control.Switchover, done func(control.Switched
 // Lease takes or renews the lease of an active callee here. done is called once, without locks, and must not block.
 func (r *Realm) Lease(request control.LeaseRequest, done func(control.Leased)) {
 	request.Procedure.Realm = r.name
-	r.node.stepInOrder(request.Session, func(m *control.Machine) { m.Lease(request, done) })
+	r.node.core.QueueLease(request.Session, func(m *control.Machine) { m.Lease(request, done) })
+	if !request.Wait {
+		r.node.core.HurryLeases()
+	}
 }
 
 // ReleaseLease ends the lease that a session here has for a procedure or its service, if it has one.
 func (r *Realm) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
 	procedure.Realm = r.name
-	r.node.step(func(m *control.Machine) { m.ReleaseLease(procedure, session) })
+	r.node.core.StepLease(session, func(m *control.Machine) { m.ReleaseLease(procedure, session) })
 }
 
 // RecallLeases asks a session that is about to be sent away to release its leases, and reports whether one of them
 // still lasts.
 func (n *Node) RecallLeases(session wamp.ID) (lasts bool) {
-	n.step(func(m *control.Machine) { lasts = m.RecallLeases(session) })
+	n.core.StepLease(session, func(m *control.Machine) { lasts = m.RecallLeases(session) })
 	return lasts
 }
 

@@ -130,7 +130,8 @@ type Client struct {
 	measuredLast *Figures
 
 	grants        atomic.Pointer[callGrants] // nil before an authorizer has allowed a call
-	callsOpen     atomic.Int64
+	callsOpen     atomic.Int32
+	leaseRequests atomic.Int32  // that have no answer yet
 	awaitsMemory  atomic.Bool   // see Ready
 	awaitsCallEnd atomic.Bool   // the reading goroutine waits for a call to end,
 	callEnds      chan struct{} // which is signaled here

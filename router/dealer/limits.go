@@ -40,7 +40,7 @@ const (
 // to be refused.
 func (cl *Client) admitCall() bool {
 	limit := int64(cl.dealer.limits.CallsInFlight)
-	open := cl.callsOpen.Load()
+	open := int64(cl.callsOpen.Load())
 	if limit == 0 || open < limit {
 		cl.skipCallWait = false
 		return true
@@ -48,7 +48,7 @@ func (cl *Client) admitCall() bool {
 	if !cl.skipCallWait && !cl.hasInvocations() {
 		cl.skipCallWait = !cl.awaitCallEnd(limit)
 	}
-	return cl.callsOpen.Load() < limit*refusalFactor
+	return int64(cl.callsOpen.Load()) < limit*refusalFactor
 }
 
 // hasInvocations reports whether the session has open invocations. Its own calls may depend on its
@@ -66,7 +66,7 @@ func (cl *Client) awaitCallEnd(limit int64) bool {
 	cl.session.Via().BeforeWait()
 	late := time.NewTimer(callEndWait)
 	defer late.Stop()
-	for cl.callsOpen.Load() >= limit {
+	for int64(cl.callsOpen.Load()) >= limit {
 		select {
 		case <-cl.callEnds:
 		case <-late.C:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -39,7 +40,9 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
 		return
 	}
-	cl.session.Via().BeforeWait() // a procedure may take a while
+	if m.URI != handover.LeaseProcedure || cl.leaseRequests.Load() > 0 { // a session's only request for a lease is just queued
+		cl.session.Via().BeforeWait() // a procedure may take a while
+	}
 	c := &call{client: cl, request: m.Request}
 	if cl.startMeta(c, m) {
 		return
@@ -63,11 +66,11 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 		return false
 	}
 	if m.URI == handover.LeaseProcedure {
-		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, func(result wamp.Payload, err error) {
-			if cl.session.Open() { // Autobahn|Python takes a RESULT after GOODBYE for a protocol error
-				c.finish(metaAnswer(result, err))
-			}
-		})
+		cl.leaseRequests.Add(1)
+		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerLease)
+		if !started {
+			cl.leaseRequests.Add(-1)
+		}
 		return started
 	}
 	c.extras = &callExtras{}
@@ -85,6 +88,21 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 		cl.mu.Unlock()
 	}
 	return started
+}
+
+// answerLease answers a request for a lease. The answer to a session's only request is written at once, so that renewals
+// do not wake a goroutine for each connection. The writer gathers the answers of a session that has many.
+func (c *call) answerLease(result wamp.Payload, err error) {
+	others := c.client.leaseRequests.Add(-1)
+	if !c.client.session.Open() { // Autobahn|Python takes a RESULT after GOODBYE for a protocol error
+		return
+	}
+	answer := metaAnswer(result, err)
+	if others == 0 {
+		answer.Via = new(backlog.Via)
+		defer answer.Via.Flush()
+	}
+	c.finish(answer)
 }
 
 func (c *call) answerMeta(result wamp.Payload, err error) { c.Answer(metaAnswer(result, err)) }

@@ -88,6 +88,10 @@ func (m *Meta) isInstance(a *arguments, service string) bool {
 
 // startLease begins a call of wamp.service.lease.
 func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
+	_, isURI, _ := a.str(0, "registration", false) // leaseTarget reports the error
+	if !isURI {
+		a.caller.Via().BeforeWait() // looking up an id or a service waits for the control step
+	}
 	target, err := m.leaseTarget(a)
 	if err != nil {
 		done(wamp.Payload{}, err)

@@ -175,6 +175,7 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 func (m *Machine) TakeOutput() Output {
 	out := m.Out
 	m.Out = Output{}
+	m.election.SetTime(m.Now) // further inputs are a new step, even at the same time
 	return out
 }
 

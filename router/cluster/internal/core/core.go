@@ -61,6 +61,7 @@ type Core struct {
 	logger *slog.Logger
 
 	intake   intake
+	leases   leaseQueue
 	sessions turns.FairLock // see StepInOrder
 
 	mu sync.Mutex
@@ -102,6 +103,7 @@ func (c *Core) Step(f func(*control.Machine)) { c.driver.AfterStep(c.stepLocked(
 func (c *Core) stepLocked(f func(*control.Machine)) control.Output {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.handleLeases()
 	c.Machine.SetTime(c.driver.Now())
 	f(c.Machine)
 	rest := c.perform()

@@ -16,9 +16,11 @@
 // # Backpressure
 //
 // Requests of sessions wait in the intake (intake.go), and enter the machine a few in each step. When the intake is
-// full, their connections are not read.
+// full, their connections are not read. Requests about leases have a queue of their own (leasequeue.go), which every step
+// empties first.
 //
 // # Locks
 //
-// Core.sessions comes before Core.mu. Frames of calls take neither.
+// Core.sessions and leaseQueue.stepping come before Core.mu, and the locks of the two queues after it. Frames of calls
+// take none.
 package core

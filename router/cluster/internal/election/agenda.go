@@ -18,7 +18,7 @@ import (
 // that it causes. So new inputs go first, and the backlog is worked off at ticks, as fast as the other routers follow.
 
 const (
-	// maxDerivations bounds the work of one Run, and minDerivations that of a Run which yields to other work.
+	// maxDerivations bounds the work of one step, and minDerivations that of a step which yields to other work.
 	maxDerivations = 512
 	minDerivations = 16
 	// maxConfirmationAge is the age of a router's last confirmed heartbeat from which on the backlog yields to it.
@@ -36,6 +36,8 @@ type agenda struct {
 	queue, backlog []Key
 	// ticked reports that the present step is a tick.
 	ticked bool
+	// derived counts the derivations of the Runs since SetTime. They share one allowance.
+	derived int
 	// moving has the records of a regrouping. They are derived in the step in which it ends its tenure, so that no other
 	// router sees the procedures without a tenure.
 	moving []seatKey
@@ -180,7 +182,7 @@ func (m *Machine) Tick() {
 		case el != nil && el.seats[t.session] != nil && el.seats[t.session].wakesAt.Equal(t.at):
 			s := el.seats[t.session]
 			s.wakesAt = noTime
-			if s.phase.holds() && len(s.requests) > 0 {
+			if len(s.requests) > 0 && m.goesFirst(t.key, t.session, s) {
 				holders = append(holders, t)
 			} else {
 				m.wakeSession(t.key, t.session)
@@ -196,11 +198,13 @@ func (m *Machine) Tick() {
 func (m *Machine) Run() {
 	m.deriveMoving()
 	m.advanceSwitchovers()
-	limit := m.Derivations + m.allowance()
+	before := m.Derivations
+	limit := before + m.allowance() - m.agenda.derived
 	m.admitOldest()
 	m.runQueue(limit)
 	m.endSwitchovers()
 	m.runQueue(limit)
+	m.agenda.derived += m.Derivations - before
 	m.cache = cache{}
 	m.agenda.backlog = append(m.agenda.backlog, m.agenda.queue...)
 	m.agenda.queue = m.agenda.queue[:0]
@@ -216,7 +220,7 @@ func (m *Machine) admitOldest() {
 	}
 }
 
-// allowance returns how many candidates a Run may derive.
+// allowance returns how many candidates a step may derive.
 func (m *Machine) allowance() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)

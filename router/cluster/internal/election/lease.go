@@ -122,16 +122,22 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	}
 }
 
-// serveNow serves the lease requests of a candidate. Only one that has yet to be compared with its rivals waits for its turn.
+// serveNow serves the lease requests of a candidate. If its election has work left, it waits for its turn unless it goes first.
 func (m *Machine) serveNow(c *candidate) {
 	switch {
 	case !c.election.queued:
 		m.serveLease(c)
-	case c.phase.holds():
+	case m.goesFirst(c.key, c.entry.Session, c.seat):
 		m.deriveHolder(c.key, c.entry.Session)
 	default:
 		m.wakeSession(c.key, c.entry.Session)
 	}
+}
+
+// goesFirst reports whether the lease requests of a seat are served ahead of the agenda: its job runs, or may begin. The
+// rest of a handover waits for its turn, since that work would delay the renewals of other services.
+func (m *Machine) goesFirst(key Key, session wamp.ID, s *seat) bool {
+	return s.phase == Active || s.phase.holds() && m.leases.byElection[key].isHeldBy(session)
 }
 
 // deriveHolder derives a holder ahead of the agenda until its record is up to date, which serves its lease requests. So a

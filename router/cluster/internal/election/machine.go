@@ -117,7 +117,7 @@ type Machine struct {
 	cache cache
 	// violation is the first change of phase that is not legal; see Check.
 	violation error
-	// Derivations counts the candidates that were derived, for tests of the amount of work.
+	// Derivations counts the candidates that were derived. The agenda and tests measure work with it.
 	Derivations int
 }
 
@@ -179,9 +179,10 @@ func New(host Host, table *registry.Table, self *registry.Member, logger *slog.L
 	}
 }
 
-// SetTime sets the time of the step.
+// SetTime begins a step, and sets its time.
 func (m *Machine) SetTime(now time.Time) {
 	m.now = now
+	m.agenda.derived = 0
 	if m.started.IsZero() {
 		m.started = now
 	}

@@ -19,6 +19,10 @@ const (
 // lastRequestsWait is the time for requests that wait behind the calls that are dropped.
 const lastRequestsWait = 500 * time.Millisecond
 
+// maxLeasePoll is the longest pause between two checks for the leases of a session. The pause grows, since each check is work
+// for the control step, and thousands of sessions may wait at once.
+const maxLeasePoll = 200 * time.Millisecond
+
 // retire prepares the end of a session whose client is to connect again. It returns when the session
 // has no registration and no open call, or when ctx ends.
 func (h *handler) retire(ctx context.Context) {
@@ -52,7 +56,9 @@ func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	began := time.Now()
-	poll(ctx, func() bool { return !h.set.Node.RecallLeases(h.session.ID) })
+	for ctx.Err() == nil && h.set.Node.RecallLeases(h.session.ID) {
+		time.Sleep(min(pollEvery+time.Since(began)/8, maxLeasePoll, time.Until(deadline)+time.Millisecond))
+	}
 	if ctx.Err() != nil && h.set.Node.RecallLeases(h.session.ID) {
 		h.set.Log.Warn("ending a session whose job has not stopped within three quarters of the time left by drainTimeout or by its token",
 			"session", h.session.ID, "realm", h.realm.Name, "waited", time.Since(began).Round(time.Millisecond))

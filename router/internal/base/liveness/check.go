@@ -7,7 +7,7 @@ import (
 
 const (
 	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
-	// counts from the ping, so a handler may block for all of it. After new output the ping is sent sooner.
+	// counts from the ping, so a handler may block for all of it. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
 	// A callee without an open call may be quiet for longer: for Limits.Unresponsive divided by idlePingsPerLimit, and at most
 	// for maxIdlePingAfter. No caller waits for such a callee, and the renewals of a default lease then replace the pings.
@@ -21,6 +21,8 @@ const (
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
 	probesPerLimit = 10
+	// firstProbeAfter is the earliest keep-alive probe, counted from the check that has noticed the last input.
+	firstProbeAfter = time.Second - interval
 )
 
 // check is the state of a Watch that is not resting. It belongs to the goroutine of the Monitor.
@@ -35,6 +37,10 @@ type check struct {
 	probes    time.Duration // the last argument of ProbeEvery
 	pinged    bool
 	quiet     time.Duration // since the ping, or else since the last input
+	// sinceInput is the time since the last input, even for a callee that is never pinged.
+	sinceInput time.Duration
+	// settled reports that the last sample showed no output, open call, ping or probe that awaits an answer.
+	settled bool
 }
 
 // run checks the callee once, and reports whether it needs another check.
@@ -43,6 +49,16 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.acks = acks{}
 		c.probeEvery(0) // the connection may get another session
 		return false
+	}
+	c.sinceInput += elapsed
+	input := c.input.Swap(false)
+	if input {
+		c.sinceInput = 0
+	}
+	if c.needsNoSample() {
+		c.quiet += elapsed
+		c.limitsAge += elapsed
+		return true
 	}
 	// The order matters: output that the next lines miss wakes the Watch again.
 	wasWoken := c.state.Swap(checked) == woken
@@ -64,7 +80,8 @@ func (c *check) run(elapsed time.Duration) bool {
 	if c.acks.unreachable {
 		c.callee.PassOver()
 	}
-	c.ping(state.Received, wasWoken, elapsed)
+	c.ping(input || state.Received != c.received, wasWoken, elapsed)
+	c.received = state.Received
 	if why := c.exceeded(); why != "" {
 		if !c.acks.unreachable {
 			c.callee.SetUnreachable(true) // other replicas report that as the cause of the take-over
@@ -72,8 +89,19 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.conn.Drop(why)
 		return false
 	}
+	c.settled = !pending && !c.pinged && !c.acks.waiting && !c.callee.Working()
 	return pending || replaceable || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
 		!c.state.CompareAndSwap(checked, resting)
+}
+
+// needsNoSample reports whether the kernel has sent nothing since the last sample, and no ping is due. That saves most system
+// calls for a callee that only renews its lease.
+func (c *check) needsNoSample() bool {
+	until := firstProbeAfter
+	if c.limits.Unresponsive != 0 {
+		until = min(until, c.idlePingAfter())
+	}
+	return c.settled && c.state.Load() == checked && c.sinceInput > 0 && c.sinceInput < until
 }
 
 // elicit gives the host something to acknowledge. Otherwise it could fail unnoticed while the callee is idle
@@ -104,23 +132,26 @@ func (c *check) probeEvery(interval time.Duration) {
 
 // ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received
 // count as an answer, since a busy router may not have read them yet.
-func (c *check) ping(received uint32, output bool, elapsed time.Duration) {
-	if c.limits.Unresponsive == 0 || c.input.Swap(false) || received != c.received || !c.conn.CanPing() {
-		c.received, c.pinged, c.quiet = received, false, 0
+func (c *check) ping(answered, output bool, elapsed time.Duration) {
+	if c.limits.Unresponsive == 0 || answered || !c.conn.CanPing() {
+		c.pinged, c.quiet = false, 0
 		return
 	}
 	if c.conn.Reading() {
 		c.quiet += elapsed
 	}
-	if !c.pinged && (output && c.quiet > 0 || c.isQuietTooLong()) {
+	if !c.pinged && (output && c.quiet > 0 && c.callee.Working() || c.isQuietTooLong()) {
 		c.pinged, c.quiet = true, 0
 		c.conn.Ping()
 	}
 }
 
 func (c *check) isQuietTooLong() bool {
-	idlePingAfter := min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
-	return c.quiet >= pingAfter && (c.quiet >= idlePingAfter || c.callee.Working())
+	return c.quiet >= pingAfter && (c.quiet >= c.idlePingAfter() || c.callee.Working())
+}
+
+func (c *check) idlePingAfter() time.Duration {
+	return min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
 }
 
 // due returns the time from the last run until a silence reaches its limit, or 0.

@@ -57,6 +57,7 @@ type peer struct {
 	limits                Limits
 	noPings, backPressure bool
 	noCalls               bool
+	called                atomic.Bool // ends noCalls
 	pongAfter             time.Duration
 	began                 time.Time
 	watch                 atomic.Pointer[Watch]
@@ -76,7 +77,7 @@ func (p *peer) SetRawSocketPings(bool)   {}
 func (p *peer) CanPing() bool            { return !p.noPings }
 func (p *peer) Ping()                    { time.AfterFunc(p.pongAfter, p.Watch().Input) }
 func (p *peer) Limits() Limits           { return p.limits }
-func (p *peer) Working() bool            { return !p.noCalls }
+func (p *peer) Working() bool            { return !p.noCalls || p.called.Load() }
 func (p *peer) Replaceable() bool        { return false }
 func (p *peer) PassOver()                {}
 
@@ -185,15 +186,36 @@ func TestIdleCalleeIsNotChecked(t *testing.T) {
 	})
 }
 
+func TestCalleeThatOnlyRenewsIsSampledLessOften(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const renewals = 60
+		p := &peer{line: idle, limits: Limits{Unreachable: 3 * time.Second, Unresponsive: 10 * time.Second}, noCalls: true}
+		p.start(t)
+		time.Sleep(interval / 2)
+		for range renewals {
+			p.Watch().Wake()
+			p.Watch().Input()
+			time.Sleep(time.Second)
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.samples > 3*renewals {
+			t.Errorf("%d samples for %d renewals, want at most three for each", p.samples, renewals)
+		}
+	})
+}
+
 // A frozen callee without a call is noticed a little later. The first call after it froze waits no longer for that.
 func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		limit, calledAt, dropped time.Duration
+		limit, calledAt, outputAt, dropped time.Duration
 	}{
 		"short limit":   {limit: 2 * time.Second, dropped: 2300 * ms},
 		"default limit": {limit: 10 * time.Second, dropped: 11300 * ms},
 		"long limit":    {limit: 40 * time.Second, dropped: 41300 * ms},
+		"other output":  {limit: 10 * time.Second, outputAt: 450 * ms, dropped: 11300 * ms},
 		"called":        {limit: 10 * time.Second, calledAt: 450 * ms, dropped: 10500 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -202,7 +224,13 @@ func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
 				p.start(t)
 				p.Watch().Input()
 				if c.calledAt > 0 {
-					time.AfterFunc(c.calledAt, p.Watch().Wake)
+					time.AfterFunc(c.calledAt, func() {
+						p.called.Store(true)
+						p.Watch().Wake()
+					})
+				}
+				if c.outputAt > 0 {
+					time.AfterFunc(c.outputAt, p.Watch().Wake)
 				}
 				time.Sleep(time.Minute)
 				p.mu.Lock()

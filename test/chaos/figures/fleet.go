@@ -209,6 +209,10 @@ func (f *fleet) awaitJobs(begun int64) error {
 // idleShare returns the largest share of a processor that a router uses while leases are renewed and nobody calls.
 func (f *fleet) idleShare() (most float64, err error) {
 	const counted = 20 * time.Second
+	err = f.pause(5 * time.Second) // the standbys settle after the jobs have begun
+	if err != nil {
+		return 0, err
+	}
 	before := map[*lab.Replica]time.Duration{}
 	for _, r := range f.Replicas {
 		before[r], err = processorTime(r)
@@ -231,80 +235,12 @@ func (f *fleet) idleShare() (most float64, err error) {
 	return most, nil
 }
 
-// disturbance is what the untouched service has noticed of some changes.
-type disturbance struct {
-	calls, failed int64
-	longest       time.Duration
-	// stoppedJobs is how often its job had to stop.
-	stoppedJobs int64
-}
-
-func (d disturbance) row(what string) Row {
+func (d *disturbance) row(what string) Row {
 	return Row{
 		What: "... " + what + ": leases that an untouched service lost, and its longest call",
 		Aim:  "0; < 250 ms",
 		Measured: fmt.Sprintf("%d; %s, and %s of %s calls failed",
-			d.stoppedJobs, short(d.longest), grouped(d.failed), grouped(d.calls)),
-		Met: d.stoppedJobs == 0 && d.failed == 0 && d.longest < untouchedDelay,
-	}
-}
-
-// watch runs the untouched service during a change, with its instance at one router and a caller at the next.
-func (f *fleet) watch(d *disturbance, router int, change func() error) error {
-	callee, err := f.join(router%len(f.Replicas), number(1))
-	if err != nil {
-		return err
-	}
-	defer callee.Close()
-	caller, err := f.join((router+1)%len(f.Replicas), nil)
-	if err != nil {
-		return err
-	}
-	defer caller.Close()
-	registration, err := callee.Register(f.ctx, untouchedURI, callee.handler)
-	if err != nil {
-		return err
-	}
-
-	ctx, cancel := context.WithCancel(f.ctx)
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer cancel()
-	active := make(chan struct{})
-	noteActive := sync.OnceFunc(func() { close(active) })
-	running.Go(func() {
-		_ = registration.WhileActive(ctx, func(job context.Context, _ *client.Lease) { // an error shows as a stopped job
-			noteActive()
-			<-job.Done()
-			if ctx.Err() == nil {
-				d.stoppedJobs++
-			}
-		})
-	})
-	select {
-	case <-active:
-	case <-time.After(settling):
-		return fmt.Errorf("the untouched service has no lease after %v", settling)
-	}
-	running.Go(func() { f.keepCalling(ctx, caller, d) })
-	return change()
-}
-
-// keepCalling calls the untouched service every 10 ms until ctx ends.
-func (f *fleet) keepCalling(ctx context.Context, caller *party, d *disturbance) {
-	for ctx.Err() == nil {
-		sent := time.Now()
-		answer, unanswered := f.call(caller, untouchedURI)
-		d.calls++
-		d.longest = max(d.longest, answer.at.Sub(sent))
-		if answer.err != nil {
-			d.failed++
-		}
-		if unanswered != nil {
-			f.bench.answered(1, 1)
-		} else {
-			f.bench.answered(1, 0)
-		}
-		time.Sleep(10 * time.Millisecond)
+			d.StoppedJobs, short(d.Longest), grouped(d.Failed), grouped(d.Calls)),
+		Met: d.StoppedJobs == 0 && d.Failed == 0 && d.Longest < untouchedDelay,
 	}
 }

@@ -33,6 +33,7 @@ func main() {
 	flag.BoolVar(&b.Loaded, "loaded", false, "other programs keep the processors busy: the figure lossy adds no load")
 	flag.StringVar(&b.Noises, "noises", "", "measure only the rows of the figure neighbours that contain this `text`")
 	noise := flag.String(figures.NoiseFlag, "", "for the program itself: be the noisy realm of the figure neighbours")
+	untouched := flag.String(figures.UntouchedFlag, "", "for the program itself: be the untouched service of the figure services")
 	flag.Func("only", "`names` of figures to measure, separated by commas (default: all)", func(s string) error {
 		if s != "" {
 			names = strings.Split(s, ",")
@@ -43,9 +44,12 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var err error
-	if *noise != "" {
+	switch {
+	case *noise != "":
 		err = figures.MakeNoise(ctx, *noise)
-	} else {
+	case *untouched != "":
+		err = figures.RunUntouched(ctx, *untouched)
+	default:
 		err = run(ctx, &b, names)
 	}
 	if err != nil {

@@ -111,7 +111,8 @@ func binary(binDir, source, version, arch string) (string, error) {
 	}
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+strings.TrimSpace("-s -w "+stamp(version)), "-o", bin, ".")
 	cmd.Dir = abs
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
+	// GOGC trades the compiler's memory for processor time.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOGC=400")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("building %s: %w", source, err)

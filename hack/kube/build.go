@@ -29,6 +29,8 @@ type group struct {
 	Bins    map[string]string
 	Tags    string
 	LDFlags string // with {version}, and {kube.major} and {kube.minor} of Kubernetes
+	// LightLoad reports that the programs have little to do. They are compiled without inlining, which takes less time.
+	LightLoad bool
 }
 
 var groups = []group{
@@ -42,16 +44,16 @@ var groups = []group{
 			"kubelet":                 "k8s.io/kubernetes/cmd/kubelet",
 			"kubectl":                 "k8s.io/kubernetes/cmd/kubectl",
 		}},
-	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3",
+	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", LightLoad: true,
 		Bins: map[string]string{"etcd": "go.etcd.io/etcd/server/v3"}},
-	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", Tags: "no_btrfs,no_devmapper,no_zfs",
+	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", LightLoad: true, Tags: "no_btrfs,no_devmapper,no_zfs",
 		LDFlags: setVar("github.com/containerd/containerd/v2/version", "Version={version}"),
 		Bins: map[string]string{
 			"containerd":              "github.com/containerd/containerd/v2/cmd/containerd",
 			"containerd-shim-runc-v2": "github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2",
 			"ctr":                     "github.com/containerd/containerd/v2/cmd/ctr",
 		}},
-	{Dir: "coredns", Module: "github.com/coredns/coredns", Bins: map[string]string{"coredns": "."}},
+	{Dir: "coredns", Module: "github.com/coredns/coredns", LightLoad: true, Bins: map[string]string{"coredns": "."}},
 	{Dir: "helm", Module: "helm.sh/helm/v4",
 		LDFlags: setVar("helm.sh/helm/v4/internal/version", "version={version}"),
 		Bins:    map[string]string{"helm": "helm.sh/helm/v4/cmd/helm"}},
@@ -187,6 +189,10 @@ func (g group) build(l layout, dir string, names []string) error {
 	parts := strings.SplitN(strings.TrimPrefix(kube, "v"), ".", 3)
 	ldflags := "-s -w" + strings.NewReplacer("{version}", version, "{kube.major}", parts[0], "{kube.minor}", parts[1]).Replace(g.LDFlags)
 	args := []string{"build", "-v", "-trimpath", "-ldflags=" + ldflags, "-tags=" + g.Tags}
+	if g.LightLoad {
+		// The last flag that matches a package applies, so the standard library still comes from the build cache.
+		args = append(args, "-gcflags=all=-l -dwarf=false", "-gcflags=std=")
+	}
 	// One go build for the whole group: what the programs share is scheduled once.
 	out := tmp + string(filepath.Separator)
 	if len(names) == 1 {
@@ -219,7 +225,8 @@ func runBuild(what, src string, args []string) error {
 	cmd := exec.CommandContext(ctx, "nice", append([]string{"-n", "10", "go"}, args...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Dir = src
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false")
+	// GOGC trades the compiler's memory for processor time.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false", "GOGC=400")
 	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		return err

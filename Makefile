@@ -9,9 +9,12 @@ GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 CGO_ENABLED := 0
 export GOFLAGS CGO_ENABLED
 
+# Compiler and tests trade memory for processor time. Benchmarks and the programs of the demonstration do not.
+LESS_GC := GOGC=400
+
 # make lint runs vet.
 GO_TEST := go test -vet=off -timeout 20m
-GO_TEST_RACE := CGO_ENABLED=1 $(GO_TEST) -race
+GO_TEST_RACE := CGO_ENABLED=1 $(LESS_GC) $(GO_TEST) -race
 
 # These files work with the make 3.81 and the bash 3.2 of macOS.
 ifeq ($(shell uname),Darwin)
@@ -73,9 +76,16 @@ SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
 API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
 OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) ./...))
 
+# The slowest tests are left to make test-slow: installations of the chart, long histories of the operator, floods and storms.
+SLOW_TESTS := Lifecycle UpgradeWithoutNamespace MakeInstallUndeployAndUninstall TemplateHasWhatInstallMakes UpgradeWithReusedValues \
+	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt \
+	Faults Rollout SplitSnapshot TwoOperatorsOnOneNamespace ManyTransitionsAtOnce ThousandsOfProcedures ManifestForProduction \
+	Flood BubbleStorm BubbleManyMembers
+SLOW := Test($(shell echo $(SLOW_TESTS) | tr ' ' '|'))
+
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
 RESULTS := $(CURDIR)/bin/test-results
-report = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m
+report = $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -skip '^$(SLOW)$$'
 
 .PHONY: test
 test: $(GOTESTSUM) ## Test router, simulation, controllers, chart and docs; needs only Go
@@ -96,25 +106,29 @@ test-api-server: $(GOTESTSUM) kube-tool
 test-interfaces: $(GOTESTSUM)
 	@cd test && $(report) -count=1 ./released/... ./docs/...
 
+.PHONY: test-slow
+test-slow: kube-tool ## Run the slowest tests of chart, controllers and router, which make test leaves out
+	@$(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -p 3 $(call packages_that_mention,^func $(SLOW)[^A-Za-z0-9]) -run '^$(SLOW)$$'
+
 .PHONY: test-unit
 test-unit: test-packages test-interfaces ## Run the part of make test that needs no API server
 
 .PHONY: test-all
-test-all: test test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race-long test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+test-all: test test-slow test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race-long test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
-# which have routers, clients and the operator at work at the same time. Simulation and search use one goroutine.
+# which have routers, clients and the operator at work at the same time. Simulation, search and conversion use one goroutine.
 RACE_SAMPLED = ./controllers/envtest ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
 RACE_SAMPLE := FromClusterToCallees StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
 	DeclaredConcurrency SubscriberThatStopsReading
-RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION),$(call packages,./router/... ./controllers/... ./cmd/...))
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) ./router/config/convert,$(call packages,./router/... ./controllers/... ./cmd/...))
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
 	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=4
-	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_WHOLE)
+	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE) -skip '^TestIdleConnectionIsSmall$$'
 
 .PHONY: test-race-long
 test-race-long: kube-tool ## Run all tests of router, controllers and commands with the race detector

@@ -51,7 +51,7 @@ chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on
 	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/...
 
 .PHONY: test-operator
-test-operator: kube-tool ## Run the part of make test that is about the operator
+test-operator: kube-tool ## Run all tests of the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
 
 ##@ Tests on pods

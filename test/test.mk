@@ -28,7 +28,7 @@ demo: ## Show three routers that act as one, and repeat that on pods where possi
 	@mkdir -p bin
 	@[ -e bin/demo ] || echo "Compiling the demonstration"
 	@$(MAKE) --no-print-directory kube-tool
-	@said=$$(cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/demo' ./cmd/demo 2>&1) || { echo "$$said"; exit 1; }
+	@said=$$(cd $(TEST_SRC) && $(LESS_GC) go build -o '$(CURDIR)/bin/demo' ./cmd/demo 2>&1) || { echo "$$said"; exit 1; }
 	@bin/demo $(DEMO_FLAGS) $(if $(filter no,$(PODS)),-pods=false)
 
 # Unlike demo and e2e, deploy uses kubectl's current context, as helm does.
@@ -99,8 +99,14 @@ INTEROP_TEST = cd $(TEST_SRC) && export WAMP_ROUTER="$${WAMP_ROUTER:-$(CURDIR)/b
 
 # ./previous runs alone: it expects an exact rotation, which routers that are starved of CPU can miss.
 .PHONY: interop
-interop: $(INTEROP_TOOLS) ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
+interop: interop-libraries ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
+	@$(MAKE) --no-print-directory interop-previous
+
+.PHONY: interop-libraries interop-previous
+interop-libraries: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./interop ./demo ./e2e
+
+interop-previous: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./previous
 
 .PHONY: interop-long

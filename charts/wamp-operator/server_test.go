@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/go-logr/logr"
@@ -35,6 +36,9 @@ type server struct {
 
 var started = sync.OnceValues(start)
 
+// wanted reports that a test has asked for the server.
+var wanted atomic.Bool
+
 func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard())
 	// helm runs hundreds of times: trade its memory, and the API server's, for processor time.
@@ -42,7 +46,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	code := m.Run()
-	if os.Getenv("KUBEBUILDER_ASSETS") != "" {
+	if wanted.Load() {
 		if s, err := started(); err == nil {
 			_ = os.Remove(s.kubeconfig)
 			if err := s.environment.Stop(); err != nil {
@@ -89,6 +93,7 @@ func serve(t *testing.T) *server {
 		}
 		t.Skip("KUBEBUILDER_ASSETS does not name a folder with etcd, kube-apiserver and kubectl; `make chart-lint` builds them")
 	}
+	wanted.Store(true)
 	s, err := started()
 	if err != nil {
 		t.Fatal("starting the API server: ", err)

@@ -88,7 +88,7 @@ RESULTS := $(CURDIR)/bin/test-results
 report = $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -skip '^$(SLOW)$$'
 
 .PHONY: test
-test: $(GOTESTSUM) ## Test router, simulation, controllers, chart and docs; needs only Go
+test: $(GOTESTSUM) ## Test router, simulation, controllers, chart and docs, without the slowest tests; needs only Go
 	@rm -rf $(RESULTS)
 	@$(MAKE) --no-print-directory --keep-going -j 2 test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \
@@ -128,7 +128,7 @@ RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) ./
 test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
 	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=4
-	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE) -skip '^TestIdleConnectionIsSmall$$'
+	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE)
 
 .PHONY: test-race-long
 test-race-long: kube-tool ## Run all tests of router, controllers and commands with the race detector

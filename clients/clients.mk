@@ -46,6 +46,7 @@ lint-clients: clients-tools ## Run Ruff, mypy, ESLint and tsc on the packages an
 
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
+	@touch clients/node_modules/go.mod # a package of npm has Go files, which ./... must not match
 	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel' 2>/dev/null || hack/apt-install $(CLIENTS_DEBIAN)
 	@[ -e '$(CLIENTS_ENV)/complete' ] && exit 0; \
 	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(CLIENTS_CONDA)"; exit 1; }; \

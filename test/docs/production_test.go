@@ -18,7 +18,7 @@ stringData: {greeter: first ticket, web: second ticket, admin: third ticket}
 `
 
 // Routers serve the manifest of production.md, and its roles allow what the example programs do and no more.
-func TestManifestForProduction(t *testing.T) {
+func TestRolesOfTheManifestForProduction(t *testing.T) {
 	t.Parallel()
 	if !strings.Contains(read(t, "production.md"), "example-tickets --from-file=greeter --from-file=web --from-file=admin") {
 		t.Error("production.md does not create the Secret that this test assumes")

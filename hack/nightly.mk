@@ -14,7 +14,7 @@ PARTS ?= seeds long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
 NIGHTLY_long = search test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-clients-long release-check
-NIGHTLY_pods = e2e-long e2e-ipv6
+NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
 
 .PHONY: nightly
 nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, as root (PARTS='seeds long pods')

@@ -117,12 +117,12 @@ test-unit: test-packages test-interfaces ## Run the part of make test that needs
 test-all: test test-slow test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race-long test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
 
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
-# which have routers, clients and the operator at work at the same time. Simulation, search and conversion use one goroutine.
+# which have routers, clients and the operator at work at the same time. Simulation, search, conversion and codecs use one goroutine.
 RACE_SAMPLED = ./controllers/envtest ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
 RACE_SAMPLE := FromClusterToCallees StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
 	DeclaredConcurrency SubscriberThatStopsReading
-RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) ./router/config/convert,$(call packages,./router/... ./controllers/... ./cmd/...))
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) ./router/config/convert ./router/wamp,$(call packages,./router/... ./controllers/... ./cmd/...))
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample

@@ -144,6 +144,9 @@ func (w *simEdits) playScenario() {
 	s.run(w.end)
 	w.calm()
 	s.run(s.now.Add(servicetest.Quiet))
+	if w.world.Restarting() {
+		s.run(s.now.Add(servicetest.Quiet))
+	}
 	s.after(0, w.world.Probe)
 	end := s.now.Add(servicetest.ProbeTime)
 	for answered := false; !answered && s.now.Before(end); answered = w.world.Answered() {

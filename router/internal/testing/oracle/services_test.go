@@ -90,6 +90,11 @@ func (r *serviceRun) play(w *servicetest.World) {
 		r.inject(r.someFault())
 	}
 	time.Sleep(max(0, servicetest.Warmup+servicetest.Busy-r.Now()) + servicetest.Quiet)
+	restarting := false
+	r.do(func() { restarting = w.Restarting() })
+	if restarting {
+		time.Sleep(servicetest.Quiet)
+	}
 	r.do(w.Probe)
 	answered := false
 	for end := r.Now() + servicetest.ProbeTime; !answered && r.Now() < end; {

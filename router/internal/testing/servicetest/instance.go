@@ -194,6 +194,9 @@ func (i *instance) restart() {
 			j.lose("its session has ended")
 		}
 	}
+	if i.stopping {
+		w.stoppedAt = w.driver.Now()
+	}
 	w.driver.After(between(w.random, 0, 800*time.Millisecond), func() { w.startInstance(i.program) })
 }
 

@@ -22,6 +22,17 @@ func (w *World) judgeSameInstance(uri string, i *instance) {
 	}
 }
 
+// Restarting reports whether an instance has not ended after SIGTERM, or has ended too recently to have its place again. That
+// can outlast Quiet, because its handlers wait for held calls. The driver then lets Quiet pass once more before Probe.
+func (w *World) Restarting() bool {
+	for _, i := range w.instances {
+		if i.stopping {
+			return true
+		}
+	}
+	return w.driver.Now()-w.stoppedAt < Quiet/2
+}
+
 // Probe calls each procedure, when the world has been quiet.
 func (w *World) Probe() {
 	w.driver.Logf("PROBE")

@@ -68,6 +68,8 @@ type World struct {
 	severalActive bool
 	// probes are the last calls, by procedure.
 	probes map[string]*call
+	// stoppedAt is when an instance last ended after SIGTERM.
+	stoppedAt time.Duration
 }
 
 // Stats counts what a world went through.

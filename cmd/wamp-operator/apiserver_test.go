@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
+
+	"github.com/wamp-operator/wamp-operator/internal/testport"
 )
 
 // An operator that starts while the API server is away waits for it, alive and not ready, and
@@ -79,19 +80,12 @@ func TestWaitForAPIServer(t *testing.T) {
 	}
 }
 
-// freeAddress finds an address that is free now, with a port below those that systems give to connections and to
-// listeners that ask for any: it stays free.
+// freeAddress reserves an address of the loopback interface.
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	for tries := 0; ; tries++ {
-		address := fmt.Sprintf("127.0.0.1:%d", 16_000+rand.IntN(16_000))
-		ln, err := net.Listen("tcp", address)
-		if err == nil {
-			_ = ln.Close()
-			return address
-		}
-		if tries > 1000 {
-			t.Fatal(err)
-		}
+	port, err := testport.Reserve(1)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return fmt.Sprintf("127.0.0.1:%d", port)
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/testport"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -295,19 +294,12 @@ drainTimeout: 1s
 	}
 }
 
-// freePort finds a port that is free now, below those that systems give to connections and to listeners that ask
-// for any: it stays free until the router listens.
+// freePort reserves a port of the loopback interface.
 func freePort(t *testing.T) string {
 	t.Helper()
-	for tries := 0; ; tries++ {
-		port := strconv.Itoa(16_000 + rand.IntN(16_000))
-		ln, err := net.Listen("tcp", "127.0.0.1:"+port)
-		if err == nil {
-			_ = ln.Close()
-			return port
-		}
-		if tries > 1000 {
-			t.Fatal(err)
-		}
+	port, err := testport.Reserve(1)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return strconv.Itoa(port)
 }

@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
-	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testport"
 )
 
 // Cluster describes routers that listen on one address of this machine and share a gossip key.
@@ -48,7 +48,7 @@ func (c Cluster) Write() ([]Replica, error) {
 		return nil, err
 	}
 	n := len(c.Replicas)
-	ports, err := FreePorts(4 * n)
+	ports, err := testport.List(4 * n)
 	if err != nil {
 		return nil, err
 	}
@@ -100,34 +100,4 @@ func PrivateHost() string {
 		return "127.0.0.1"
 	}
 	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-}
-
-// takenPorts has the ports that FreePorts has returned. They look free while a router restarts.
-var takenPorts sync.Map
-
-// FreePorts returns ports that are free now. They are below those that systems give to connections and to listeners
-// that ask for any, so a process that starts a moment later finds them free too.
-func FreePorts(n int) ([]int, error) {
-	const maxFailures = 1000
-	var ports []int
-	for failures := 0; len(ports) < n; {
-		port := 16_000 + rand.IntN(16_000)
-		_, taken := takenPorts.LoadOrStore(port, nil)
-		// A long run uses up all ports. Those of its earlier routers are free again by then.
-		if taken && failures < maxFailures {
-			failures++
-			continue
-		}
-		listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			failures++
-			if failures > 2*maxFailures {
-				return nil, fmt.Errorf("finding a free port: %w", err)
-			}
-			continue
-		}
-		defer listener.Close()
-		ports = append(ports, port)
-	}
-	return ports, nil
 }

@@ -9,8 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -19,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testport"
 	"github.com/wamp-operator/wamp-operator/internal/testrun"
 )
 
@@ -134,28 +133,8 @@ func (c *cluster) readAddresses(out io.Reader, replicas int) error {
 	return fmt.Errorf("`wamp-router dev` named %d replicas and ended", len(c.replicas))
 }
 
-// freePort finds a port that is free, as are the five above, ten apart and one apart. They are below those that
-// systems give to connections and to listeners that ask for any, so that they stay free.
-func freePort() (int, error) {
-	for range 100 {
-		port := 16_000 + rand.IntN(15_000)
-		if free(port, port+1, port+10, port+11, port+20, port+21) {
-			return port, nil
-		}
-	}
-	return 0, fmt.Errorf("no six free ports found")
-}
-
-func free(ports ...int) bool {
-	for _, port := range ports {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			return false
-		}
-		_ = l.Close()
-	}
-	return true
-}
+// freePort reserves a port and the 21 above it, since three replicas listen on ports that are ten apart and one apart.
+func freePort() (int, error) { return testport.Reserve(22) }
 
 // webSocket and rawSocket give the URL of replica i.
 func webSocket(i int) string { return "ws://" + dev.replicas[i] + "/ws" }

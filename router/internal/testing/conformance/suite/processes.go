@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testport"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -99,7 +100,7 @@ func Processes(t *testing.T, n int, documents ...string) []Process {
 // FreePorts returns ports for a process that starts a moment later.
 func FreePorts(t *testing.T, n int) []int {
 	t.Helper()
-	ports, err := routerproc.FreePorts(n)
+	ports, err := testport.List(n)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,60 @@
+package testport
+
+import "testing"
+
+// newPool stands for another test program.
+func newPool(t *testing.T) *pool {
+	p := &pool{}
+	t.Cleanup(func() {
+		for _, guard := range p.guards {
+			_ = guard.Close()
+		}
+	})
+	return p
+}
+
+func TestProgramsShareNoPort(t *testing.T) {
+	const length = 22
+	programs := []*pool{newPool(t), newPool(t)}
+	taken := map[int]bool{}
+	for i := range 120 {
+		first, err := programs[i%2].reserve(length)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for port := first; port < first+length; port++ {
+			if taken[port] {
+				t.Fatalf("port %d was handed out twice", port)
+			}
+			taken[port] = true
+		}
+	}
+}
+
+func TestPortInUseIsSkipped(t *testing.T) {
+	p := newPool(t)
+	first, err := p.reserve(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stranger, err := listen(first + 1)
+	if err == nil { // otherwise the port is in use already
+		defer stranger.Close()
+	}
+	second, err := p.reserve(1)
+	if err != nil || second == first+1 {
+		t.Errorf("got port %d and error %v while port %d is in use", second, err, first+1)
+	}
+}
+
+func TestLongRunUsesItsBlocksAgain(t *testing.T) {
+	p := newPool(t)
+	for range blocks + 1 {
+		if _, err := p.reserve(blockSize / 2); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(p.guards) != maxOwned {
+		t.Errorf("the program owns %d blocks, want %d", len(p.guards), maxOwned)
+	}
+}

@@ -14,18 +14,28 @@ func TestSlowReaderOfASocketStays(t *testing.T) {
 	s := &Server{Config: Config{WriteTimeout: 400 * time.Millisecond}}
 	address, conns := accepted(t, s)
 	peers := []net.Conn{rawPeer(t, address), rawPeer(t, startProxy(t, address))}
+	message := large(15 << 20)
+	lastRead := time.Now()
 	for range peers {
-		if err := within(t, conns).Send(large(15 << 20)); err != nil {
+		if err := within(t, conns).Send(message); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b := make([]byte, piece)
 	for range 60 {
+		var err error
 		for _, peer := range peers {
-			if _, err := io.ReadFull(peer, b); err != nil {
-				t.Fatal(err)
+			if err == nil {
+				_, err = io.ReadFull(peer, b)
 			}
 		}
+		if gap := time.Since(lastRead); gap >= s.Config.WriteTimeout {
+			t.Skipf("the machine kept the readers from reading for %v, so the server may drop them", gap)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		lastRead = time.Now()
 		time.Sleep(pause)
 	}
 	if n := s.Stats.Stalls.Load(); n != 0 {

@@ -251,11 +251,12 @@ func (x *Router) listChanged(p *registry.Procedure) {
 		return
 	}
 	queues := x.queuesOf(p.Key.Realm)
+	now := x.clock.Now()
 	queues.post(func() {
 		if created {
 			queues.machine.ProcedureCreated(p.Key)
 		}
-		queues.machine.CalleesChanged(p.Key)
+		queues.machine.CalleesChanged(p.Key, now)
 	})
 }
 

@@ -83,3 +83,20 @@ func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
 		t.Errorf("%v moved and %v stayed", moved, stayed)
 	}
 }
+
+func TestHoldEndsWithTheRegistrationThatIsReportedLate(t *testing.T) {
+	q, _ := backlog(1)
+	q.m.queues[q.Key] = q
+	call := q.shared[0].first()
+	q.rerouteAll()
+	q.members = []*registry.Member{{}}
+	q.members[0].Up.Store(true)
+
+	q.m.SetTime(start.Add(3 * time.Second))
+	q.m.CalleesChanged(q.Key, start.Add(time.Second))
+	q.noteServed()
+	q.take(call)
+	if used := call.HoldUsed(); used != time.Second {
+		t.Errorf("the call has used %v of its hold, want the second until the registration", used)
+	}
+}

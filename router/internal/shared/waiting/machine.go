@@ -110,13 +110,16 @@ func (m *Machine) Remove(c *Call) {
 	request.Dequeued()
 }
 
-// CalleesChanged reports that the callee list of a procedure has changed.
-func (m *Machine) CalleesChanged(key registry.ProcedureKey) {
+// CalleesChanged reports that the callee list of a procedure has changed at a time. A busy router reports that late.
+func (m *Machine) CalleesChanged(key registry.ProcedureKey, at time.Time) {
 	q := m.queues[key]
-	if q != nil {
-		q.changed = true
-		q.touch()
+	if q == nil {
+		return
 	}
+	if q.changedAt.IsZero() {
+		q.changedAt = at
+	}
+	q.touch()
 }
 
 // Step sends the calls that can be sent, and removes the queues that have ended. If work is left over,

@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,8 +22,9 @@ type routes struct {
 	reach uint64
 	// invalid reports that all calls must be routed again, whatever has changed.
 	invalid bool
-	// changed reports that the standing of callees may have changed without a new list, as in a service.
-	changed bool
+	// changedAt is the time of the first change that was reported since the last refresh, or zero. The standing of callees
+	// may change without a new list, as in a service.
+	changedAt time.Time
 	// served is since when a callee can be reached. It is zero if none can.
 	served time.Time
 	// gathered is the last procedure for which the queue has gathered.
@@ -77,7 +79,7 @@ func (q *Queue) refresh() {
 		q.invalid = true
 	}
 	reach := q.hashReach(p, list)
-	if !q.invalid && !q.changed && list == q.callees && reach == q.reach {
+	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.reach {
 		return
 	}
 	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState()}
@@ -92,10 +94,10 @@ func (q *Queue) refresh() {
 	q.reach = reach
 	q.rules = now
 	q.invalid = false
-	q.changed = false
 	q.pass = 0
 	q.setIndex(m.indexFor(q))
 	q.noteServed()
+	q.changedAt = time.Time{}
 	q.noteHealthyMembers()
 	if !all {
 		q.followActive()
@@ -186,7 +188,7 @@ func (q *Queue) noteServed() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {
 	case served && q.served.IsZero():
-		q.served = q.m.now
+		q.served = cmp.Or(q.changedAt, q.m.now)
 	case !served && !q.served.IsZero():
 		for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 			for _, c := range l.calls {

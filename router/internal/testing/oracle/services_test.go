@@ -174,12 +174,27 @@ func (r *serviceRun) start(replica int) {
 	r.cluster.Start(replica)
 }
 
-// cutOff reports whether the router of a callee was paused or split off while the callee worked on a call.
+// cutOff reports whether the router of a callee was cut off from the majority while the callee worked on a call, because
+// that router was disconnected or because most routers were.
 func (r *serviceRun) cutOff(call *judge.Work) bool {
-	replica := servicetest.ConnOf(call).(*serviceConn).replica
-	return slices.ContainsFunc(r.outages, func(o *outage) bool {
-		return (o.kind == pause || o.kind == split) && o.replica == replica && o.overlaps(span{call.Life.From, r.Now()}.widen(transit))
-	})
+	during := span{call.Life.From, r.Now()}.widen(transit)
+	disconnected := map[int]bool{}
+	for _, o := range r.outages {
+		if o.disconnects(during) {
+			disconnected[o.replica] = true
+		}
+	}
+	own := servicetest.ConnOf(call).(*serviceConn).replica
+	return disconnected[own] || len(disconnected) > r.cluster.Size()/2
+}
+
+// disconnects reports whether an outage keeps the messages of a running router back at some time in a span. After a split,
+// connections stay silent until TCP sends again; see memnet.Net.Heal.
+func (o *outage) disconnects(during span) bool {
+	if o.kind == split {
+		during.from -= min(o.lasts, 2*time.Second)
+	}
+	return (o.kind == pause || o.kind == split) && o.overlaps(during)
 }
 
 // Now implements servicetest.Driver.

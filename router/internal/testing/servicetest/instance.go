@@ -119,7 +119,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 		}
 	}
 	i.after(takes, func() {
-		if !i.has([]string{nested}) || i.unregistering && !w.scenario.pool() {
+		if !i.has([]string{nested}) || i.unregistering && !i.hasColleague() {
 			answer()
 			return
 		}
@@ -130,6 +130,13 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 			answer()
 		})
 	})
+}
+
+// hasColleague reports whether another instance serves calls beside this one. Without one, a call that the instance sent
+// to its own service after it has unregistered would wait for its own restart.
+func (i *instance) hasColleague() bool {
+	drained := i.w.declared.drained
+	return i.w.scenario.pool() && (drained == "" || drained == i.program.name)
 }
 
 // endCall stops the work on a call, and reports whether it was still open.

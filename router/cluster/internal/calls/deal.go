@@ -76,6 +76,11 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 		case e.Handle != nil:
 			caller := r.caller
 			if origin != x.self {
+				// An earlier call may have come directly, for a credit, and been returned.
+				barred := x.bars.Check(waiting.Way{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, call)
+				if barred != 0 {
+					return barred
+				}
 				caller = newRemoteCaller(x, origin, call, r.flags)
 			}
 			why := x.admit(p, e, r, origin, caller)

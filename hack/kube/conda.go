@@ -14,35 +14,54 @@ import (
 // oldestCondaKubernetes is the oldest release of Kubernetes that tests and demonstration accept from conda-forge.
 const oldestCondaKubernetes = "1.34"
 
+// oldestCondaCoreDNS is the oldest release of CoreDNS that the demonstration accepts from conda-forge.
+const oldestCondaCoreDNS = "1.8.4"
+
 // condaTimeout bounds the installation, which takes seconds with a good network.
 const condaTimeout = 5 * time.Minute
 
-// condaPrograms are the programs that condaSource installs. etcd is not among them: conda-forge has 3.4.16, with which
-// the API server does not use progress requests on watches as it does in production.
-var condaPrograms = []string{"helm", "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet"}
-
-// condaSource installs Kubernetes and Helm from conda-forge with micromamba, at the newest versions that do not
-// exceed the pinned ones.
+// condaSource installs programs from conda-forge with micromamba, at the newest versions that do not exceed the pinned ones.
+//
+// etcd is never among them: conda-forge has 3.4.16, with which the API server does not use progress requests on watches as it
+// does in production. Its CNI plugins lack the support for nftables.
 type condaSource struct {
+	// title names the programs in messages.
+	title    string
+	programs []string
 	prefix   string
 	packages []string
 }
 
-func newCondaSource(l layout, kubeVersion, helmVersion string) *condaSource {
+// newCondaKubernetes returns the source of Kubernetes and Helm.
+func newCondaKubernetes(l layout, kubeVersion, helmVersion string) *condaSource {
 	kube := strings.TrimPrefix(kubeVersion, "v")
 	helm := strings.TrimPrefix(helmVersion, "v")
 	helmMajor, _, _ := strings.Cut(helm, ".")
 	kubeRange := ">=" + oldestCondaKubernetes + ",<=" + kube
 	return &condaSource{
+		title:    "Kubernetes and Helm",
+		programs: []string{"helm", "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet"},
 		prefix:   filepath.Join(l.Cache, "conda", "kubernetes-"+kube+"-helm-"+helm),
 		packages: []string{"kubernetes-server" + kubeRange, "kubernetes-client" + kubeRange, "kubernetes-helm>=" + helmMajor + ",<=" + helm},
+	}
+}
+
+// newCondaCoreDNS returns the source of CoreDNS. It has an environment of its own, so that a platform without this
+// package still gets Kubernetes.
+func newCondaCoreDNS(l layout, version string) *condaSource {
+	version = strings.TrimPrefix(version, "v")
+	return &condaSource{
+		title:    "CoreDNS",
+		programs: []string{"coredns"},
+		prefix:   filepath.Join(l.Cache, "conda", "coredns-"+version),
+		packages: []string{"coredns>=" + oldestCondaCoreDNS + ",<=" + version},
 	}
 }
 
 func (c *condaSource) name() string { return "conda-forge" }
 
 func (c *condaSource) offers(missing []string) []string {
-	return slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !slices.Contains(condaPrograms, name) })
+	return slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !slices.Contains(c.programs, name) })
 }
 
 // marker is the file that exists once the installation is complete. A conda environment has its own path
@@ -50,7 +69,7 @@ func (c *condaSource) offers(missing []string) []string {
 func (c *condaSource) marker() string { return filepath.Join(c.prefix, "complete") }
 
 func (c *condaSource) path(name string) string {
-	if !slices.Contains(condaPrograms, name) || !isFile(c.marker()) {
+	if !slices.Contains(c.programs, name) || !isFile(c.marker()) {
 		return ""
 	}
 	return filepath.Join(c.prefix, "bin", name)
@@ -74,7 +93,7 @@ func (c *condaSource) fetch([]string) error {
 	if err := os.RemoveAll(c.prefix); err != nil {
 		return err
 	}
-	say("installing Kubernetes and Helm from conda-forge")
+	say("installing %s from conda-forge", c.title)
 	ctx, cancel := context.WithTimeout(context.Background(), condaTimeout)
 	defer cancel()
 	args := []string{"create", "--yes", "--quiet", "--prefix", c.prefix, "--override-channels", "--channel", "conda-forge"}

@@ -63,7 +63,7 @@ func TestNodesShareNothing(t *testing.T) {
 // cache is.
 func TestDNSKinds(t *testing.T) {
 	for kind, want := range map[dnsKind]struct{ server, cache string }{
-		dnsFresh:     {dnsAddr, "disable denial " + domain},
+		dnsFresh:     {dnsAddr, "cache 30 in-addr.arpa ip6.arpa\n"},
 		dnsCached:    {dnsAddr, "cache 30\n"},
 		dnsNodeLocal: {nodeCacheAddr, "cache 30\n"},
 	} {

@@ -42,7 +42,9 @@ func (l layout) podDNS() string {
 // corefile is the configuration of the cluster's DNS: what kubeadm writes, but for names outside of the
 // cluster. They do not exist, since there is no route to a name server that would know them.
 func corefile(l layout, n node) string {
-	cache := fmt.Sprintf("cache 30 {\n        disable success %[1]s\n        disable denial %[1]s\n    }", domain)
+	// kubeadm excludes the cluster's domain with the option disable, which the CoreDNS of conda-forge lacks. A list of
+	// the other zones has the same effect.
+	cache := "cache 30 in-addr.arpa ip6.arpa"
 	if l.DNS != dnsFresh {
 		cache = "cache 30"
 	}

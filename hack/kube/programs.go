@@ -52,9 +52,13 @@ func newProvider(l layout) (*provider, error) {
 	kubeVersion := modules.version("kube-apiserver")
 	helmVersion := modules.version("helm")
 	p := &provider{
-		modules:   modules,
-		downloads: []source{newCondaSource(l, kubeVersion, helmVersion), newArchiveSource(l, kubeVersion, helmVersion)},
-		cache:     l.Cache,
+		modules: modules,
+		downloads: []source{
+			newCondaKubernetes(l, kubeVersion, helmVersion),
+			newCondaCoreDNS(l, modules.version("coredns")),
+			newArchiveSource(l, kubeVersion, helmVersion),
+		},
+		cache: l.Cache,
 	}
 	return p, p.force(os.Getenv(sourceVariable))
 }
@@ -70,7 +74,7 @@ func (p *provider) force(name string) error {
 		known = append(known, s.name())
 	}
 	if !slices.Contains(known, name) {
-		return fmt.Errorf("%s is %q; use one of %s, or leave it unset", sourceVariable, name, strings.Join(known, ", "))
+		return fmt.Errorf("%s is %q; use one of %s, or leave it unset", sourceVariable, name, strings.Join(slices.Compact(known), ", "))
 	}
 	p.forced = true
 	p.downloads = slices.DeleteFunc(p.downloads, func(s source) bool { return s.name() != name })

@@ -63,7 +63,7 @@ func newMachine(t *testing.T) *machine {
 	m := &machine{t: t, site: map[string][]byte{}, archives: newArchiveSource(l, "v1.36.3", "v4.3.2")}
 	m.provider = &provider{
 		modules:   fakeModules{modules},
-		downloads: []source{newCondaSource(l, "v1.36.3", "v4.3.2"), m.archives},
+		downloads: []source{newCondaKubernetes(l, "v1.36.3", "v4.3.2"), newCondaCoreDNS(l, "v1.15.0"), m.archives},
 		cache:     l.Cache,
 	}
 	progress = &m.printed
@@ -124,7 +124,7 @@ for name in %s; do
 	chmod +x "$2/bin/$name"
 done
 exit %d
-`, strings.Join(condaPrograms, " "), script("conda-forge"), status)
+`, strings.Join(allBins(), " "), script("conda-forge"), status)
 	must(m.t, writeProgram(filepath.Join(os.Getenv("PATH"), "micromamba"), strings.NewReader(code)))
 }
 
@@ -171,6 +171,18 @@ func TestCondaForgeComesBeforeArchives(t *testing.T) {
 	m.expect(testPrograms, nil, "modules", "conda-forge", "conda-forge", "conda-forge")
 	if n := m.requests.Load(); n != 0 {
 		t.Errorf("%d requests to the makers' sites, want none", n)
+	}
+}
+
+func TestCoreDNSIsInstalledApartFromKubernetes(t *testing.T) {
+	for status, origin := range []string{"conda-forge", "modules"} {
+		t.Run(origin, func(t *testing.T) {
+			m := newMachine(t)
+			m.installMicromamba(0)
+			m.expect([]string{"kubelet"}, nil, "conda-forge")
+			m.installMicromamba(status)
+			m.expect([]string{"kubelet", "coredns", "containerd"}, nil, "conda-forge", origin, "modules")
+		})
 	}
 }
 
@@ -270,7 +282,7 @@ func TestForcedSource(t *testing.T) {
 	})
 	t.Run("must exist", func(t *testing.T) {
 		err := newMachine(t).force("debian")
-		if err == nil || !strings.Contains(err.Error(), "conda-forge, archives, modules") {
+		if err == nil || !strings.Contains(err.Error(), "one of conda-forge, archives, modules") {
 			t.Errorf("got %v, want an error that lists the sources", err)
 		}
 	})

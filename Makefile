@@ -5,7 +5,11 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
 # The same flags everywhere, so that one build of the dependencies serves tests, programs and other clones.
-GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+# Programs and tests are linked without debug information, so none is compiled. Kubernetes' generated types and clients are
+# the largest part of a first build, and are on no hot path, so they are compiled without inlining. make release sets its own flags.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false $(foreach module,api client-go,'-gcflags=k8s.io/$(module)/...=-dwarf=false -l')
+USER_GOFLAGS := $(subst $(BUILD_FLAGS),,$(shell go env GOFLAGS))
+GOFLAGS := $(strip $(BUILD_FLAGS) $(USER_GOFLAGS))
 CGO_ENABLED := 0
 export GOFLAGS CGO_ENABLED
 
@@ -63,6 +67,10 @@ build: ## Build the operator, the router, kubectl-wamp and wamp into bin/
 	@mkdir -p bin
 	go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 
+.PHONY: go-env
+go-env: ## Print the export line with which your own go commands share make's build cache
+	@echo "export GOFLAGS=\"$$GOFLAGS\" CGO_ENABLED=$$CGO_ENABLED"
+
 .PHONY: dev
 dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090, 8100)
 	@mkdir -p bin
@@ -87,10 +95,12 @@ SLOW := Test($(shell echo $(SLOW_TESTS) | tr ' ' '|'))
 RESULTS := $(CURDIR)/bin/test-results
 report = $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -skip '^$(SLOW)$$'
 
+# kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
+# as test-packages at the same time.
 .PHONY: test
-test: $(GOTESTSUM) ## Test router, simulation, controllers, chart and docs, without the slowest tests; needs only Go
+test: $(GOTESTSUM) kube-tool ## Test router, simulation, controllers, chart and docs, without the slowest tests; needs only Go
 	@rm -rf $(RESULTS)
-	@$(MAKE) --no-print-directory --keep-going -j 2 test-packages test-api-server test-interfaces; status=$$?; \
+	@$(MAKE) --no-print-directory --keep-going --assume-old=kube-tool -j 2 test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \
 		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }

@@ -46,7 +46,7 @@ var groups = []group{
 		}},
 	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", LightLoad: true,
 		Bins: map[string]string{"etcd": "go.etcd.io/etcd/server/v3"}},
-	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", LightLoad: true, Tags: "no_btrfs,no_devmapper,no_zfs",
+	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", LightLoad: true, Tags: "no_btrfs,no_devmapper,no_zfs,no_rdt,no_tracing,nri_no_wasm",
 		LDFlags: setVar("github.com/containerd/containerd/v2/version", "Version={version}"),
 		Bins: map[string]string{
 			"containerd":              "github.com/containerd/containerd/v2/cmd/containerd",
@@ -57,7 +57,7 @@ var groups = []group{
 	{Dir: "helm", Module: "helm.sh/helm/v4",
 		LDFlags: setVar("helm.sh/helm/v4/internal/version", "version={version}"),
 		Bins:    map[string]string{"helm": "helm.sh/helm/v4/cmd/helm"}},
-	{Dir: "cni", Module: "github.com/containernetworking/plugins",
+	{Dir: "cni", Module: "github.com/containernetworking/plugins", LightLoad: true,
 		Bins: map[string]string{
 			"ptp":        "github.com/containernetworking/plugins/plugins/main/ptp",
 			"host-local": "github.com/containernetworking/plugins/plugins/ipam/host-local",
@@ -188,10 +188,10 @@ func (g group) build(l layout, dir string, names []string) error {
 	}
 	parts := strings.SplitN(strings.TrimPrefix(kube, "v"), ".", 3)
 	ldflags := "-s -w" + strings.NewReplacer("{version}", version, "{kube.major}", parts[0], "{kube.minor}", parts[1]).Replace(g.LDFlags)
-	args := []string{"build", "-v", "-trimpath", "-ldflags=" + ldflags, "-tags=" + g.Tags}
+	args := []string{"build", "-v", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags=" + ldflags, "-tags=" + g.Tags}
 	if g.LightLoad {
-		// The last flag that matches a package applies, so the standard library still comes from the build cache.
-		args = append(args, "-gcflags=all=-l -dwarf=false", "-gcflags=std=")
+		// The last flag that matches a package applies, so the standard library still comes from make's build cache.
+		args = append(args, "-gcflags=all=-l -dwarf=false", "-gcflags=std=-dwarf=false")
 	}
 	// One go build for the whole group: what the programs share is scheduled once.
 	out := tmp + string(filepath.Separator)

@@ -40,7 +40,7 @@ WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm)" &&
 .PHONY: kube-tool
 kube-tool:
 	@mkdir -p $(WAMP_CACHE)
-	@go build -o $(KUBE) ./$(KUBE_SRC)
+	@$(LESS_GC) go build -o $(KUBE) ./$(KUBE_SRC)
 
 .PHONY: kube-up
 kube-up: kube-tool ## Start a local Kubernetes (NODES=1)

@@ -23,8 +23,8 @@ tools: $(TOOLS) $(GOTESTSUM) ## Build the pinned generators, golangci-lint and g
 
 $(GOTESTSUM):
 	@echo "building $(@F)"
-	@GOBIN=$(@D) go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	@GOBIN=$(@D) $(LESS_GC) go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
 
 $(TOOLS):
 	@echo "building $(@F)"
-	@cd $(TOOLS_SRC) && go build -ldflags "-s -w" -o $@ $$(go list tool | grep '/$(@F)$$')
+	@cd $(TOOLS_SRC) && $(LESS_GC) go build -ldflags "-s -w" -o $@ $$(go list tool | grep '/$(@F)$$')

@@ -117,7 +117,6 @@ func TestChart(t *testing.T) {
 func TestObjects(t *testing.T) {
 	command := exec.Command("go", "run", "./cmd/objects")
 	command.Dir = ".."
-	command.Env = append(os.Environ(), "GOFLAGS=") // of the other module
 	command.Stderr = os.Stderr
 	out, err := command.Output()
 	if err != nil {

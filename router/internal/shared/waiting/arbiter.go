@@ -57,7 +57,7 @@ type Arbiter[R comparable] struct {
 	claims []*claim[R]
 }
 
-// claim is the latest ticket of a router.
+// claim is the latest ticket of a router. Its Calls are reduced by those that arrive for a credit.
 type claim[R comparable] struct {
 	Ticket
 	from    R
@@ -67,6 +67,15 @@ type claim[R comparable] struct {
 	// credit have not arrived. No other call may use their room.
 	credited bool
 	reserved int
+}
+
+// held returns the room that a credited claim keeps from other routers. A router with further calls keeps room for one
+// until it has settled the credit. Otherwise it would lose its turn whenever a call ends before the next ticket arrives.
+func (c *claim[R]) held() int {
+	if c.Calls > 0 {
+		return max(c.reserved, 1)
+	}
+	return c.reserved
 }
 
 // Empty reports whether no router waits.
@@ -101,7 +110,7 @@ func (a *Arbiter[R]) free(room int) int {
 	bytes := 0
 	for _, c := range a.claims {
 		if c.credited {
-			room -= c.reserved
+			room -= c.held()
 			bytes += c.Bytes
 		}
 	}
@@ -141,6 +150,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	for _, c := range a.claims {
 		if c.from == from && credited && c.reserved > 0 {
 			c.reserved--
+			c.Calls--
 			return 0
 		}
 		passes = passes && c.credited && c.from != from

@@ -32,6 +32,21 @@ func TestArbiterReservesRoomForTheOldestCall(t *testing.T) {
 	wantCredits(t, g.Grant(0, Paused, start))
 }
 
+// A call ends at the callee before the ticket that follows the call has arrived.
+func TestArbiterKeepsTheTurnUntilACreditIsSettled(t *testing.T) {
+	var g Arbiter[string]
+	g.Ask("young", Ticket{Calls: 5, Reason: Limit}, start)
+	g.Ask("old", Ticket{Calls: 2, Reason: Limit, Waited: time.Second}, start)
+	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
+	g.Admit("old", true, 1)
+	wantCredits(t, g.Grant(1, 0, start))
+
+	g.Ask("old", Ticket{Calls: 1, Reason: Limit, Waited: time.Second, Settles: true}, start)
+	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
+	g.Admit("old", true, 1) // the last call of this router
+	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"young", Credit{Calls: 1}})
+}
+
 func TestArbiterTakesBackACreditThatWasLost(t *testing.T) {
 	var g Arbiter[string]
 	for _, from := range []string{"silent", "lost", "next"} {

@@ -333,3 +333,38 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 		})
 	}
 }
+
+// A dial that began during a split fails after the split has ended, when a relay is available again. The link must not stay
+// with that relay, or the loss of one router would cut the other two off from each other.
+func TestRelayEndsAtOnceAfterASplit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net := memnet.New(4)
+		var nodes []*Node
+		for i := range 3 {
+			n, _ := startSpeaking(t, net, i+1, member.Versions{})
+			nodes = append(nodes, n)
+		}
+		time.Sleep(founding.JoinWait)
+		broke := nodes[0].links.LinkTo(nodes[1].self.ID).Done
+		net.Split([]string{"10.0.0.1"}, []string{"10.0.0.2"})
+		<-broke
+		time.Sleep(link.DialWait / 2)
+		net.Heal()
+		time.Sleep(link.DialWait/2 + 100*time.Millisecond)
+
+		relinked := nodes[0].links.LinkTo(nodes[1].self.ID)
+		switch {
+		case relinked == nil || relinked.RelayedBy == "":
+			t.Error("no link was opened through the relay")
+		case !relinked.Direct():
+			t.Errorf("the link has been relayed for %v, although direct connections work", time.Since(relinked.UpSince))
+		}
+		for _, n := range nodes {
+			if err := n.Close(); err != nil {
+				t.Error(err)
+			}
+		}
+		time.Sleep(time.Minute)
+	})
+}

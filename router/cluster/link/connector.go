@@ -137,11 +137,12 @@ func (d *connector) serve(l *Link) {
 }
 
 // restoreDirect tries direct connections from time to time, and moves the link to them. Calls that
-// are on their way are not affected.
+// are on their way are not affected. The first attempt follows at once: the dial that failed may have begun during a split
+// that has ended, and a relayed link breaks when its relay is lost.
 func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 	h := d.mesh.self
 	h.To, h.Link, h.Move = d.id, l.id, true
-	for wait := directRetryMin; ; wait = min(2*wait, DirectRetryMax) {
+	for wait := time.Duration(0); ; wait = min(max(2*wait, directRetryMin), DirectRetryMax) {
 		select {
 		case <-ctx.Done():
 			return

@@ -73,8 +73,8 @@ func (cl *Client) Pause(registration wamp.ID, paused bool) {
 	cl.unlock(nil)
 }
 
-// Is reports whether the caller's session is this callee.
-func (c *call) Is(callee contract.Callee) bool { return callee == c.client }
+// Is reports whether the caller's session has this id.
+func (c *call) Is(session wamp.ID) bool { return session == c.client.session.ID }
 
 // Waited adds the wait to the trace of the call.
 func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {

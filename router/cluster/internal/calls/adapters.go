@@ -58,7 +58,7 @@ func (basicCaller) Waited(string, wamp.Dict, time.Time) {}
 
 func (basicCaller) TimeoutLeft() uint32 { return 0 }
 
-func (basicCaller) Is(contract.Callee) bool { return false }
+func (basicCaller) Is(wamp.ID) bool { return false }
 
 func (basicCaller) Serving() bool { return false }
 

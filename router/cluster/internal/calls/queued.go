@@ -48,7 +48,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
 	q := r.queue()
-	if !r.dealerCall().Is(sessionOf(callee)) {
+	if !r.dealerCall().Is(callee.Session) {
 		return false, false
 	}
 	if x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {

@@ -33,8 +33,8 @@ type Caller interface {
 	Waited(uri string, details wamp.Dict, since time.Time)
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
-	// Is reports whether the caller's session is this callee.
-	Is(callee Callee) bool
+	// Is reports whether the caller's session has this id.
+	Is(session wamp.ID) bool
 	// Serving reports whether the session has an open invocation, which may have caused the call.
 	Serving() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.

@@ -70,6 +70,8 @@ type World struct {
 	probes map[string]*call
 	// stoppedAt is when an instance last ended after SIGTERM.
 	stoppedAt time.Duration
+	// waitedAcross reports that a call for which waitsAcrossServices held has ended.
+	waitedAcross bool
 }
 
 // Stats counts what a world went through.
@@ -224,6 +226,8 @@ type call struct {
 	// takes is how long its callee works. The callee then calls nested, if it has that procedure itself.
 	takes  time.Duration
 	nested string
+	// parent is the procedure whose handler makes the call, or empty.
+	parent string
 
 	by   *session
 	sent time.Duration
@@ -244,9 +248,11 @@ func (w *World) send(by *session, c *call, ended func()) {
 	by.call(c.uri, []any{c.takes.Milliseconds(), c.nested}, nil, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
+		if w.waitsAcrossServices(c) {
+			w.waitedAcross = true
+		}
 		if w.faultless() && w.driver.Now()-c.sent >= overdue {
-			w.driver.Logf("%v has stalled", c)
-			w.Stats.Stalls = 1
+			w.judgeStall(c)
 		}
 		if m != nil && m.Type == wamp.Result {
 			args := arguments(m)

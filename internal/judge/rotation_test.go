@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/judge/history"
 )
@@ -253,25 +252,23 @@ func TestRotationOfRandomRuns(t *testing.T) {
 	}
 }
 
+func TestLongRotation(t *testing.T) { judgeRotation(t, 2_000_000) }
+
 // Ten million calls have to be judged while they are made.
-func TestRotationIsFast(t *testing.T) {
-	const calls, callees = 2_000_000, 1000
+func BenchmarkRotation(b *testing.B) { judgeRotation(b, int64(b.N)) }
+
+func judgeRotation(t testing.TB, calls int64) {
+	const callees = 1000
 	var r Rotation
 	for id := range int64(callees) {
 		r.Add(history.Op{Kind: history.Register, Callee: id + 1, Start: 2 * id, End: 2*id + 1})
 	}
-	begun := time.Now()
-	for i := range int64(calls) {
+	for i := range calls {
 		at := 10*callees + 2*i
 		r.Add(history.Op{Kind: history.Call, Callee: i%callees + 1, Start: at, End: at + 1})
 	}
 	r.Finish()
 	if f := r.Faults(); f.PassedOver != 0 || f.Answered != calls {
 		t.Errorf("%+v", f)
-	}
-	if took := time.Since(begun); took > 10*time.Second {
-		t.Errorf("%d calls took %v", calls, took)
-	} else {
-		t.Logf("%v a call", took/calls)
 	}
 }

@@ -29,6 +29,9 @@ linters:
             - {pkg: github.com/wamp-operator/wamp-operator/router/dealer, desc: shared is below the dealer}
             - {pkg: github.com/wamp-operator/wamp-operator/router/broker, desc: shared is below the broker}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: shared is below the node}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/meta, desc: shared is below the APIs}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/httpapi, desc: shared is below the APIs}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/outgoing, desc: shared is below the APIs}
         server: # the top layer
           files: ["**/router/*/**", "!**/router/internal/server/**", "!**/router/internal/testing/**", "!$test"]
           deny:

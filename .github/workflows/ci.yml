@@ -54,6 +54,4 @@ jobs:
         cache-dependency-path: "**/go.sum"
     - run: make demo
     - run: make test
-    - run: go vet -trimpath ./...
-      env:
-        CGO_ENABLED: "0"
+    - run: eval "$(make go-env)" && go vet ./...

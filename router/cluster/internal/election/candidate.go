@@ -26,6 +26,8 @@ type seat struct {
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
 	// derivation uses it up.
 	former *standing.Tenure
+	// standsInFor is the election whose holder has appointed this record as a stand-in, or nil. See standin.go.
+	standsInFor *Key
 	// cause is what the claim reports once it has won.
 	cause standing.Cause
 	// claimedAt is when the claim began to collect votes, in whichever term. It is zero while the claim waits.
@@ -149,6 +151,7 @@ func (m *Machine) derive(c *candidate) {
 	if c.key.IsService() && !m.maintainCandidacy(c) {
 		return
 	}
+	m.deriveStandIn(c)
 	m.deriveGroup(c)
 	m.describe(c)
 	if m.store(c) { // the phase depends on the list with this change
@@ -209,6 +212,8 @@ func (m *Machine) advance(c *candidate) {
 		m.hold(c)
 	case c.phase == Released && holder == nil:
 		m.awaitSuccessor(c)
+	case c.standsInFor != nil && holder == nil:
+		m.claimAsStandIn(c)
 	case c.phase == Claiming && m.isOutdated(c) && hasTurn(c):
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):

@@ -69,16 +69,25 @@ func (m *Machine) mayClaim(c *candidate) bool {
 		return false
 	}
 	resumes := c.former != nil || c.next.Cause == standing.Recovered
+	return !m.isPreceded(c, resumes, nil)
+}
+
+// isPreceded reports whether a tenure in another election, except in some territories, keeps a candidate from claiming. The
+// candidate then waits for that tenure.
+func (m *Machine) isPreceded(c *candidate, resumes bool, except []*territory) bool {
 	for _, t := range m.overlapping(c.key, m.declaredScope(c.key)) {
+		if slices.Contains(except, t) {
+			continue
+		}
 		for _, other := range t.tenures {
 			foreign := t.election != c.key && other.session != c.entry.Session
 			if foreign && other.counts(m.needsMajority(c.list)) && other.precedes(c.entry, resumes) {
 				waitFor(t, c)
-				return false
+				return true
 			}
 		}
 	}
-	return true
+	return false
 }
 
 // precedes reports whether a tenure in another election keeps a candidate from claiming. A candidate that resumes a tenure

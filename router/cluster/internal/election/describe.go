@@ -22,7 +22,8 @@ func (m *Machine) describe(c *candidate) {
 		return // the record is about to move, or to end with its tenure
 	}
 	s.Barred = m.isBarred(c)
-	s.Drained = s.Barred || !c.list.Open() && m.drains(c.key, c.instance, c.authID)
+	// A drained holder finishes its work too, so a drain does not keep its session from standing in.
+	s.Drained = s.Barred || !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID)
 	if m.servesUnelected(c) && (s.Drained || c.declared != nil) {
 		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
 	}

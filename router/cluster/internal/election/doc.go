@@ -48,7 +48,8 @@
 //     a majority has acknowledged it. A router acknowledges on the conditions on which it would vote (lease.go).
 //  6. Handover. The holder's router makes every planned change in the same steps: the job stops, the open calls finish, the
 //     tenure ends (handover.go). If its declarations give the holder another scope, the holder is its own successor, and
-//     tenures that are merged take each step together (grouping.go).
+//     tenures that are merged take each step together (grouping.go). If their work may need a procedure of the merged
+//     service that has no holder, the session first claims that procedure alone, as a stand-in (standin.go).
 //  7. Restart. A router that has started knows no votes, leases or terms. Its vote counts towards a majority only after 1 s,
 //     and for a claim only once it has the leases of all others or a leaseDuration has passed (leasetable.go). It learns
 //     the largest ended term on each new link. Terms also follow the clock, for when all routers that knew one are lost.

@@ -144,7 +144,8 @@ func (m *Machine) isOutdated(c *candidate) bool {
 func (m *Machine) deriveGroup(c *candidate) {
 	s := &c.next
 	wanted := m.ServiceFor(c.key)
-	if c.list.Open() {
+	alone := c.list.Open() || c.standsInFor != nil
+	if alone {
 		wanted = ""
 	}
 	if s.Service == wanted || s.Left || c.phase != Standby || m.awaitsIncumbent(c) {
@@ -153,7 +154,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 	var place uint64
 	if s.Service != "" {
 		candidacy := m.list(serviceKey(c.key, s.Service)).FindSession(m.self, c.entry.Session)
-		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !c.list.Open() {
+		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !alone {
 			waitFor(m.tenureOf(serviceKey(c.key, s.Service), candidacy).territory, c)
 			return
 		}
@@ -300,13 +301,8 @@ func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	return latest
 }
 
-// partners returns the territories that are merged with the procedures of an outdated tenure, so that both have to end
-// before the next term. Their jobs stop before any of them pauses, and they finish their calls together. Otherwise a call
-// of one could wait for a procedure of another, which waits for that call.
-func (m *Machine) partners(c *candidate) (found []*territory) {
-	if !m.isOutdated(c) {
-		return nil
-	}
+// targetsOf returns the sorted services in which this router declares the procedures of a candidate.
+func (m *Machine) targetsOf(c *candidate) []Key {
 	targets := map[Key]struct{}{}
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		target, s := m.declaredIn(key)
@@ -314,8 +310,18 @@ func (m *Machine) partners(c *candidate) (found []*territory) {
 			targets[target] = struct{}{}
 		}
 	}
+	return sortedKeys(targets)
+}
+
+// partners returns the territories that are merged with the procedures of an outdated tenure, so that both have to end
+// before the next term. Their jobs stop before any of them pauses, and they finish their calls together. Otherwise a call
+// of one could wait for a procedure of another, which waits for that call.
+func (m *Machine) partners(c *candidate) (found []*territory) {
+	if !m.isOutdated(c) {
+		return nil
+	}
 	own := m.tenureOf(c.key, c.entry).territory
-	for _, target := range sortedKeys(targets) {
+	for _, target := range m.targetsOf(c) {
 		for _, t := range m.overlapping(target, m.declaredScope(target)) {
 			if !slices.Contains(own.overlaps, t) {
 				found = append(found, t)

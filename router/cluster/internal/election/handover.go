@@ -54,6 +54,9 @@ func (m *Machine) hold(c *candidate) {
 		return
 	}
 	next, due := m.dueChange(c)
+	if next.regroups && c.phase != Active {
+		m.appointStandIns(c)
+	}
 	switch {
 	case !due || !m.mayProceed(c, next):
 		if c.phase != Active {

@@ -60,6 +60,9 @@ type scenario struct {
 	// only restricts the faults to those whose names contain one of its elements, unless it is nil.
 	only []string
 	flaw flaw.Flaw
+	// divided makes B the holder of svc.b at the start, and makes a recalled job run until the next tick. The tenure of A
+	// can then outlast that of B in a merge, so that A stands in.
+	divided bool
 
 	declared [2]map[Key]*registry.Declaration
 }
@@ -68,6 +71,9 @@ func (s *scenario) String() string {
 	policy := "Available"
 	if s.majority {
 		policy = "Majority"
+	}
+	if s.divided {
+		policy += ",divided"
 	}
 	return fmt.Sprintf("%s,%s,faults=%d,deviations=%d,window=%d", s.edit.name, policy, s.faults, s.deviations, s.window)
 }
@@ -259,6 +265,14 @@ func newSearch(s *scenario) *search {
 
 func (s *search) start() *world {
 	w := newWorld(s.stage)
+	if s.divided {
+		switchoverEvent.happen(w)
+		for range 3 {
+			w.settle()
+			w.tick()
+		}
+		w.settle()
+	}
 	w.bound = s.bound
 	for i := range w.routers {
 		if s.edit == noEdit {
@@ -404,6 +418,9 @@ func (s *search) traceOf(choices []int8, ticks int) string {
 	w := s.start()
 	lines := []string{fmt.Sprintf("%v: A is active at r0 and B stands by at r1; the edit turns %q into %q",
 		w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])}
+	if s.divided {
+		lines = append(lines, "  svc.b has been switched over to B")
+	}
 	s.stage.trace = &lines
 	for _, choice := range choices {
 		s.apply(w, choice)
@@ -433,6 +450,14 @@ func combine(b bound, policies []bool, names ...string) (scenarios []*scenario) 
 	return scenarios
 }
 
+// divide sets scenario.divided.
+func divide(scenarios []*scenario) []*scenario {
+	for _, s := range scenarios {
+		s.divided = true
+	}
+	return scenarios
+}
+
 var (
 	majorityOnly = []bool{true}
 	bothPolicies = []bool{true, false}
@@ -444,6 +469,7 @@ func TestSearch(t *testing.T) {
 		combine(bound{faults: 1, window: 1}, majorityOnly, "move"),
 		combine(bound{deviations: 1}, majorityOnly, "merge"),
 		[]*scenario{{edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}}},
+		divide(combine(bound{faults: 1, window: 1}, majorityOnly, "merge")),
 	)
 	if *searchLarge {
 		scenarios = slices.Concat(
@@ -451,6 +477,8 @@ func TestSearch(t *testing.T) {
 			combine(bound{faults: 1}, bothPolicies),
 			combine(bound{faults: 1, deviations: 1, window: 1}, majorityOnly, "merge"),
 			combine(bound{deviations: 1}, bothPolicies),
+			divide(combine(bound{faults: 1}, bothPolicies, "merge")),
+			divide(combine(bound{faults: 2, window: 1}, majorityOnly, "merge")),
 		)
 	}
 	var total atomic.Int64

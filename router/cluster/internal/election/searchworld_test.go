@@ -49,7 +49,8 @@ type instance struct {
 	session  wamp.ID
 	sessions int
 	offline  bool
-	// askedAt is when its open lease request was sent, or zero. After an error it rests until the next tick.
+	// askedAt is when its open lease request was sent, or zero. After an error, and while a slow job stops, it rests
+	// until the next tick.
 	askedAt  time.Time
 	rests    bool
 	releases bool
@@ -192,7 +193,7 @@ func (w *world) wantsToAct(index int) bool {
 	if w.routers[index].machine == nil || own.offline {
 		return false
 	}
-	return own.session == 0 || own.releases || own.askedAt.IsZero() && !own.rests
+	return own.session == 0 || (own.releases || own.askedAt.IsZero()) && !own.rests
 }
 
 // act lets an instance connect, release its lease or ask for it, and reports whether it did.
@@ -244,6 +245,7 @@ func (w *world) answer(a Answer) {
 		}
 	case a.Grant.Recalled:
 		own.releases = true
+		own.rests = w.stage.scenario.divided
 	case w.now.Before(until):
 		if own.job.term != a.Grant.Term {
 			w.note("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))

@@ -142,7 +142,7 @@ func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry
 	switch {
 	case list.Invoke != registry.First && list.Invoke != registry.Last:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, list.Invoke)
-	case from == nil || from.Member != m.self, m.ServiceFor(key) != "",
+	case from == nil || from.Member != m.self, m.ServiceFor(key) != "", from.Standing().Scope != m.declaredScope(key),
 		slices.ContainsFunc(m.switchovers, func(o *switchover) bool { return o.from == from.Session }):
 		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
 	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Barred }) != nil:

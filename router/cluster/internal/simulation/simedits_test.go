@@ -57,9 +57,6 @@ func TestSimulationOfEditedServices(t *testing.T) {
 		return w.simWorld
 	})
 	t.Logf("%+v", total)
-	if total.Stalls > seeds/200 {
-		t.Errorf("in %d of %d seeds a handover has waited for finishWithin without a fault", total.Stalls, seeds)
-	}
 	if !failed && seeds >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 4*total.Switchovers) < seeds {
 		t.Error("too few edits, nested calls, finished jobs or switchovers")
 	}

@@ -125,7 +125,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 		}
 		w.Stats.NestedCalls++
 		i.calling++
-		w.send(i.session, &call{uri: nested, parent: uri}, func() {
+		w.send(i.session, &call{uri: nested}, func() {
 			i.calling--
 			answer()
 		})

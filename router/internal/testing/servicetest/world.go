@@ -70,16 +70,11 @@ type World struct {
 	probes map[string]*call
 	// stoppedAt is when an instance last ended after SIGTERM.
 	stoppedAt time.Duration
-	// waitedAcross reports that a call for which waitsAcrossServices held has ended.
-	waitedAcross bool
 }
 
 // Stats counts what a world went through.
 type Stats struct {
 	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
-	// Stalls is 1 if a call was overdue although nothing has failed. That happens when a handler calls another service,
-	// which is between two holders at the moment at which both services are merged.
-	Stalls int
 }
 
 // Add adds the counts of another world.
@@ -90,7 +85,6 @@ func (s *Stats) Add(other Stats) {
 	s.Jobs += other.Jobs
 	s.FinishedJobs += other.FinishedJobs
 	s.Switchovers += other.Switchovers
-	s.Stalls += other.Stalls
 }
 
 // New returns a world whose routers serve s.Documents(replicas).
@@ -226,8 +220,6 @@ type call struct {
 	// takes is how long its callee works. The callee then calls nested, if it has that procedure itself.
 	takes  time.Duration
 	nested string
-	// parent is the procedure whose handler makes the call, or empty.
-	parent string
 
 	by   *session
 	sent time.Duration
@@ -248,11 +240,8 @@ func (w *World) send(by *session, c *call, ended func()) {
 	by.call(c.uri, []any{c.takes.Milliseconds(), c.nested}, nil, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
-		if w.waitsAcrossServices(c) {
-			w.waitedAcross = true
-		}
 		if w.faultless() && w.driver.Now()-c.sent >= overdue {
-			w.judgeStall(c)
+			w.driver.Failf("(stalled call) %v has waited for finishWithin although nothing has failed", c)
 		}
 		if m != nil && m.Type == wamp.Result {
 			args := arguments(m)

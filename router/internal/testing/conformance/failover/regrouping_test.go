@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Regrouping is an edit that gives procedures another election. It is a planned handover to the same instance.
@@ -134,6 +135,55 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A handler of svc.a calls svc.b, whose active instance has stopped during the merge of the two services.
+func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
+	t.Parallel()
+	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+		for _, name := range []string{"one", "two", "merged"} {
+			t.Run("into "+name, func(t *testing.T) {
+				withStandbys(t, "first", "", cluster+separateServices, func(t *testing.T, s *standbyService) {
+					stopping := s.join(1, "b")
+					s.must(s.register(stopping, "b", "svc.b"))
+					s.must(s.register(s.join(0, "a"), "a", "svc.a", "svc.b"))
+					s.must(s.register(s.join(2, "c"), "c", "svc.a", "svc.b"))
+					time.Sleep(2 * time.Second)
+
+					caller := s.c.Join(2)
+					began := time.Now()
+					open := caller.StartCall("svc.a", 1500, "svc.b")
+					time.Sleep(100 * time.Millisecond)
+					s.c.Declare(routertest.OpenRealm + cluster + serviceOf(name, belowSvc))
+					time.Sleep(500 * time.Millisecond)
+					stopping.Kill()
+					_, err := caller.Await(open)
+					s.must(err)
+					s.answers(2, "a")
+					if took := time.Since(began); took > 2*time.Second {
+						t.Errorf("callers waited %v for a call of 1.5 s", took)
+					}
+				})
+			})
+		}
+	})
+}
+
+// The standbys have moved to the renamed service, while the active instance still finishes its job.
+func TestSwitchoverDuringARenameAsksToTryAgain(t *testing.T) {
+	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+		f.start(0, "a").runJob("svc.a", 5*time.Second)
+		f.start(1, "b")
+		time.Sleep(2 * time.Second)
+		f.declareInTurn(serviceOf("renamed", belowSvc), 0, 1, 2)
+		_, err := f.caller.Call(switchoverURI, "svc.a")
+		if wamptest.URI(err) != wamp.ErrUnavailable {
+			t.Errorf("the switchover ended with %v, want %s", err, wamp.ErrUnavailable)
+		}
+		time.Sleep(6 * time.Second)
+		f.switchOver("svc.a")
+		f.servedBy("b", "svc.a", "svc.b")
+	})
 }
 
 func TestRegroupedPoolLetsItsJobFinish(t *testing.T) {

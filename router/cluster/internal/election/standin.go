@@ -18,7 +18,7 @@ func (m *Machine) appointStandIns(c *candidate) {
 		return
 	}
 	services := slices.DeleteFunc(m.targetsOf(c), func(service Key) bool { return m.declaredScope(service) == c.next.Scope })
-	if len(services) == 0 || !m.awaitsJob(c) && !m.workOf(c).Calling {
+	if len(services) == 0 || !m.mayAwaitCall(c) {
 		return
 	}
 	m.wakeAt(c, m.now.Add(callbacksAfter))
@@ -36,6 +36,12 @@ func (m *Machine) appointStandIns(c *candidate) {
 			m.wakeSession(key, session)
 		}
 	}
+}
+
+// mayAwaitCall reports whether a handover waits for work that may itself wait for a call. All tenures of a session finish
+// their calls together, so the calls of each count.
+func (m *Machine) mayAwaitCall(c *candidate) bool {
+	return m.awaitsJob(c) || c.phase == Finishing && m.workOfSession(c).Calling
 }
 
 // proceduresAwaiting returns the procedures that the session of a holder has in some services, or will bring into the

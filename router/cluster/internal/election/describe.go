@@ -74,10 +74,10 @@ func (m *Machine) awaitsIncumbent(c *candidate) bool {
 }
 
 // describeUndeclared derives the standing of a callee without failover. Its procedure keeps an election while a lease
-// covers it, and while the policy alone would replace the holder.
+// covers it or may cover it, and while the policy alone would replace the holder.
 func (m *Machine) describeUndeclared(c *candidate) {
 	s := &c.next
-	leased := !c.list.Open() && m.leaseCovers(c.key, c)
+	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || s.Exclusive && m.mayMissLeases())
 	declared := leased || outlastsDeclaration(c)
 	// Terms that it gives out are checked by the same fences as before. A claim cannot know whether these need a majority.
 	exclusive := declared && (s.Exclusive || c.list.Holder() == nil)
@@ -86,6 +86,9 @@ func (m *Machine) describeUndeclared(c *candidate) {
 		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 	}
 }
+
+// mayMissLeases reports whether a majority without this router may be granting leases.
+func (m *Machine) mayMissLeases() bool { return m.members.CutOff && !m.isMajority(1) }
 
 func outlastsDeclaration(c *candidate) bool {
 	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == Released) {

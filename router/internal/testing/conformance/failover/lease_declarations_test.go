@@ -125,6 +125,27 @@ func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
 	}
 }
 
+// The deletion of a service reaches only the router of the standby, which is split off and misses the renewals of the lease.
+func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+		active := f.start(0, "a")
+		f.start(2, "b")
+		time.Sleep(2 * time.Second)
+		f.c.Split(2)
+		job := active.runJob("svc.a", 0)
+		time.Sleep(time.Second)
+		f.declareInTurn(majorityOfThree, 2)
+		time.Sleep(time.Second)
+		if job.state().starts == 0 {
+			t.Fatal("the majority has granted no lease")
+		}
+		answer := f.startCall("svc.a", 0).await()
+		if answer.err == nil {
+			t.Errorf("during the job of a, the call got %v", answer)
+		}
+	})
+}
+
 // Each of two services has another active instance with a lease. The one that loses the merged service finishes its
 // job first, and no procedure gets a smaller term than it had.
 func TestMergedServicesHandTheirLeasesOver(t *testing.T) {

@@ -124,6 +124,7 @@ func (w *World) take(s step) {
 		w.edit(s.edited, s.lag)
 	case switchOver:
 		w.driver.Logf("SWITCHOVER of %s", s.target)
+		w.noteSwitchover()
 		w.callers[0].call("wamp.registration.switchover", []any{s.target}, nil, func(m *wamp.Message) {
 			w.driver.Logf("the switchover of %s ends: %s", s.target, outcome(m))
 			if m != nil && m.Type == wamp.Result {
@@ -148,6 +149,8 @@ type gap struct {
 	judge.Span
 	// redeclared is when the last router got the new election, or judge.Forever.
 	redeclared time.Duration
+	// switched reports that a switchover was ordered. A procedure without failover has terms then, but is not exclusive.
+	switched bool
 }
 
 func (w *World) edit(next declaration, lag time.Duration) {
@@ -177,14 +180,27 @@ func (w *World) mayLackElection(work *judge.Work) bool {
 	return slices.ContainsFunc(w.gaps[work.Procedure], func(g *gap) bool { return g.From <= work.Life.From && work.Life.From < g.To })
 }
 
-// begin reports work to the judge. Without a majority, P8 promises nothing for a split.
+// noteSwitchover marks the gaps that have not ended. A switchover may move all procedures of an instance.
+func (w *World) noteSwitchover() {
+	for _, gaps := range w.gaps {
+		for _, g := range gaps {
+			g.switched = g.switched || g.To == judge.Forever
+		}
+	}
+}
+
+// begin reports work to the judge. For a split, P8 covers only exclusive procedures with Majority.
 func (w *World) begin(work *judge.Work) {
+	exclusive := w.scenario.Majority
 	for _, g := range w.gaps[work.Procedure] {
 		if work.Term != 0 && work.Life.From-inTransit > g.redeclared {
 			g.To = min(g.To, work.Life.From)
 		}
+		if g.switched && work.Life.From < g.To && work.Term != 0 && !work.Job {
+			exclusive = false
+		}
 	}
-	if w.scenario.Majority || w.scenario.Kind != Splits {
+	if exclusive || w.scenario.Kind != Splits {
 		w.Fence.Begin(work)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -107,7 +108,9 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 		return
 	}
 	format := a.caller.Format()
-	realm.Lease(control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait}, func(l control.Leased) {
+	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait}
+	*hidden.Of(&request) = a.caller.Waited()
+	realm.Lease(request, func(l control.Leased) {
 		switch {
 		case l.Error == nil:
 			done(wamp.NewPayload(format, []any{map[string]any{

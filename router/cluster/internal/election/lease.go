@@ -27,6 +27,8 @@ type LeaseRequest struct {
 	Session   wamp.ID
 	// Wait delays the answer until it would differ from the last one, at most for a fifth of the lease's duration.
 	Wait bool
+	// Age is how long the request has waited at this router already. The callee counts that time as part of the lease.
+	Age time.Duration
 }
 
 // Grant answers a LeaseRequest. control.Leased has the same fields, and describes them.
@@ -112,9 +114,9 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	case len(c.requests) >= maxLeaseRequests:
 		m.refuse(r, done, wamp.ErrUnavailable, "%d lease requests of this session have no answer yet", len(c.requests))
 	default:
-		request := &leaseRequest{LeaseRequest: r, done: done, duration: leaseDuration(c.settings), askedAt: m.now, answerBy: m.now}
+		request := &leaseRequest{LeaseRequest: r, done: done, duration: leaseDuration(c.settings), askedAt: m.now.Add(-r.Age), answerBy: m.now}
 		if r.Wait {
-			request.answerBy = m.now.Add(request.duration / 5)
+			request.answerBy = request.askedAt.Add(request.duration / 5)
 		}
 		c.requests = append(c.requests, request)
 		add(&m.session(r.Session).jobs, r.Procedure)

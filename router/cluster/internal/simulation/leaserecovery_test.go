@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -157,5 +158,27 @@ func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 	s.pass(time.Second)
 	if !slices.Equal(held, []bool{false, true}) {
 		t.Errorf("the answers report the lease as held: %v; want only the second one to", held)
+	}
+}
+
+// A request may have waited behind a REGISTER of its session. A late first request is refused, and a late renewal is
+// answered without a further wait.
+func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(3)
+	s.pass(2 * control.LeaseExpiry)
+	s.register(s.holder)
+	s.pass(time.Second)
+	var held []bool
+	for _, age := range []time.Duration{sceneLease * 3 / 4, 0, sceneLease / 2} {
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
+		*hidden.Of(&request) = age
+		s.holder.step(func(m *control.Machine) {
+			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
+		})
+		s.pass(100 * time.Millisecond)
+	}
+	if want := []bool{false, true, true}; !slices.Equal(held, want) {
+		t.Errorf("the answers report the lease as held: %v, want %v", held, want)
 	}
 }

@@ -167,7 +167,9 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	}
 	// While a cluster is split its parts may agree on different policies: the oldest callee's goes on.
 	agrees := slices.ContainsFunc(w.of[c.uri], func(o *simCallee) bool {
-		return o != c && o.stamp != 0 && o.stamp < c.stamp && o.invoke == c.invoke && (o.ended.IsZero() || o.ended.After(c.asked))
+		// The end of a callee on the other side of a split is unknown here.
+		listed := o.ended.IsZero() || o.ended.After(c.asked) || s.separateThroughout(o.node, c.node, o.ended, c.asked)
+		return o != c && o.stamp != 0 && o.stamp < c.stamp && o.invoke == c.invoke && listed
 	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // or of one that is not confirmed yet
 		return e.Stamp < c.stamp && e.Invoke == c.invoke
 	})

@@ -88,7 +88,7 @@ func (v *CalleeList) readStandings() {
 		index.addStanding(&v.Entries[i])
 		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching || s.Drained)
 		v.Exclusive = v.Exclusive || !v.Open() && s.Exclusive
-		v.Guarded = v.Guarded || v.Held || s.Left
+		v.Guarded = v.Guarded || v.Held || s.Left || s.Deferring
 		v.hasUnreachable = v.hasUnreachable || s.Unreachable
 		if s.Drained && !s.Phase.Holds() {
 			drained++
@@ -269,7 +269,7 @@ func (v *CalleeList) Target() *Entry {
 
 // Paused reports whether calls for a callee must wait, because it is away, finishing or not yet active.
 func (v *CalleeList) Paused(e *Entry) bool {
-	return v.Guarded && (e.Left() || v.Held && v.Tenure(e).Phase != standing.Active)
+	return v.Guarded && (e.Left() || e.Standing().Deferring || v.Held && v.Tenure(e).Phase != standing.Active)
 }
 
 // Vote is the consent of a member to an activation. It lasts as long as the links that it was given on.

@@ -29,8 +29,10 @@ func (m *Machine) describe(c *candidate) {
 	}
 	if c.declared == nil || m.awaitsIncumbent(c) {
 		m.describeUndeclared(c)
+		s.Deferring = c.declared != nil
 		return
 	}
+	s.Deferring = false
 	s.Declared = true
 	s.Exclusive = c.declared.Exclusive || m.isPool(c.key)
 	if s.Left {
@@ -64,13 +66,18 @@ func isUnelected(c *candidate) bool {
 
 // servesUnelected reports whether a callee gets the calls without a tenure.
 func (m *Machine) servesUnelected(c *candidate) bool {
-	return isUnelected(c) && c.phase == Standby && c.list.Active() == c.entry
+	return isUnelected(c) && c.phase == Standby && c.list.Active() == c.entry && !c.next.Deferring
 }
 
 // awaitsIncumbent reports whether a callee ignores a new declaration, because another callee serves without a tenure. That
-// one begins the election, so that it keeps the procedure and no term begins beside its open calls.
+// one begins the election, so that it keeps the procedure and no term begins beside its open calls. If the policy
+// chooses a callee that has deferred, that callee has no calls to finish, and claims a term.
 func (m *Machine) awaitsIncumbent(c *candidate) bool {
-	return isUnelected(c) && c.phase == Standby && c.former == nil && c.list.Active() != nil
+	if !isUnelected(c) || c.phase != Standby || c.former != nil {
+		return false
+	}
+	incumbent := c.list.Active()
+	return incumbent != nil && (incumbent != c.entry || !c.next.Deferring)
 }
 
 // describeUndeclared derives the standing of a callee without failover. Its procedure keeps an election while a lease

@@ -182,3 +182,38 @@ func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
 		t.Errorf("the answers report the lease as held: %v, want %v", held, want)
 	}
 }
+
+// A new declaration reaches a standby before the active callee. Calls may choose the standby at any moment, as soon as the
+// router of the active callee falls silent, so the standby must refuse them until it has a term.
+func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(3)
+	declare := func(declared map[registry.ProcedureKey]registry.Declaration, nodes ...*simNode) {
+		for _, n := range nodes {
+			n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+		}
+		s.pass(time.Second)
+	}
+	admits := func() (term uint64, ok bool) {
+		table := s.standby.m.Table
+		p, _ := table.Find(registry.ProcedureKey{Realm: "realm1", URI: simLeased})
+		e := p.Callees().FindSession(s.standby.m.Self, s.services[1].session)
+		return table.Admits(p, e.Stamp, func() time.Time { return s.standby.m.Now })
+	}
+	s.pass(2 * control.LeaseExpiry)
+	declare(nil, s.holder, s.voter, s.standby)
+	for _, n := range []*simNode{s.holder, s.standby} {
+		s.register(n)
+		s.pass(time.Second)
+	}
+
+	declare(s.net.declare, s.voter, s.standby)
+	if term, ok := admits(); ok {
+		t.Errorf("the standby would get a call in term %d", term)
+	}
+	s.net.crash(s.holder, false)
+	s.pass(healed)
+	if term, ok := admits(); !ok || term == 0 {
+		t.Errorf("after the loss of the active callee, the standby has term %d and gets calls: %t", term, ok)
+	}
+}

@@ -90,6 +90,9 @@ type Standing struct {
 	// Refused counts the procedures that an instance of a service with the policy single keeps asking for, and that other
 	// instances have. Replicas of link protocol 6 do not set it.
 	Refused int `cbor:"30,keyasint,omitempty"`
+	// Deferring reports that the callee's router declares an election, which the active callee has yet to begin. The callee
+	// gets no call meanwhile, since that call would have no term. Replicas of link protocol 6 do not set it.
+	Deferring bool `cbor:"31,keyasint,omitempty"`
 
 	Tenure
 }

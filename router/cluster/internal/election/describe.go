@@ -30,6 +30,7 @@ func (m *Machine) describe(c *candidate) {
 	if c.declared == nil || m.awaitsIncumbent(c) {
 		m.describeUndeclared(c)
 		s.Deferring = c.declared != nil
+		s.Drained = s.Drained && !s.Deferring // a drained record would begin the election ahead of the incumbent
 		return
 	}
 	s.Deferring = false

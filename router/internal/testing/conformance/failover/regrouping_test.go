@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -165,6 +166,22 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 					}
 				})
 			})
+		}
+	})
+}
+
+// A new service drains the standby, and reaches its router first. The active callee has a call from before the service.
+func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
+	withFenced(t, "first", majorityOfThree, func(t *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		f.start(0, "a")
+		f.start(1, "b")
+		time.Sleep(2 * time.Second)
+		f.startCall("svc.a", 3*time.Second)
+		f.declareInTurn(majorityOfThree+serviceWith("svc", belowSvc, "traffic: [{instances: b, percent: 0}]"), 1)
+		answer := f.startCall("svc.a", 0).await()
+		if answer != (fencedAnswer{instance: "a"}) {
+			t.Errorf("the call got %v, want an answer of a without a term", answer)
 		}
 	})
 }

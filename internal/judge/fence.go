@@ -16,6 +16,8 @@ type Work struct {
 	Job  bool
 	// Life of a job ends when its lease runs out, or when it stops. A test moves the end with each renewal.
 	Life Span
+	// Renewed is when a job got its latest renewal, or 0.
+	Renewed time.Duration
 }
 
 func (w *Work) String() string {

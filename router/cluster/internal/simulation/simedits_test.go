@@ -222,12 +222,12 @@ func (w *simEdits) forgotten(earlier, later *judge.Work) bool {
 	return w.terms.unknownAt(n, earlier.Term) && w.terms.withinSkew(w.net, earlier.Term, later.Term)
 }
 
-// leaseLost reports whether the router of a job died while its first message about the lease was still on the way. With
-// Majority, a job begins only after other routers have acknowledged that message.
+// leaseLost reports whether the router of a job died while its latest message about the lease was still on the way. With
+// Majority, a job gets its answer only after other routers have acknowledged that message.
 func (w *simEdits) leaseLost(job *judge.Work) bool {
 	const inFlight = 5 * time.Millisecond
 	n := servicetest.ConnOf(job).(*simClient).node
-	return !w.scenario.Majority && n.dead && n.died.Sub(simEpoch)-job.Life.From < inFlight
+	return !w.scenario.Majority && n.dead && n.died.Sub(simEpoch)-max(job.Life.From, job.Renewed) < inFlight
 }
 
 // Now implements servicetest.Driver.

@@ -79,6 +79,7 @@ func (j *job) answered(sent time.Duration, m *wamp.Message) {
 		j.release()
 	case j.work != nil:
 		j.work.Life.To = until
+		j.work.Renewed = j.instance.w.driver.Now()
 		if recalled {
 			j.finish()
 		}

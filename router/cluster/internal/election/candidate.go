@@ -26,6 +26,9 @@ type seat struct {
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
 	// derivation uses it up.
 	former *standing.Tenure
+	// wasIncumbent reports that the callee served without a tenure until a record of another router began the election. The
+	// next derivation uses it up.
+	wasIncumbent bool
 	// standsInFor is the election whose holder has appointed this record as a stand-in, or nil. See standin.go.
 	standsInFor *Key
 	// cause is what the claim reports once it has won.

@@ -15,6 +15,8 @@ import (
 // describe derives the part of a standing that follows from the declaration and from the name of the callee.
 func (m *Machine) describe(c *candidate) {
 	s := &c.next
+	interrupted := m.isInterrupted(c)
+	c.wasIncumbent = false
 	if c.phase.holds() {
 		s.Switching = c.switchover != nil
 	}
@@ -24,7 +26,7 @@ func (m *Machine) describe(c *candidate) {
 	s.Barred = m.isBarred(c)
 	// A drained holder finishes its work too, so a drain does not keep its session from standing in.
 	s.Drained = s.Barred || !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID)
-	if m.servesUnelected(c) && (s.Drained || c.declared != nil) {
+	if interrupted || m.servesUnelected(c) && (s.Drained || c.declared != nil) {
 		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
 	}
 	if c.declared == nil || m.awaitsIncumbent(c) {
@@ -68,6 +70,25 @@ func isUnelected(c *candidate) bool {
 // servesUnelected reports whether a callee gets the calls without a tenure.
 func (m *Machine) servesUnelected(c *candidate) bool {
 	return isUnelected(c) && c.phase == Standby && c.list.Active() == c.entry && !c.next.Deferring
+}
+
+// noteIncumbent marks the callee, which may be nil, that was active when another router began the election of a procedure.
+func (m *Machine) noteIncumbent(key Key, active *registry.Entry) {
+	if key.IsService() || active == nil || active.Member != m.self || active.Standing().Deferring {
+		return
+	}
+	c := m.find(key, active.Session)
+	if c != nil {
+		c.wasIncumbent = true
+	}
+}
+
+// isInterrupted reports whether an election without a holder has begun beside the open calls of a callee.
+func (m *Machine) isInterrupted(c *candidate) bool {
+	if !c.wasIncumbent || c.phase != Standby || c.next.Service != "" {
+		return false
+	}
+	return c.list.Held && m.isVacant(c.key) && !m.leaseCovers(c.key, nil) && !m.workOf(c).Done()
 }
 
 // awaitsIncumbent reports whether a callee ignores a new declaration, because another callee serves without a tenure. That

@@ -227,6 +227,9 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	default:
 		el.markDue(e.Session)
 	}
+	if list.Held && !before.Held && e.Member != m.self {
+		m.noteIncumbent(p.Key, before.Active())
+	}
 	if before.Held != list.Held || before.Invoke != list.Invoke {
 		el.allDue = true
 	}

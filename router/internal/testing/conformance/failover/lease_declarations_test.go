@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -143,6 +144,29 @@ func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
 		if answer.err == nil {
 			t.Errorf("during the job of a, the call got %v", answer)
 		}
+	})
+}
+
+// A router returns from a pause with a declaration that the others have deleted. Its record begins the election again, while the
+// active callee has a call from its last term.
+func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
+	procedure := routertest.Procedure("svc.a", "invoke: first, failover: {exclusive: true}")
+	withFenced(t, "first", majorityOfThree+procedure, func(_ *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		f.start(0, "a", "svc.a")
+		f.start(1, "b", "svc.a")
+		time.Sleep(2 * time.Second)
+		slow := f.startCall("svc.a", 8*time.Second)
+		f.c.Pause(1)
+		f.declareInTurn(majorityOfThree, 0, 2)
+		f.c.Eventually("the election has ended", func() bool { return f.startCall("svc.a", 0).await().term == 0 })
+		f.c.Resume(1)
+		stop := time.Now().Add(2 * time.Second)
+		for time.Now().Before(stop) {
+			f.must(f.startCall("svc.a", 0).await().err)
+			time.Sleep(10 * time.Millisecond)
+		}
+		slow.answeredBy("a")
 	})
 }
 

@@ -335,7 +335,7 @@ func (w *simWorld) judgeOwnChange(call *simCall) {
 // judgeMemory checks that a call that has just begun to wait did not exceed the memory of its router. Calls that come
 // back are kept in any case, and so are those that have a copy already.
 func (w *simWorld) judgeMemory(c *simCall, before int64) {
-	used := c.node.calls.Memory.Used()
+	used := c.node.calls.Memory.Used() - w.deliveredBytes
 	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simMemory) {
 		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simMemory, c)
 	}

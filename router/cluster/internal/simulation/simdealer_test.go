@@ -181,6 +181,7 @@ func (r *simRealm) Call(c *cluster.Call) cluster.Waiter {
 	call := r.w.callOf(c.Payload)
 	r.w.byCaller[c.Caller] = call
 	before := r.node.calls.Memory.Used()
+	r.w.deliveredBytes = 0
 	waiter := r.Realm.Call(c)
 	r.w.judgeMemory(call, before)
 	return r.waiter(call, waiter)
@@ -239,7 +240,9 @@ func (t *simTarget) Deliver(d *cluster.Delivery) error {
 	call := w.callOf(d.Payload)
 	w.byCaller[d.Caller] = call
 	call.tried = len(d.Tried) > 0
+	before := c.node.calls.Memory.Used()
 	err := t.Client.Deliver(d)
+	w.deliveredBytes += c.node.calls.Memory.Used() - before
 	w.net.note("%s offers call %d to session %d: %v, early %v", c.node.id, call.record.Number, c.session, err, d.Early)
 	switch {
 	case err == nil && d.Early:

@@ -52,6 +52,8 @@ type simWorld struct {
 	endEvery time.Duration
 	// tight reports that routers have memory for only a few waiting calls.
 	tight bool
+	// deliveredBytes is the memory that deliveries have taken since the latest call began. A call can send waiting ones on.
+	deliveredBytes int64
 	// backlog reports that simQueued is flooded once.
 	backlog bool
 	// fillOnceIn is after how many invocations, on average, the connection of a callee is full.

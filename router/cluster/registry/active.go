@@ -321,6 +321,5 @@ func (t *Table) TermOf(v *CalleeList, e *Entry, now func() time.Time) (term uint
 	if !e.Standing().Phase.Holds() {
 		return 0, false
 	}
-	// A holder without a term only finishes the calls from before its election.
-	return e.state.Term, !v.Exclusive || e.state.Term == 0 || t.Backed(e.state.votes, now())
+	return e.state.Term, !v.Exclusive || t.Backed(e.state.votes, now())
 }

@@ -267,7 +267,7 @@ func (m *Machine) requestVotes(c *candidate) (missing bool) {
 // whose election has just become exclusive gets some time to find a majority.
 func (m *Machine) keepsMajority(c *candidate) bool {
 	switch {
-	case !m.needsMajority(c.list) || c.next.Term == 0:
+	case !m.needsMajority(c.list):
 		c.backed = false
 		c.since = noTime
 		return true

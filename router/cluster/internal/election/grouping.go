@@ -172,6 +172,9 @@ func (m *Machine) deriveGroup(c *candidate) {
 		held := m.tenureOf(key, candidacy).territory
 		if !held.scope.contains(c.key) {
 			waitFor(held, c)
+			if c.former != nil && m.isVacant(c.key) {
+				c.standsInFor = &key
+			}
 			return
 		}
 	}

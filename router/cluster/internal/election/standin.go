@@ -10,7 +10,8 @@ import (
 // A merged service gets a holder only when all tenures of its parts have ended. The calls or the job of such a tenure may
 // wait for a procedure of another part, and that part may have no holder, so neither could go on. The session of the tenure
 // then claims the procedure's own election, as a stand-in. The claim needs the usual votes. The stand-in's tenure is outdated
-// from its start, so it is merged like any other part.
+// from its start, so it is merged like any other part. A session also stands in for a procedure whose tenure it has ended ahead of
+// the other parts, so that no standby takes that procedure in the meantime.
 
 // appointStandIns makes the session of a holder that regroups claim the procedures that the holder's work may wait for.
 func (m *Machine) appointStandIns(c *candidate) {
@@ -66,13 +67,13 @@ func (m *Machine) isVacant(procedure Key) bool {
 	return !slices.ContainsFunc(m.overlapping(procedure, ""), func(t *territory) bool { return slices.ContainsFunc(t.tenures, holds) })
 }
 
-// appointer returns the tenure for which a record is a stand-in, or nil if that tenure has ended or is no longer handed over.
+// appointer returns the tenure for which a record is a stand-in, or nil if that tenure has ended or is no longer outdated.
 func (m *Machine) appointer(c *candidate) *tenure {
-	el := m.elections[*c.standsInFor]
-	if el == nil || el.seats[c.entry.Session] == nil || !phases[el.seats[c.entry.Session].phase].handsOver {
+	holder := m.find(*c.standsInFor, c.entry.Session)
+	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
 		return nil
 	}
-	return m.tenureOf(el.key, c.entry)
+	return m.tenureOf(holder.key, holder.entry)
 }
 
 // deriveStandIn ends the appointment of a stand-in whose claim is no longer needed, or has won.

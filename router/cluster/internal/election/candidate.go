@@ -22,6 +22,9 @@ type seat struct {
 	settings *registry.Failover
 	// pool reports that these were the settings of a pool.
 	pool bool
+	// underFailover reports that some router has declared failover for the election. A switchover or a drain gives a procedure an
+	// election without that.
+	underFailover bool
 
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
 	// derivation uses it up.

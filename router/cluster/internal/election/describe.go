@@ -35,6 +35,7 @@ func (m *Machine) describe(c *candidate) {
 		s.Drained = s.Drained && !s.Deferring // a drained record would begin the election ahead of the incumbent
 		return
 	}
+	c.underFailover = true
 	s.Deferring = false
 	s.Declared = true
 	s.Exclusive = c.declared.Exclusive || m.isPool(c.key)
@@ -83,12 +84,12 @@ func (m *Machine) noteIncumbent(key Key, active *registry.Entry) {
 	}
 }
 
-// isInterrupted reports whether an election without a holder has begun beside the open calls of a callee.
+// isInterrupted reports whether an election without a holder has begun while a callee was serving.
 func (m *Machine) isInterrupted(c *candidate) bool {
 	if !c.wasIncumbent || c.phase != Standby || c.next.Service != "" {
 		return false
 	}
-	return c.list.Held && m.isVacant(c.key) && !m.leaseCovers(c.key, nil) && !m.workOf(c).Done()
+	return c.list.Held && m.isVacant(c.key) && !m.leaseCovers(c.key, nil)
 }
 
 // awaitsIncumbent reports whether a callee ignores a new declaration, because another callee serves without a tenure. That
@@ -102,18 +103,37 @@ func (m *Machine) awaitsIncumbent(c *candidate) bool {
 	return incumbent != nil && (incumbent != c.entry || !c.next.Deferring)
 }
 
-// describeUndeclared derives the standing of a callee without failover. Its procedure keeps an election while a lease
-// covers it or may cover it, and while the policy alone would replace the holder.
+// describeUndeclared derives the standing of a callee without failover.
 func (m *Machine) describeUndeclared(c *candidate) {
 	s := &c.next
-	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || s.Exclusive && m.mayMissLeases())
-	declared := leased || outlastsDeclaration(c)
+	isDeclared := func(e *registry.Entry) bool { return e != c.entry && e.Standing().Declared }
+	c.underFailover = c.underFailover || c.phase != Standby && c.list.Find(isDeclared) != nil
+	declared := m.keepsElection(c) || m.endsElection(c)
 	// Terms that it gives out are checked by the same fences as before. A claim cannot know whether these need a majority.
 	exclusive := declared && (s.Exclusive || c.list.Holder() == nil)
 	*s = standing.Standing{
 		Declared: declared, Exclusive: exclusive,
 		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 	}
+}
+
+// keepsElection reports whether a callee without failover needs an election: while a lease covers the procedure or may cover
+// it, and while the policy alone would replace the holder.
+func (m *Machine) keepsElection(c *candidate) bool {
+	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || c.next.Exclusive && m.mayMissLeases())
+	return leased || outlastsDeclaration(c)
+}
+
+// endsElection reports whether a holder is all that is left of a deleted failover. The holder finishes its calls before the
+// election ends, because the next election would not know of them.
+func (m *Machine) endsElection(c *candidate) bool {
+	if !c.underFailover || !c.phase.holds() || c.next.Term == 0 || c.list.Open() || m.keepsElection(c) {
+		return false
+	}
+	return c.list.Find(func(e *registry.Entry) bool {
+		s := e.Standing()
+		return s.Declared && e != c.entry || s.Pinned || s.Switching
+	}) == nil
 }
 
 // mayMissLeases reports whether a majority without this router may be granting leases.

@@ -111,7 +111,7 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		// Another callee was active on the other side of a split. A fence would refuse this term for ever.
 		return change{regroups: true, cause: standing.Recovered}, true
 	}
-	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil
+	return change{regroups: true}, c.declared == nil && (m.ownLease(c) != nil || m.endsElection(c))
 }
 
 // drainsAll reports whether the declarations of this router drain every other candidate too. If they do not, a standby that

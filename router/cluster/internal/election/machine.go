@@ -227,7 +227,7 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	default:
 		el.markDue(e.Session)
 	}
-	if list.Held && !before.Held && e.Member != m.self {
+	if list.Held && !before.Held && e.Member != m.self && e.Standing().Declared {
 		m.noteIncumbent(p.Key, before.Active())
 	}
 	if before.Held != list.Held || before.Invoke != list.Invoke {

@@ -1,0 +1,47 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// An election begins or ends while a callee is serving.
+
+// The failover is deleted during a call, and declared again when a newer callee has registered.
+func TestDeletedFailoverWaitsForOpenCalls(t *testing.T) {
+	procedure := routertest.Procedure("svc.a", "invoke: last, failover: {}")
+	withFenced(t, "last", procedure, func(_ *testing.T, f *fenced) {
+		f.start(0, "a", "svc.a")
+		time.Sleep(2 * time.Second)
+		slow := f.startCall("svc.a", 3*time.Second)
+		f.declareInTurn("", 2, 1, 0)
+		f.start(1, "b", "svc.a")
+		f.declareInTurn(procedure, 1, 2, 0)
+		f.servedBy("b", "svc.a")
+		slow.answeredBy("a")
+	})
+}
+
+// Without failover there is no promise about terms, so no call has to wait for an open one.
+func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
+	plain := routertest.Procedure("svc.a", "invoke: first")
+	drained := routertest.Procedure("svc.a", "invoke: first, traffic: [{instances: b, percent: 0}]")
+	withFenced(t, "first", plain, func(t *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		f.start(0, "a")
+		f.start(1, "b")
+		time.Sleep(2 * time.Second)
+		stop := f.load()
+		for _, documents := range []string{drained, plain} {
+			slow := f.startCall("svc.a", 3*time.Second)
+			f.declareInTurn(documents, 2, 1, 0)
+			f.must(slow.await().err)
+		}
+		if longest := stop(); longest > 250*time.Millisecond {
+			t.Errorf("a call waited %v", longest)
+		}
+	})
+}

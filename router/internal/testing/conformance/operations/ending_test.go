@@ -1,6 +1,7 @@
 package operations_test
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"io"
@@ -163,6 +164,11 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 				if _, err := io.WriteString(nc, s.open+e.send(&s)); err != nil {
 					t.Fatal(err)
 				}
+				// The router counts a connection before it has read the handshake, and can give a reason only after that.
+				input := bufio.NewReader(nc)
+				if _, err := input.Peek(1); err != nil {
+					t.Fatal(err)
+				}
 				if e.then != nil {
 					open := "wamp_router_connections 1"
 					if strings.Contains(e.send(&s), helloInJSON) {
@@ -171,7 +177,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 					suite.Metric(t, r, open)
 					e.then(t, r)
 				}
-				got, err := io.ReadAll(nc)
+				got, err := io.ReadAll(input)
 				if late, ok := err.(net.Error); ok && late.Timeout() {
 					t.Fatalf("the connection goes on after %q", got)
 				}

@@ -117,6 +117,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	details := cl.invocationDetails(d, reg)
 	if term != 0 {
 		details = cl.withTerm(details, term)
+		inv.hasTerm = true
 	}
 	if cl.dealer.tracer != nil {
 		details = cl.traceInvocation(&inv, d, details)

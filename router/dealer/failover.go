@@ -32,7 +32,7 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
 		if (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
-			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback})
+			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
 		}
 	}
 	if calling && cl.invocations.Len() > 0 {

@@ -19,6 +19,7 @@ type invocation struct {
 	overdue      bool   // the call has timed out, and the callee still has it
 	nested       bool   // see admitNested
 	callback     bool   // see admitFinishing
+	hasTerm      bool   // the callee got a term with the call
 	killed       bool   // the callee got INTERRUPT with mode kill
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see Client.pace

@@ -87,7 +87,7 @@ func (v *CalleeList) readStandings() {
 		}
 		index.addStanding(&v.Entries[i])
 		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching || s.Drained)
-		v.Exclusive = v.Exclusive || !v.Open() && s.Exclusive
+		v.Exclusive = v.Exclusive || s.Exclusive && (!v.Open() || s.Phase.Holds())
 		v.Guarded = v.Guarded || v.Held || s.Left || s.Deferring
 		v.hasUnreachable = v.hasUnreachable || s.Unreachable
 		if s.Drained && !s.Phase.Holds() {

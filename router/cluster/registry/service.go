@@ -169,10 +169,13 @@ func (t *Table) settleDisputes(service ProcedureKey) {
 func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	d := t.Declaration(key)
 	if d != nil && (d.Invoke == RoundRobin || d.Invoke == Random) && key.IsService() {
-		return nil
+		return &poolCandidates
 	}
 	return d
 }
+
+// poolCandidates orders the candidates of a pool, also those that were listed under an earlier policy.
+var poolCandidates = Declaration{Invoke: First, Override: true}
 
 // Followers returns the procedures that follow a service, in no order.
 func (t *Table) Followers(service ProcedureKey) []*Procedure {

@@ -22,9 +22,6 @@ type seat struct {
 	settings *registry.Failover
 	// pool reports that these were the settings of a pool.
 	pool bool
-	// underFailover reports that some router has declared failover for the election. A switchover or a drain gives a procedure an
-	// election without that.
-	underFailover bool
 
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
 	// derivation uses it up.
@@ -166,7 +163,7 @@ func (m *Machine) derive(c *candidate) {
 		}
 		return
 	}
-	if c.list.Held && c.next.Service == "" {
+	if c.list.Held && c.next.Service == "" || c.outlastsElection() {
 		m.advance(c)
 	} else {
 		m.resign(c)
@@ -184,6 +181,12 @@ func (m *Machine) derive(c *candidate) {
 	if m.needsNoSeat(c) {
 		m.removeSeat(c.election, c.entry.Session)
 	}
+}
+
+// outlastsElection reports whether a callee has a term in a list whose election has ended. The policy chooses the callee of new
+// calls. The tenure lasts until the calls with that term have ended, so that the next election waits for them.
+func (c *candidate) outlastsElection() bool {
+	return c.phase.holds() && c.next.Term != 0 && !c.list.Held
 }
 
 // needsNoSeat reports whether a record is at rest: the candidacy of its service decides for it, or it has no election.

@@ -215,9 +215,9 @@ func (m *Machine) occupied(claim *tenure, strict bool) *territory {
 }
 
 // hasRival reports whether a tenure of another session overlaps a tenure, and holds or has the vote of this router. A
-// callee that only finishes the calls from before its election is no rival of a holder.
+// callee that only finishes the calls from before its election is no rival of a holder, and has none.
 func (m *Machine) hasRival(subject *tenure, strict bool) bool {
-	if m.table.Flaw.Is(flaw.BlindVote) {
+	if subject.Term == 0 || m.table.Flaw.Is(flaw.BlindVote) {
 		return false
 	}
 	isRival := func(t *tenure) bool {

@@ -20,13 +20,13 @@ func (m *Machine) describe(c *candidate) {
 	if c.phase.holds() {
 		s.Switching = c.switchover != nil
 	}
-	if c.declared == nil && (c.key.IsService() || s.Service != "") {
+	if c.declared == nil && (c.key.IsService() || s.Service != "") || c.phase.holds() && c.list.Open() {
 		return // the record is about to move, or to end with its tenure
 	}
 	s.Barred = m.isBarred(c)
 	// A drained holder finishes its work too, so a drain does not keep its session from standing in.
 	s.Drained = s.Barred || !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID)
-	if interrupted || m.servesUnelected(c) && (s.Drained || c.declared != nil) {
+	if interrupted || m.servesUnelected(c) && c.list.Holder() == nil && (s.Drained || c.declared != nil) {
 		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
 	}
 	if c.declared == nil || m.awaitsIncumbent(c) {
@@ -35,7 +35,6 @@ func (m *Machine) describe(c *candidate) {
 		s.Drained = s.Drained && !s.Deferring // a drained record would begin the election ahead of the incumbent
 		return
 	}
-	c.underFailover = true
 	s.Deferring = false
 	s.Declared = true
 	s.Exclusive = c.declared.Exclusive || m.isPool(c.key)
@@ -100,40 +99,21 @@ func (m *Machine) awaitsIncumbent(c *candidate) bool {
 		return false
 	}
 	incumbent := c.list.Active()
-	return incumbent != nil && (incumbent != c.entry || !c.next.Deferring)
+	return incumbent != nil && c.list.Holder() == nil && (incumbent != c.entry || !c.next.Deferring)
 }
 
-// describeUndeclared derives the standing of a callee without failover.
+// describeUndeclared derives the standing of a callee without failover. Its procedure keeps an election while a lease
+// covers it or may cover it, and while the policy alone would replace the holder.
 func (m *Machine) describeUndeclared(c *candidate) {
 	s := &c.next
-	isDeclared := func(e *registry.Entry) bool { return e != c.entry && e.Standing().Declared }
-	c.underFailover = c.underFailover || c.phase != Standby && c.list.Find(isDeclared) != nil
-	declared := m.keepsElection(c) || m.endsElection(c)
+	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || s.Exclusive && m.mayMissLeases())
+	declared := leased || outlastsDeclaration(c)
 	// Terms that it gives out are checked by the same fences as before. A claim cannot know whether these need a majority.
 	exclusive := declared && (s.Exclusive || c.list.Holder() == nil)
 	*s = standing.Standing{
 		Declared: declared, Exclusive: exclusive,
 		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 	}
-}
-
-// keepsElection reports whether a callee without failover needs an election: while a lease covers the procedure or may cover
-// it, and while the policy alone would replace the holder.
-func (m *Machine) keepsElection(c *candidate) bool {
-	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || c.next.Exclusive && m.mayMissLeases())
-	return leased || outlastsDeclaration(c)
-}
-
-// endsElection reports whether a holder is all that is left of a deleted failover. The holder finishes its calls before the
-// election ends, because the next election would not know of them.
-func (m *Machine) endsElection(c *candidate) bool {
-	if !c.underFailover || !c.phase.holds() || c.next.Term == 0 || c.list.Open() || m.keepsElection(c) {
-		return false
-	}
-	return c.list.Find(func(e *registry.Entry) bool {
-		s := e.Standing()
-		return s.Declared && e != c.entry || s.Pinned || s.Switching
-	}) == nil
 }
 
 // mayMissLeases reports whether a majority without this router may be granting leases.

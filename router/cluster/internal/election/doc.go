@@ -28,7 +28,8 @@
 // is recalled: asked to stop, which the callee reads as "release". In Finishing new calls wait for the open ones. In Released
 // it has named a successor and waits for that one to be active; the name does not refer to a lease. Finishing can return to
 // Active, and every phase to Standby. A callee that is serving when its procedure gets an election goes from Standby to
-// Active without a term, only to hand over. phase.go has the table and the one function that changes a phase.
+// Active without a term, only to hand over. A holder whose election ends stays in Finishing until its calls with a term have
+// ended, and new calls do not wait for that. phase.go has the table and the one function that changes a phase.
 //
 // # Rules
 //

@@ -43,7 +43,11 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 	for _, p := range procedures {
 		list := p.Callees()
 		for i := range list.Entries {
-			m.noteRoster(p, nil, &list.Entries[i])
+			e := &list.Entries[i]
+			m.noteRoster(p, nil, e)
+			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" { // ahead of the candidacy, which would end without it
+				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
+			}
 		}
 		m.election(p.Key)
 	}
@@ -123,6 +127,15 @@ func (m *Machine) isPool(key Key) bool {
 	return s != nil && s.pool
 }
 
+// declaresPoolIn reports whether all callees get the calls of some procedure in a scope.
+func (m *Machine) declaresPoolIn(scope Scope) bool {
+	open := func(key Key) bool {
+		d := m.table.Declaration(key)
+		return d != nil && isOpen(d)
+	}
+	return slices.ContainsFunc(scope.Procedures, open) || slices.ContainsFunc(scope.Patterns, open)
+}
+
 // declaredScope returns the encoded scope of a tenure that begins now.
 func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	s := m.declared[election]
@@ -140,10 +153,29 @@ func (m *Machine) isOutdated(c *candidate) bool {
 	return c.next.Scope != m.declaredScope(c.key)
 }
 
+// serviceHeldFor returns the id of a service that a record does not name, although its session holds that service with the
+// procedure in its scope, or "". So it is when a pool gets an active instance.
+func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
+	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
+		return ""
+	}
+	return m.electionHeldBy(e.Session, procedure).ServiceID()
+}
+
+// electionHeldBy returns the election in which a session is the holder for a procedure, or the zero value.
+func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
+	for _, t := range m.overlapping(procedure, "") {
+		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session && own.Phase.Holds() }) {
+			return t.election
+		}
+	}
+	return Key{}
+}
+
 // deriveGroup derives which service the record of a procedure names.
 func (m *Machine) deriveGroup(c *candidate) {
 	s := &c.next
-	wanted := m.ServiceFor(c.key)
+	wanted := cmp.Or(m.serviceHeldFor(c.key, c.entry), m.ServiceFor(c.key))
 	alone := c.list.Open() || c.standsInFor != nil
 	if alone {
 		wanted = ""
@@ -180,6 +212,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 	}
 	s.Service = wanted
 	joined := m.stand(key, c.entry, place)
+	joined.pool = false
 	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() { // records join in any order
 		joined.next.Place = c.entry.Stamp
 		m.store(joined)
@@ -359,10 +392,9 @@ func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 		return m.serviceOfRecord(procedure, e)
 	}
 	// A holder keeps its tenure after it has unregistered, and that of a pool also after a change of the declarations.
-	for _, t := range m.overlapping(procedure, "") {
-		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session && own.Phase.Holds() }) {
-			return t.election
-		}
+	held := m.electionHeldBy(session, procedure)
+	if held != (Key{}) {
+		return held
 	}
 	if e != nil {
 		return cmp.Or(m.serviceOfRecord(procedure, e), procedure)

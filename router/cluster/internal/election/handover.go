@@ -93,9 +93,9 @@ func (m *Machine) hold(c *candidate) {
 // dueChange returns the handover that is due, and reports whether there is one.
 func (m *Machine) dueChange(c *candidate) (change, bool) {
 	s := &c.next
-	if m.isOutdated(c) { // the standbys are leaving this election
+	if m.isOutdated(c) || c.outlastsElection() { // the standbys are leaving this election
 		c.switchover = nil
-		return change{regroups: !s.Left}, true
+		return change{regroups: !s.Left && c.list.Held}, true
 	}
 	next := m.successor(c)
 	switch {
@@ -111,7 +111,7 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		// Another callee was active on the other side of a split. A fence would refuse this term for ever.
 		return change{regroups: true, cause: standing.Recovered}, true
 	}
-	return change{regroups: true}, c.declared == nil && (m.ownLease(c) != nil || m.endsElection(c))
+	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
 // drainsAll reports whether the declarations of this router drain every other candidate too. If they do not, a standby that
@@ -342,11 +342,8 @@ func (s *seat) finishWithin() time.Duration {
 }
 
 // workOf returns what a candidate has to finish. A call that has ended for its caller may still run, so it counts for
-// another finishWithin. The calls of a pool do not depend on its election.
-func (m *Machine) workOf(c *candidate) handover.Work {
-	if c.pool {
-		return handover.Work{}
-	}
+// another finishWithin. Where the policy chooses the callee, a handover pauses no call, and waits only for those with a term.
+func (m *Machine) workOf(c *candidate) (work handover.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := scopeOfProcedure(c.key)
 	t := m.tenureOf(c.key, c.entry)
@@ -358,11 +355,18 @@ func (m *Machine) workOf(c *candidate) handover.Work {
 	}
 	switch callee := c.entry.Handle.(type) {
 	case handover.ServiceCallee:
-		return callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
+		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
 			return scope.contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
 		}, ended)
 	case handover.Callee:
-		return callee.Unfinished(c.procedure.ID, ended)
+		work = callee.Unfinished(c.procedure.ID, ended)
+	}
+	switch {
+	case work.Done(), !c.pool && !c.outlastsElection() && !m.declaresPoolIn(scope):
+		return work
+	case work.HasTerm:
+		work.Awaited = false // the answer needs no successor
+		return work
 	}
 	return handover.Work{}
 }

@@ -108,7 +108,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	switch {
 	case c == nil:
 		m.refuse(r, done, wamp.ErrNoSuchRegistration, "this session has not registered %q", r.Procedure.URI)
-	case c.list.Open() || c.declared == nil && !c.key.IsService() && m.ownLease(c) == nil:
+	case (c.list.Open() || c.declared == nil && !c.key.IsService()) && m.ownLease(c) == nil:
 		m.refuse(r, done, wamp.ErrInvalidArgument,
 			"%q has no lease: it needs a WampService, or a WampProcedure with failover whose invoke is single, first or last", r.Procedure.URI)
 	case len(c.requests) >= maxLeaseRequests:

@@ -60,6 +60,8 @@ type Work struct {
 	// Awaited reports that the session waits for a call of its own to one of the selected procedures. It may be set
 	// without any invocation.
 	Awaited bool
+	// HasTerm reports that one of them was sent with a term.
+	HasTerm bool
 }
 
 // Done reports whether there are no invocations.
@@ -70,7 +72,7 @@ func (w *Work) Add(o Work) {
 	if w.Done() {
 		*w = o
 	} else if !o.Done() {
-		*w = Work{Oldest: min(w.Oldest, o.Oldest), Newest: max(w.Newest, o.Newest), Calling: w.Calling || o.Calling}
+		*w = Work{Oldest: min(w.Oldest, o.Oldest), Newest: max(w.Newest, o.Newest), Calling: w.Calling || o.Calling, HasTerm: w.HasTerm || o.HasTerm}
 	}
 }
 

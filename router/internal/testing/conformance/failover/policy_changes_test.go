@@ -1,0 +1,61 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// The younger instance has the job of a pool, and its router is the last to get the edit.
+func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
+	t.Parallel()
+	// The URIs sort before and after the list of the service.
+	const procedures = "{uri: svc.a}, {uri: x.b}"
+	for name, starts := range map[string]int{"svc": 1, "renamed": 2} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "roundrobin", serviceWith("svc", procedures, "invoke: roundrobin"), func(t *testing.T, f *fenced) {
+				f.start(0, "a", "svc.a", "x.b")
+				job := f.start(1, "b", "svc.a", "x.b").runJob("x.b", time.Second)
+				time.Sleep(2 * time.Second)
+				f.declareInTurn(serviceWith(name, procedures, "invoke: first"), 0, 2, 1)
+				time.Sleep(3 * time.Second)
+				job.runsIn(f.servedBy("b", "svc.a", "x.b"))
+				job.wasNeverCutOff()
+				if state := job.state(); state.starts != starts {
+					t.Errorf("the job is %+v, want %d starts", state, starts)
+				}
+			})
+		})
+	}
+}
+
+// The job of the pool gets a new term, which must wait for a call in the old one. Other calls go on.
+func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
+	t.Parallel()
+	sources := map[string]string{
+		"WampService":   serviceOf("svc", "{uri: svc.a}"),
+		"WampProcedure": routertest.Procedure("svc.a", "invoke: first, failover: {}"),
+	}
+	for kind, source := range sources {
+		t.Run(kind, func(t *testing.T) {
+			withFenced(t, "first", source, func(t *testing.T, f *fenced) {
+				f.fence.Undeclared = func(*judge.Work) bool { return true }
+				job := f.start(0, "a").runJob("svc.a", time.Second)
+				time.Sleep(2 * time.Second)
+				slow := f.startCall("svc.a", 3*time.Second)
+				stop := f.load()
+				f.declareInTurn(serviceWith("svc", belowSvc, "invoke: roundrobin"), 1, 0, 2)
+				slower := f.startCall("svc.a", 6*time.Second)
+				term := slow.answeredBy("a")
+				time.Sleep(time.Second)
+				longest := stop()
+				if state := job.state(); state.term <= term || state.cutOff > 0 || longest > 250*time.Millisecond {
+					t.Errorf("after term %d the job is %+v, and a call waited %v", term, state, longest)
+				}
+				f.must(slower.await().err)
+			})
+		})
+	}
+}

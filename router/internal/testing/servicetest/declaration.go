@@ -28,9 +28,18 @@ type declaration struct {
 	homes []string
 	// byPattern makes a service that has all procedures select them by their prefix.
 	byPattern     bool
+	invoke        string
 	leaseDuration time.Duration
 	// drained, canary and preferred are names of instances, or empty.
 	drained, canary, preferred string
+}
+
+// pool reports whether all instances serve calls.
+func (d declaration) pool() bool { return d.invoke == "roundrobin" || d.invoke == "random" }
+
+// elects reports whether the procedures with a home have a lease and a term.
+func (d declaration) elects(home string) bool {
+	return home != undeclared && (home != wampProcedure || !d.pool())
 }
 
 // proceduresOf returns the procedures with a home.
@@ -99,9 +108,9 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	if s.Majority {
 		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
 	}
-	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, invoke: " + s.invoke + d.traffic()
+	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, enforcement: Override, invoke: " + d.invoke + d.traffic()
 	failover := fmt.Sprintf("leaseDuration: %v, returnWithin: 2s, finishWithin: %v", d.leaseDuration, finishWithin)
-	if d.preferred != "" {
+	if d.preferred != "" && !d.pool() {
 		failover += ", failbackAfter: 500ms, prefer: [" + d.preferred + "]"
 	}
 	for _, name := range d.services() {
@@ -114,7 +123,7 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	}
 	for _, uri := range d.proceduresOf(wampProcedure) {
 		spec := common + ", uri: " + uri
-		if !s.pool() {
+		if !d.pool() {
 			spec += fmt.Sprintf(", failover: {%s, exclusive: %t}", failover, s.Majority)
 		}
 		write("WampProcedure", uri, spec)
@@ -128,7 +137,7 @@ func (d declaration) traffic() string {
 	if d.drained != "" {
 		entries = append(entries, "{instances: "+d.drained+", percent: 0}")
 	}
-	if d.canary != "" && d.canary != d.drained {
+	if d.canary != "" && d.canary != d.drained && d.pool() {
 		entries = append(entries, "{instances: "+d.canary+", percent: 20}")
 	}
 	if entries == nil {

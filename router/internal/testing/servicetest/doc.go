@@ -10,6 +10,6 @@
 //
 //   - P8 holds for each procedure (judge.Fence). Only in a split does it need partitionPolicy: Majority.
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.
-//   - Edits alone move no procedure to another instance.
+//   - Edits alone move no procedure to another instance, unless they change the invocation policy.
 //   - In the end, one complete instance that is not drained serves each service and runs its job, in one term.
 package servicetest

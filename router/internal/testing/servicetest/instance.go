@@ -108,7 +108,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
-	if !w.scenario.pool() {
+	if !w.isCallOfPool(work) {
 		w.begin(work)
 		w.judgeSameInstance(uri, i)
 	}
@@ -136,7 +136,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 // to its own service after it has unregistered would wait for its own restart.
 func (i *instance) hasColleague() bool {
 	drained := i.w.declared.drained
-	return i.w.scenario.pool() && (drained == "" || drained == i.program.name)
+	return i.w.declared.pool() && !i.w.scenario.editsInvoke && (drained == "" || drained == i.program.name)
 }
 
 // endCall stops the work on a call, and reports whether it was still open.

@@ -47,7 +47,8 @@ type Scenario struct {
 	// Majority reports that the cluster has partitionPolicy: Majority.
 	Majority bool
 
-	seed   uint64
+	seed uint64
+	// invoke is the policy with which instances register, and the first one that is declared.
 	invoke string
 	// programs start in this order.
 	programs []program
@@ -57,6 +58,8 @@ type Scenario struct {
 	steps []step
 	// mayDelete reports that procedures can be undeclared.
 	mayDelete bool
+	// editsInvoke reports that steps change the declared policy.
+	editsInvoke bool
 }
 
 // program is what each session of an instance registers.
@@ -100,7 +103,9 @@ func Generate(seed uint64) *Scenario {
 	s.mayDelete = s.Kind != Planned && random.IntN(2) == 0
 	s.generatePrograms(random)
 	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
+	s.first.invoke = s.invoke
 	s.generateSteps(random)
+	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51))) // a source of its own keeps the other steps of each seed
 	return s
 }
 
@@ -150,7 +155,7 @@ func (s *Scenario) someStep(random *rand.Rand, d declaration) step {
 		d, what = d.regrouped(random, s.mayDelete)
 	case choice <= 7 && s.hasStandbys():
 		return step{action: switchOver, target: pick(random, procedures)}
-	case choice <= 7 && s.pool():
+	case choice <= 7 && d.pool():
 		d.canary = pick(random, []string{instance, ""})
 		what = "canary"
 	case choice == 8 && s.hasStandbys() && random.IntN(2) == 0:
@@ -164,20 +169,40 @@ func (s *Scenario) someStep(random *rand.Rand, d declaration) step {
 	default:
 		return step{action: stop, target: instance}
 	}
-	lag := pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
-	return step{action: edit, edited: d, what: what, lag: lag}
+	return step{action: edit, edited: d, what: what, lag: someLag(random)}
 }
 
-// pool reports whether all instances serve calls.
-func (s *Scenario) pool() bool { return s.invoke == "roundrobin" || s.invoke == "random" }
+func someLag(random *rand.Rand) time.Duration {
+	return pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
+}
+
+// addEditsOfInvoke puts changes of the policy between the steps of some scenarios. It leaves out single, which takes
+// registrations away, and deletions, after which the policy is the one that the instances have asked for.
+func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
+	s.editsInvoke = s.invoke != "single" && !s.mayDelete && random.IntN(4) == 0
+	if !s.editsInvoke {
+		return
+	}
+	var steps []step
+	current := s.first
+	previous := Warmup
+	for _, next := range s.steps {
+		if next.at > previous && random.IntN(3) == 0 {
+			current.invoke = pick(random, []string{"first", "last", "roundrobin", "random"})
+			steps = append(steps, step{at: between(random, previous, next.at), action: edit, edited: current, what: "invoke", lag: someLag(random)})
+		}
+		if next.action == edit {
+			next.edited.invoke = current.invoke
+			current = next.edited
+		}
+		steps = append(steps, next)
+		previous = max(previous, next.at)
+	}
+	s.steps = steps
+}
 
 // hasStandbys reports whether instances that are not active are registered.
 func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke == "last" }
-
-// elects reports whether the procedures with a home have a lease and a term.
-func (s *Scenario) elects(home string) bool {
-	return home != undeclared && (home != wampProcedure || !s.pool())
-}
 
 // Documents returns what the routers serve at the start.
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }

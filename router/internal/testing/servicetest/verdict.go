@@ -17,7 +17,7 @@ func (w *World) judgeSameInstance(uri string, i *instance) {
 	for _, other := range w.servedBy {
 		w.severalActive = w.severalActive || other != first
 	}
-	if w.scenario.Kind == Edits && first != i && !w.severalActive && len(w.servedBy) == len(procedures) {
+	if w.scenario.Kind == Edits && !w.scenario.editsInvoke && first != i && !w.severalActive && len(w.servedBy) == len(procedures) {
 		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, first, i)
 	}
 }
@@ -56,7 +56,7 @@ func (w *World) Judge() {
 	for i, uri := range procedures {
 		home := w.declared.homes[i]
 		switch {
-		case !w.scenario.elects(home):
+		case !w.declared.elects(home):
 			w.judgeUnelected(uri)
 		case home == wampProcedure:
 			w.judgeAtRest([]string{uri})
@@ -89,9 +89,9 @@ func (w *World) judgeAtRest(uris []string) {
 		switch {
 		case probe.failure != "":
 			w.driver.Failf("(at rest) %v ends in %s; the instances %v can serve", probe, probe.failure, fit)
-		case w.scenario.pool() && probe.instance == w.declared.drained:
+		case w.declared.pool() && probe.instance == w.declared.drained:
 			w.driver.Failf("(at rest) the drained instance %s serves %s", probe.instance, uri)
-		case w.scenario.pool():
+		case w.declared.pool():
 		case !slices.Contains(fit, probe.instance):
 			w.driver.Failf("(at rest) %s serves %s, and not one of %v", probe.instance, uri, fit)
 		case probe.term == 0 || probe.instance != first.instance || probe.term != first.term:
@@ -116,7 +116,7 @@ func (w *World) judgeJobAtRest(probe *call, fit []string) {
 	if !slices.Contains(fit, j.instance.name) {
 		w.driver.Failf("(at rest) %s runs the job of %s, and not one of %v", j.instance.name, probe.uri, fit)
 	}
-	if !w.scenario.pool() && (j.instance.name != probe.instance || j.work.Term != probe.term) {
+	if !w.declared.pool() && (j.instance.name != probe.instance || j.work.Term != probe.term) {
 		w.driver.Failf("(at rest) %s serves %s in term %d, beside %v", probe.instance, probe.uri, probe.term, j.work)
 	}
 }

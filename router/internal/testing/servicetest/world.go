@@ -56,6 +56,8 @@ type World struct {
 	declared declaration
 	// gaps are by procedure.
 	gaps map[string][]*gap
+	// pools has, by procedure, the times in which it may be served by a pool. Each ends like a gap, but only with a call.
+	pools map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
 	callers   []*session
@@ -92,7 +94,12 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 	w := &World{
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
-		servedBy: map[string]*instance{}, probes: map[string]*call{},
+		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
+	}
+	if s.first.pool() {
+		for _, uri := range procedures {
+			w.pools[uri] = []*gap{{Span: judge.Since(0), redeclared: judge.Forever}}
+		}
 	}
 	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
 	w.Fence.Undeclared = w.mayLackElection
@@ -156,16 +163,18 @@ type gap struct {
 func (w *World) edit(next declaration, lag time.Duration) {
 	w.Stats.Edits++
 	var ending []*gap
-	for i, uri := range procedures {
-		had := w.scenario.elects(w.declared.homes[i])
-		has := w.scenario.elects(next.homes[i])
-		gaps := w.gaps[uri]
+	update := func(gaps []*gap, had, has bool) []*gap {
 		switch {
 		case had && !has:
-			w.gaps[uri] = append(gaps, &gap{Span: judge.Since(w.driver.Now()), redeclared: judge.Forever})
+			return append(gaps, &gap{Span: judge.Since(w.driver.Now()), redeclared: judge.Forever})
 		case has && !had:
 			ending = append(ending, gaps[len(gaps)-1])
 		}
+		return gaps
+	}
+	for i, uri := range procedures {
+		w.gaps[uri] = update(w.gaps[uri], w.declared.elects(w.declared.homes[i]), next.elects(next.homes[i]))
+		w.pools[uri] = update(w.pools[uri], !w.declared.pool(), !next.pool())
 	}
 	w.declared = next
 	w.driver.Declare(w.scenario.documents(next, w.replicas), lag, func() {
@@ -177,7 +186,26 @@ func (w *World) edit(next declaration, lag time.Duration) {
 
 // mayLackElection reports whether work began in a gap.
 func (w *World) mayLackElection(work *judge.Work) bool {
-	return slices.ContainsFunc(w.gaps[work.Procedure], func(g *gap) bool { return g.From <= work.Life.From && work.Life.From < g.To })
+	return beganIn(w.gaps[work.Procedure], work)
+}
+
+// isCallOfPool reports whether a call may come from a pool, whose calls have no term and are not fenced.
+func (w *World) isCallOfPool(call *judge.Work) bool {
+	for _, g := range w.pools[call.Procedure] {
+		g.endWith(call)
+	}
+	return call.Term == 0 && beganIn(w.pools[call.Procedure], call)
+}
+
+func beganIn(gaps []*gap, work *judge.Work) bool {
+	return slices.ContainsFunc(gaps, func(g *gap) bool { return g.From <= work.Life.From && work.Life.From < g.To })
+}
+
+// endWith ends a gap if work has a term from the new election.
+func (g *gap) endWith(work *judge.Work) {
+	if work.Term != 0 && work.Life.From-inTransit > g.redeclared {
+		g.To = min(g.To, work.Life.From)
+	}
 }
 
 // noteSwitchover marks the gaps that have not ended. A switchover may move all procedures of an instance.
@@ -193,9 +221,7 @@ func (w *World) noteSwitchover() {
 func (w *World) begin(work *judge.Work) {
 	exclusive := w.scenario.Majority
 	for _, g := range w.gaps[work.Procedure] {
-		if work.Term != 0 && work.Life.From-inTransit > g.redeclared {
-			g.To = min(g.To, work.Life.From)
-		}
+		g.endWith(work)
 		if g.switched && work.Life.From < g.To && work.Term != 0 && !work.Job {
 			exclusive = false
 		}

@@ -41,6 +41,21 @@ var spokenWays = []spoken{
 
 func (s *spoken) message(text string) string { return s.head(len(text)) + text }
 
+// ping waits until the router serves a connection. A router that closes earlier aborts the handshake without a reason.
+func (s *spoken) ping(t *testing.T, nc net.Conn) {
+	t.Helper()
+	frame := "\x01\x00\x00\x01~"
+	if s.socket {
+		frame = "\x89\x81\x00\x00\x00\x00~"
+	}
+	if _, err := io.WriteString(nc, frame); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := bufio.NewReader(nc).ReadBytes('~'); err != nil {
+		t.Fatal(err)
+	}
+}
+
 const helloInJSON = `[1,"realm1",{"roles":{"caller":{},"subscriber":{}}}]`
 
 // Whoever's connection the router ends is told why: by ABORT or GOODBYE, and on a WebSocket by its close code,
@@ -164,20 +179,15 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 				if _, err := io.WriteString(nc, s.open+e.send(&s)); err != nil {
 					t.Fatal(err)
 				}
-				// The router counts a connection before it has read the handshake, and can give a reason only after that.
-				input := bufio.NewReader(nc)
-				if _, err := input.Peek(1); err != nil {
-					t.Fatal(err)
-				}
 				if e.then != nil {
-					open := "wamp_router_connections 1"
 					if strings.Contains(e.send(&s), helloInJSON) {
-						open = `wamp_router_sessions{realm="realm1"} 1`
+						suite.Metric(t, r, `wamp_router_sessions{realm="realm1"} 1`)
+					} else {
+						s.ping(t, nc)
 					}
-					suite.Metric(t, r, open)
 					e.then(t, r)
 				}
-				got, err := io.ReadAll(input)
+				got, err := io.ReadAll(nc)
 				if late, ok := err.(net.Error); ok && late.Timeout() {
 					t.Fatalf("the connection goes on after %q", got)
 				}

@@ -6,7 +6,8 @@
 // A router lists each registration of its sessions as a record, with a stamp that orders it, and copies its records to the
 // other routers over links; see package control. exclusive is failover.exclusive, and Majority the partitionPolicy.
 //
-//   - An election chooses among candidates: the callees of a procedure, or the sessions that have procedures of a service.
+//   - An instance is a session that has procedures of a service. A pool is a service whose policy is roundrobin or random.
+//   - An election chooses among candidates: the callees of a procedure, or the instances of a service.
 //     Only a candidate's own router writes its record. What that router alone knows about it is its seat.
 //   - A place orders the candidates. It is the stamp of an instance's first registration.
 //   - A tenure is what a candidate has from its claim until it is a standby again. It has a term, which is a number, and a
@@ -27,9 +28,11 @@
 // A candidate in Claiming collects votes, and may begin anew with a larger term. In Stopping it still gets calls, and its job
 // is recalled: asked to stop, which the callee reads as "release". In Finishing new calls wait for the open ones. In Released
 // it has named a successor and waits for that one to be active; the name does not refer to a lease. Finishing can return to
-// Active, and every phase to Standby. A callee that is serving when its procedure gets an election goes from Standby to
-// Active without a term, only to hand over. A holder whose election ends stays in Finishing until its calls with a term have
-// ended, and new calls do not wait for that. phase.go has the table and the one function that changes a phase.
+// Active, and every phase to Standby. phase.go has the table and the one function that changes a phase.
+//
+// Without failover, the policy chooses the callee. If a procedure gets failover, the callee that is serving goes from Standby to
+// Active with a tenure that has no term, only to finish its calls. Every router votes for such a tenure. If the policy takes a
+// procedure over from a holder, the tenure lasts until the calls with its term have ended, so the next claim waits for them.
 //
 // # Rules
 //
@@ -42,7 +45,7 @@
 //     vote. With its answer it sends the overlapping leases that it knows, and the largest term that has ended. A claim whose
 //     term is not larger begins anew. A router keeps a record, and so its vote, for 1 s after the link broke. When it drops
 //     the record, that term has ended.
-//  4. Activation. A claim wins when all reachable routers have voted for it, or after 2 s in any case. With exclusive and
+//  4. Activation. A claim wins when all reachable routers have voted for it, or 2 s after it asked. With exclusive and
 //     Majority it also needs a majority that backs it, with votes of the last second, and each call checks the backing
 //     again. A holder that loses its majority claims a new term.
 //  5. Lease. The holder's router sends each renewal to all routers. With exclusive and Majority it answers the callee when
@@ -58,9 +61,10 @@
 // # Why P8 holds
 //
 // P8 of docs/guarantees.md promises that one callee at a time gets the calls of a procedure, that terms grow, and that no two
-// jobs run at once. Take one procedure, with exclusive and Majority. All tenures and leases that have it in their scope
+// jobs run at once. Take one procedure outside of a pool, with exclusive and Majority, from its first term on.
+// All tenures and leases that have it in their scope
 // overlap, whatever their elections are called and whichever declarations each router has. A callee gets calls only for
-// procedures in the scope of its tenure.
+// procedures in the scope of its tenure. That scope is the whole service, so its procedures share one callee.
 //
 // One holder: by rule 4, two tenures that get calls at the same moment are both backed by a majority, so some router backs
 // both. By rules 3 and 7, it voted for the later one only after the earlier one had ended or their link had been broken for

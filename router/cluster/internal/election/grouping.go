@@ -31,8 +31,18 @@ type service struct {
 
 func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
 
-func isOpen(d *registry.Declaration) bool {
-	return d.Invoke == registry.RoundRobin || d.Invoke == registry.Random
+func isOpen(invoke registry.Policy) bool {
+	return invoke == registry.RoundRobin || invoke == registry.Random
+}
+
+// isPooled reports whether a callee of a declared procedure gets calls beside the others. With enforcement Require, it keeps
+// its policy after an edit of invoke.
+func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
+	d := m.table.Declaration(procedure)
+	if d.Override {
+		return isOpen(d.Invoke)
+	}
+	return isOpen(e.Invoke)
 }
 
 // Declare applies the declarations in the table. procedures are the registered ones that have or had a declaration, in a
@@ -65,7 +75,7 @@ func (m *Machine) readServices() map[Key]*service {
 		}
 		s := all[serviceKey(key, d.Service)]
 		if s == nil {
-			s = &service{pool: isOpen(d)}
+			s = &service{pool: isOpen(d.Invoke)}
 			all[serviceKey(key, d.Service)] = s
 		}
 		if d.Covers != nil {
@@ -116,22 +126,32 @@ func (m *Machine) declaredIn(procedure Key) (Key, *service) {
 // ServiceFor returns the id of the service whose holder should get the calls of a procedure, or "".
 func (m *Machine) ServiceFor(procedure Key) string {
 	key, s := m.declaredIn(procedure)
-	if s == nil || s.pool {
+	if s == nil || s.pool && !hasStandbyPolicy(m.list(procedure)) {
 		return ""
 	}
 	return key.ServiceID()
 }
+
+// hasStandbyPolicy reports whether a list has callees, of which one at a time gets the calls.
+func hasStandbyPolicy(list *registry.CalleeList) bool { return len(list.Entries) > 0 && !list.Open() }
 
 func (m *Machine) isPool(key Key) bool {
 	s := m.declared[key]
 	return s != nil && s.pool
 }
 
-// declaresPoolIn reports whether all callees get the calls of some procedure in a scope.
-func (m *Machine) declaresPoolIn(scope Scope) bool {
+// hasPoolIn reports whether all callees get the calls of some procedure in the scope of a candidate.
+func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
+	if own := m.rosters[c.key][c.entry.Session]; own != nil {
+		for key := range own.procedures {
+			if m.list(key).Open() {
+				return true
+			}
+		}
+	}
 	open := func(key Key) bool {
 		d := m.table.Declaration(key)
-		return d != nil && isOpen(d)
+		return d != nil && isOpen(d.Invoke)
 	}
 	return slices.ContainsFunc(scope.Procedures, open) || slices.ContainsFunc(scope.Patterns, open)
 }

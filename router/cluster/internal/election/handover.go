@@ -362,7 +362,7 @@ func (m *Machine) workOf(c *candidate) (work handover.Work) {
 		work = callee.Unfinished(c.procedure.ID, ended)
 	}
 	switch {
-	case work.Done(), !c.pool && !c.outlastsElection() && !m.declaresPoolIn(scope):
+	case work.Done(), !c.pool && !c.outlastsElection() && !m.hasPoolIn(c, scope):
 		return work
 	case work.HasTerm:
 		work.Awaited = false // the answer needs no successor

@@ -71,7 +71,7 @@ func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
 		return serviceKey(procedure, e.Standing().Service)
 	}
 	key, s := m.declaredIn(procedure)
-	if s == nil || !s.pool {
+	if s == nil || !m.isPooled(procedure, e) {
 		return Key{}
 	}
 	return key

@@ -59,3 +59,28 @@ func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 		})
 	}
 }
+
+// With Require, callees keep their policy after an edit. The service must still have one job, which a drain moves.
+func TestServiceKeepsItsJobWhileCalleesHaveAnotherPolicy(t *testing.T) {
+	t.Parallel()
+	for from, to := range map[string]string{"roundrobin": "first", "first": "roundrobin"} {
+		t.Run(from, func(t *testing.T) {
+			const required = "enforcement: Require, invoke: "
+			withFenced(t, from, serviceWith("svc", belowSvc, required+from), func(t *testing.T, f *fenced) {
+				jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", 0)}
+				time.Sleep(2 * time.Second)
+				jobs["b"] = f.start(1, "b").runJob("svc.b", 0)
+				stop := f.load()
+				for _, edit := range [][2]string{{"a", ""}, {"b", ", traffic: [{instances: a, percent: 0}]"}} {
+					f.declareInTurn(serviceWith("svc", belowSvc, required+to+edit[1]), 1, 0, 2)
+					time.Sleep(3 * time.Second)
+					if holder, _ := runningJob(t, jobs); holder != edit[0] {
+						t.Errorf("%s runs the job, want %s", holder, edit[0])
+					}
+				}
+				stop()
+				jobs["a"].wasNeverCutOff()
+			})
+		})
+	}
+}

@@ -20,7 +20,7 @@ type seat struct {
 	wakesAt, pollsAt time.Time
 	// settings are the last failover that was declared. A holder needs them to finish after the declaration is gone.
 	settings *registry.Failover
-	// pool reports that these were the settings of a pool.
+	// pool reports that these were the settings of a pool, and that no record has joined the candidacy since.
 	pool bool
 
 	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next

@@ -61,10 +61,10 @@
 // # Why P8 holds
 //
 // P8 of docs/guarantees.md promises that one callee at a time gets the calls of a procedure, that terms grow, and that no two
-// jobs run at once. Take one procedure outside of a pool, with exclusive and Majority, from its first term on.
-// All tenures and leases that have it in their scope
-// overlap, whatever their elections are called and whichever declarations each router has. A callee gets calls only for
-// procedures in the scope of its tenure. That scope is the whole service, so its procedures share one callee.
+// jobs run at once. Take one procedure outside of a pool, with exclusive and Majority, from its first term on. All tenures
+// and leases that have it in their scope overlap, whatever their elections are called and whichever declarations each router
+// has. A callee gets calls only for procedures in the scope of its tenure. That scope is the whole service, so its procedures
+// share one callee.
 //
 // One holder: by rule 4, two tenures that get calls at the same moment are both backed by a majority, so some router backs
 // both. By rules 3 and 7, it voted for the later one only after the earlier one had ended or their link had been broken for

@@ -55,7 +55,8 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 		for i := range list.Entries {
 			e := &list.Entries[i]
 			m.noteRoster(p, nil, e)
-			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" { // ahead of the candidacy, which would end without it
+			// A candidacy without procedures ends, so the records of a former pool join before their candidacy is derived.
+			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" {
 				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
 			}
 		}
@@ -174,7 +175,7 @@ func (m *Machine) isOutdated(c *candidate) bool {
 }
 
 // serviceHeldFor returns the id of a service that a record does not name, although its session holds that service with the
-// procedure in its scope, or "". So it is when a pool gets an active instance.
+// procedure in its scope, or "". This happens when an edit turns a pool into a service with standbys.
 func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""

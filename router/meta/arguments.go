@@ -14,6 +14,7 @@ import (
 type arguments struct {
 	caller    *session.Session
 	procedure string
+	payload   wamp.Payload
 	list      []wamp.Value
 	dict      wamp.Dict
 }
@@ -25,7 +26,7 @@ const places = 5
 const named = -1
 
 func newArguments(caller *session.Session, procedure string, p wamp.Payload) *arguments {
-	a := &arguments{caller: caller, procedure: procedure, dict: wamp.Dict{Format: p.Format, Raw: p.Kwargs}}
+	a := &arguments{caller: caller, procedure: procedure, payload: p, dict: wamp.Dict{Format: p.Format, Raw: p.Kwargs}}
 	if list, ok := (wamp.Value{Format: p.Format, Raw: p.Args}).Elements(); ok {
 		for v := range list {
 			if a.list = append(a.list, v); len(a.list) == places {

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,6 +16,12 @@ import (
 // handler. The goroutine that reads the connection does not wait with it, because the wait may depend on
 // a later message. It copies the request to the inbox, and the requests that follow queue up behind it.
 // YIELD, ERROR, CANCEL, further pieces of calls, pings and the end of the session pass them.
+//
+// So does the renewal of a lease, which would run out meanwhile. A renewal only keeps what the session has, so its order
+// matters only to requests that give the lease up, and it does not pass those.
+
+// runningJobs is nil until the session asks for a lease. Package meta keeps it up to date.
+type runningJobs = hidden.Field[*handover.RunningJobs] //nolint:unused // read through hidden.Of
 
 // SubscribePreparer is an optional interface of a Handler.
 type SubscribePreparer interface {
@@ -39,6 +47,12 @@ type callAdmitter interface {
 	EndCalls()
 }
 
+// leaseRenewer is an optional interface of a Handler.
+type leaseRenewer interface {
+	// Renews reports whether a message renews a lease that the session has, and Handle can take it now.
+	Renews(m *wamp.Message) bool
+}
+
 // inbox has the requests that wait, the oldest first. It belongs to the reading goroutine, and exists
 // only while it is not empty.
 type inbox struct {
@@ -48,6 +62,8 @@ type inbox struct {
 	moved    time.Time   // when a request was last handled, or the first one arrived
 	notReady bool        // the oldest request waits for callAdmitter.CallReady
 	expired  atomic.Bool // the timeout of a call is over
+	// leaseEnds counts the requests for which mayEndLease is true.
+	leaseEnds int
 	lookahead
 }
 
@@ -61,6 +77,8 @@ type request struct {
 	timeout time.Duration
 	timer   *time.Timer
 	inquiry *inquiry // nil unless an authorizer was asked
+	// mayEndLease reports an UNREGISTER or the release of a lease.
+	mayEndLease bool
 }
 
 // Waiting returns how many requests were read and wait to be handled. It may be called from any
@@ -100,12 +118,19 @@ func (s *Session) dispatch(m *wamp.Message, continues bool) {
 			return
 		}
 	default:
-		if s.requests++; s.inbox != nil || !s.inEffect(m) || s.question(m) != nil || !s.admits(m) {
+		s.requests++
+		waits := s.inbox != nil || !s.inEffect(m) || s.question(m) != nil || !s.admits(m)
+		if waits && !s.passesAsRenewal(m) {
 			s.enqueue(false)
 			return
 		}
 	}
 	s.handle(continues)
+}
+
+func (s *Session) passesAsRenewal(m *wamp.Message) bool {
+	renewer, ok := s.handler.(leaseRenewer)
+	return ok && (s.inbox == nil || s.inbox.leaseEnds == 0) && renewer.Renews(m)
 }
 
 // handle passes s.in to the handler.
@@ -151,6 +176,10 @@ func (s *Session) addRequest() *request {
 	in := s.inbox
 	r.place = in.requests.PushBack(r)
 	s.waiting.Add(1)
+	r.mayEndLease = r.Type == wamp.Unregister || r.Type == wamp.Call && r.URI == handover.ReleaseProcedure
+	if r.mayEndLease {
+		in.leaseEnds++
+	}
 	if in.unasked == nil {
 		in.unasked = r.place
 	}
@@ -263,6 +292,9 @@ func (s *Session) remove(r *request) {
 	}
 	if in.unasked == r.place {
 		in.unasked = r.place.Next()
+	}
+	if r.mayEndLease {
+		in.leaseEnds--
 	}
 	in.requests.Remove(r.place)
 	r.place = nil

@@ -178,6 +178,7 @@ type Session struct {
 	large     bool          // frame is a large message
 	continues bool
 	accessState
+	runningJobs //nolint:unused // read through hidden.Of
 }
 
 // oversizeObserver is a Handler that wants to know when a message above the size limit is about to end the session.

@@ -3,6 +3,8 @@ package realms
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/hidden"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -11,6 +13,15 @@ import (
 // CallReady reports whether a new CALL can be handled now.
 func (h *handler) CallReady(*wamp.Message) bool {
 	return h.newCalls.Load() != callsHeld && h.dealer.Ready()
+}
+
+// Renews reports whether a message renews a lease that the session has, and can be handled now.
+func (h *handler) Renews(m *wamp.Message) bool {
+	if m.Type != wamp.Call || m.URI != handover.LeaseProcedure || h.newCalls.Load() != callsPass {
+		return false
+	}
+	running := *hidden.Of(h.session)
+	return running.Has(handover.JobOf(m.Payload))
 }
 
 // CallTimeout returns the timeout of a CALL, or 0.

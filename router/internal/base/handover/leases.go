@@ -1,0 +1,60 @@
+package handover
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Job is the URI or the registration id that the calls of a background job name. The zero value is no job.
+type Job struct {
+	uri string
+	id  uint64
+}
+
+// JobOf returns the job in the first argument of a call about a lease.
+func JobOf(p wamp.Payload) Job {
+	arguments, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
+	if !ok {
+		return Job{}
+	}
+	for first := range arguments {
+		uri, _ := first.Str()
+		id, _ := first.Uint()
+		return Job{uri: strings.Clone(uri), id: id}
+	}
+	return Job{}
+}
+
+// RunningJobs has the jobs of a session that were last told that they have the lease. It only distinguishes a renewal from
+// a first request; the election decides on both. It is safe for concurrent use.
+type RunningJobs struct {
+	mu   sync.Mutex
+	jobs map[Job]struct{}
+}
+
+// Set records whether a job has the lease.
+func (r *RunningJobs) Set(job Job, runs bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !runs || job == (Job{}) {
+		delete(r.jobs, job)
+		return
+	}
+	if r.jobs == nil {
+		r.jobs = map[Job]struct{}{}
+	}
+	r.jobs[job] = struct{}{}
+}
+
+// Has reports whether a job has the lease. r may be nil.
+func (r *RunningJobs) Has(job Job) bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, runs := r.jobs[job]
+	return runs
+}

@@ -1,0 +1,78 @@
+package failover_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// slowDecision is how long the authorizer of withSlowAuthorizer takes. It is longer than the lease.
+const slowDecision = 3 * time.Second
+
+// withSlowAuthorizer runs a test with an active instance whose requests for the URI slow wait for an authorizer.
+func withSlowAuthorizer(t *testing.T, test func(*testing.T, *fenced, *instance)) {
+	t.Helper()
+	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
+		realm := strings.Replace(rolesRealm(""), "{name: owner, ", "{name: owner, authorizer: {procedure: auth.decide}, ", 1)
+		f.c.Declare(realm + routertest.Service("svc", "failover: {leaseDuration: 2s}"))
+		authorizer := f.c.Join(2)
+		_, err := authorizer.Register("auth.decide", nil, func(m *wamptest.Message) {
+			var takes time.Duration
+			if m.Args[1] == "slow" {
+				takes = slowDecision
+			}
+			time.AfterFunc(takes, func() { authorizer.Yield(m, true) })
+		})
+		f.must(err)
+		active := f.logIn(0, "owner", "a")
+		active.register("svc.a")
+		time.Sleep(2 * time.Second)
+		test(t, f, active)
+	})
+}
+
+func TestRenewalPassesWaitingRequests(t *testing.T) {
+	t.Parallel()
+	for _, request := range []wamp.MessageType{wamp.Call, wamp.Publish, wamp.Register, wamp.Subscribe} {
+		t.Run(request.String(), func(t *testing.T) {
+			withSlowAuthorizer(t, func(_ *testing.T, f *fenced, active *instance) {
+				job := active.runJob("svc.a", 0)
+				time.Sleep(time.Second)
+				active.Start(&wamp.Message{Type: request, URI: "slow"})
+				time.Sleep(slowDecision + time.Second)
+				job.runsIn(f.servedBy("a", "svc.a"))
+				job.wasNeverCutOff()
+			})
+		})
+	}
+}
+
+func TestLeaseRequestThatChangesTheLeaseKeepsItsOrder(t *testing.T) {
+	t.Parallel()
+	for _, behind := range []string{"no lease", "release", "UNREGISTER"} {
+		t.Run(behind, func(t *testing.T) {
+			withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
+				if behind != "no lease" && f.meta(active.Client, "wamp.service.lease", nil)["held"] != true {
+					t.Fatal("the active instance did not get the lease")
+				}
+				registration := f.registration(f.caller)
+				began := time.Now()
+				active.StartCall("slow")
+				switch behind {
+				case "release":
+					active.StartCall("wamp.service.release", "svc.a")
+				case "UNREGISTER":
+					active.Start(&wamp.Message{Type: wamp.Unregister, ID: registration})
+				}
+				<-active.StartCall("wamp.service.lease", "svc.a")
+				if took := time.Since(began); took < slowDecision {
+					t.Errorf("the request for the lease was answered after %v, ahead of the earlier requests", took)
+				}
+			})
+		})
+	}
+}

@@ -1,6 +1,9 @@
 package dealer
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -36,11 +39,55 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 		}
 	}
 	if calling && cl.invocations.Len() > 0 {
-		for _, c := range cl.calls.All() {
-			work.Awaited = work.Awaited || c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI)
-		}
+		work.Awaited, work.Unregistered = cl.awaitedOf(selects)
 	}
 	return work
+}
+
+// awaitedOf returns the fields Awaited and Unregistered of handover.Work. Called with mu held.
+func (cl *Client) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, unregistered []wamp.ID) {
+	lacking := map[*call]wamp.ID{}
+	for _, c := range cl.calls.All() {
+		if !c.Open() || c.figures == nil || !selects(0, c.figures.Match, c.figures.URI) {
+			continue
+		}
+		awaited = true
+		procedure := c.procedure()
+		if procedure != 0 && cl.registrations[procedure] == nil {
+			lacking[c] = procedure
+		}
+	}
+	if len(lacking) == 0 {
+		return awaited, nil
+	}
+	for _, inv := range cl.invocations.All() { // the session got these calls before its UNREGISTER
+		own, _ := inv.caller.(*call)
+		delete(lacking, own)
+	}
+	return true, slices.Collect(maps.Values(lacking))
+}
+
+// keepURI keeps the URI of a call that a handler may wait for, if the call is declared only by a pattern. A handover
+// needs to know which procedure gets such a call.
+func (c *call) keepURI(uri string) {
+	if c.figures == nil || c.figures.Match == wamp.Exact {
+		return
+	}
+	if c.extras == nil {
+		c.extras = &callExtras{}
+	}
+	c.extras.uri = strings.Clone(uri)
+}
+
+// procedure returns the id of the procedure that would get a declared call now, or 0 if that is not known.
+func (c *call) procedure() wamp.ID {
+	switch {
+	case c.figures.Match == wamp.Exact:
+		return c.client.dealer.realm.Serving(c.figures.URI)
+	case c.extras != nil && c.extras.uri != "":
+		return c.client.dealer.realm.Serving(c.extras.uri)
+	}
+	return 0
 }
 
 // Serving implements contract.Caller.

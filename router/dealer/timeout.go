@@ -30,6 +30,7 @@ type callExtras struct {
 	stopped  bool
 	span     *tracing.Span      // nil if the call is not sampled
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
+	uri      string             // see call.keepURI
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call

@@ -316,8 +316,8 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 	switch {
 	case all.Done() && !all.callbacks && own.Done():
 		return true
-	case c.next.Left && !c.next.Away && own.Awaited && all.Calling:
-		return true // it has unregistered what its open calls need, so only the successor can answer them
+	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
+		return true
 	case next.regroups:
 	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // its calls may never end
 		return true
@@ -332,6 +332,18 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 	m.logger.Warn("the active callee has not finished its calls within failover.finishWithin",
 		"procedure", c.key.URI, "realm", c.key.Realm, "session", session, "cause", next.cause)
 	return true
+}
+
+// needsSuccessor reports whether a holder that has called its own service can get the answer only from its successor,
+// because the holder has no registration of that procedure.
+func (m *Machine) needsSuccessor(c *candidate, next change, work handover.Work) bool {
+	if c.next.Left {
+		return !c.next.Away
+	}
+	return next.to != nil && slices.ContainsFunc(work.Unregistered, func(id wamp.ID) bool {
+		p, ok := m.table.Procedures.Get(id)
+		return ok && m.rosters[c.key][next.to.Session].has(p.Key)
+	})
 }
 
 func (s *seat) finishWithin() time.Duration {

@@ -48,6 +48,15 @@ func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
 
 func (r *roster) hasMisplaced() bool { return r != nil && r.misplaced > 0 }
 
+// has reports whether a procedure is registered. r may be nil.
+func (r *roster) has(procedure Key) bool {
+	if r == nil {
+		return false
+	}
+	e, ok := r.procedures[procedure]
+	return ok && !e.away
+}
+
 // sizeOf returns how many required procedures a candidate of a service has, including those that it is refused.
 func (m *Machine) sizeOf(service Key, e *registry.Entry) int {
 	r := m.rosters[service][e.Session]
@@ -195,14 +204,7 @@ func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
 	if own == nil {
 		return nil
 	}
-	other := m.rosters[c.key][standby.Session]
-	registered := func(procedure Key) bool {
-		if other == nil {
-			return false
-		}
-		e, ok := other.procedures[procedure]
-		return ok && !e.away
-	}
+	registered := m.rosters[c.key][standby.Session].has
 	optional := func(procedure Key) bool { return !own.procedures[procedure].required }
 	return succession.Missing(maps.Keys(own.procedures), registered, optional, compareKeys)
 }

@@ -60,6 +60,8 @@ type Work struct {
 	// Awaited reports that the session waits for a call of its own to one of the selected procedures. It may be set
 	// without any invocation.
 	Awaited bool
+	// Unregistered has the procedures of those calls that the session cannot answer itself, for lack of a registration.
+	Unregistered []wamp.ID
 	// HasTerm reports that one of them was sent with a term.
 	HasTerm bool
 }

@@ -97,6 +97,32 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 	})
 }
 
+// The active instance keeps svc.b, whose handler calls svc.a. Only the standby can answer that call.
+func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
+	t.Parallel()
+	for name, procedures := range map[string]string{"pattern": belowSvc, "listed": "{uri: svc.a}, {uri: svc.b}"} {
+		for nested, overlaps := range map[string]bool{"svc.a": true, "svc.b": false} {
+			t.Run(name+"/"+nested, func(t *testing.T) {
+				withStandbys(t, "first", "", serviceOf("svc", procedures), func(t *testing.T, s *standbyService) {
+					active := s.start(0, "a")
+					s.start(1, "b")
+					time.Sleep(2 * time.Second)
+					wait := s.stream(time.Second, time.Second, "svc.b", 1500, nested)
+					time.Sleep(100 * time.Millisecond)
+					s.must(active.Unregister(s.registration(active)))
+					if took := wait(); took > 2*time.Second {
+						t.Errorf("a call of 1.5 s took %v", took)
+					}
+					s.answers(2, "b")
+					if !overlaps {
+						s.worked("a", "b")
+					}
+				})
+			})
+		}
+	}
+}
+
 // The job needs more than half of the router's drainTimeout of 20 s.
 func TestJobFinishesWhenItsRouterStops(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "failover: {finishWithin: 60s}")

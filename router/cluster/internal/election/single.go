@@ -90,10 +90,14 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 }
 
 // RevokeService revokes the registrations with the policy single that a session of this router has in a service.
+// An edit of invoke removes no callee, so registrations from before that edit stay until they keep the holder from registering.
 func (m *Machine) RevokeService(service Key, session wamp.ID) {
+	holder := m.list(service).Holder()
+	holderIsRefused := holder != nil && holder.Standing().Refused > 0
 	for _, key := range m.proceduresOf(service, session) {
-		e := m.list(key).FindSession(m.self, session)
-		if e != nil && !e.Left() && e.Invoke == registry.Single {
+		list := m.list(key)
+		e := list.FindSession(m.self, session)
+		if e != nil && !e.Left() && (e.Invoke == registry.Single || list.Invoke == registry.Single && holderIsRefused) {
 			m.host.Revoke(registry.RecordKey{Realm: key.Realm, URI: key.URI, Match: key.Match, Session: session})
 		}
 	}

@@ -49,6 +49,16 @@ func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
 	}
 }
 
+func TestPartRegisteredBeforeAnEditToSingleKeepsNoInstanceOut(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", "invoke: first"), func(_ *testing.T, f *fenced) {
+		f.start(0, "stray", "svc.p0")
+		f.declareInTurn(routertest.Service("svc", "invoke: single"), 0, 1, 2)
+		f.start(1, "complete", "other.p").keepRegistering(time.Second, fiveProcedures...)
+		time.Sleep(8 * time.Second)
+		f.servedBy("complete", fiveProcedures...)
+	})
+}
+
 // An instance that asks only once would serve two procedures instead of three.
 func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {

@@ -176,10 +176,16 @@ func someLag(random *rand.Rand) time.Duration {
 	return pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
 }
 
-// addEditsOfInvoke puts changes of the policy between the steps of some scenarios. It leaves out single, which takes
-// registrations away, and deletions, after which the policy is the one that the instances have asked for.
+// addEditsOfInvoke puts changes of the policy between the steps of some scenarios. It leaves out those with deletions,
+// after which the policy is the one that the instances have asked for.
 func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
-	s.editsInvoke = s.invoke != "single" && !s.mayDelete && random.IntN(4) == 0
+	policies := []string{"first", "last", "roundrobin", "random"}
+	quarter := 0
+	if s.invoke == "single" { // the other scenarios have prefer and drains, which need standbys
+		policies = append(policies, "single", "single")
+		quarter = 1 // has none of test/seeds.txt, whose scenarios must not change
+	}
+	s.editsInvoke = !s.mayDelete && random.IntN(4) == quarter
 	if !s.editsInvoke {
 		return
 	}
@@ -188,7 +194,7 @@ func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	previous := Warmup
 	for _, next := range s.steps {
 		if next.at > previous && random.IntN(3) == 0 {
-			current.invoke = pick(random, []string{"first", "last", "roundrobin", "random"})
+			current.invoke = pick(random, policies)
 			steps = append(steps, step{at: between(random, previous, next.at), action: edit, edited: current, what: "invoke", lag: someLag(random)})
 		}
 		if next.action == edit {

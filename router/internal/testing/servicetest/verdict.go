@@ -80,9 +80,6 @@ func (w *World) judgeAtRest(uris []string) {
 			fit = append(fit, p.name)
 		}
 	}
-	if fit == nil && w.scenario.invoke == "single" && len(w.scenario.programs) > 2 {
-		return // an incomplete instance may hold a procedure that the others cannot register then
-	}
 	first := w.probes[uris[0]]
 	for _, uri := range uris {
 		probe := w.probes[uri]

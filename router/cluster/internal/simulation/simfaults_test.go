@@ -363,8 +363,10 @@ func (w *simWorld) flap(c *simCut, times int, every time.Duration) {
 func (w *simWorld) calm() {
 	w.net.note("all is calm")
 	for _, n := range w.net.live() {
-		n.slow = 0
-		w.net.disturbed(n)
+		if n.slow != 0 { // disturbed holds heartbeats back, which would be a fault of its own
+			n.slow = 0
+			w.net.disturbed(n)
+		}
 		n.wake()
 	}
 }

@@ -30,7 +30,7 @@ func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.E
 		return m.lossUnconfirmed(e.Member)
 	}
 	// The procedure is getting its first holder, and the records of its callees arrive in any order.
-	return w.current.Term == 0 && e.Standing().Phase != standing.Released && m.Table.HasLease(m.Now)
+	return w.current.Term == 0 && e.Standing().Phase != standing.HandedOver && m.Table.HasLease(m.Now)
 }
 
 // lossUnconfirmed reports whether a member is out of reach, but neither gone nor lost to other members too.

@@ -200,11 +200,11 @@ func (v *CalleeList) Successor(old *Entry) *Entry {
 	return best
 }
 
-// LastReleased returns the callee with the largest term among those in phase Released, or nil.
+// LastReleased returns the callee with the largest term among those in phase HandedOver, or nil.
 func (v *CalleeList) LastReleased() *Entry {
 	var last *Entry
 	v.eachTenured(func(e *Entry) {
-		if e.state.Phase == standing.Released && (last == nil || e.state.Term > last.state.Term) {
+		if e.state.Phase == standing.HandedOver && (last == nil || e.state.Term > last.state.Term) {
 			last = e
 		}
 	})

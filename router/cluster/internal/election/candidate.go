@@ -212,14 +212,14 @@ func (m *Machine) put(c *candidate) {
 	c.entry = c.list.FindSession(m.self, c.entry.Session)
 }
 
-// advance makes at most one step of the cycle from Standby to Released.
+// advance makes at most one step of the cycle from Standby to HandedOver.
 func (m *Machine) advance(c *candidate) {
 	holder := holderOf(c.list)
 	former := c.former
 	switch {
 	case c.phase.holds() && holder == c.entry:
 		m.hold(c)
-	case c.phase == Released && holder == nil:
+	case c.phase == HandedOver && holder == nil:
 		m.awaitSuccessor(c)
 	case c.standsInFor != nil && holder == nil:
 		m.claimAsStandIn(c)
@@ -246,7 +246,7 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	s.Left = true
 	s.Away = away && s.Returns && !s.Unreachable
 	record := p.Record(e)
-	if !s.Away && !s.Phase.Holds() && s.Phase != standing.Released {
+	if !s.Away && !s.Phase.Holds() && s.Phase != standing.HandedOver {
 		m.host.Remove(record.Key)
 		return
 	}

@@ -21,7 +21,7 @@ const (
 	// minAskPause and maxAskPause bound the pause before a router that has refused its vote is asked again.
 	minAskPause = 5 * time.Millisecond
 	maxAskPause = 250 * time.Millisecond
-	// successorWait is how long a record in phase Released waits for its successor.
+	// successorWait is how long a record in phase HandedOver waits for its successor.
 	successorWait = 5 * time.Second
 	// cutOffMemory is how long a holder yields to others after its router has met them again. Their lists arrive within
 	// that time.
@@ -306,16 +306,16 @@ func (m *Machine) onVoteRequest(from *registry.Member, r *VoteRequest) {
 		answer.Binding = m.needsMajority(list) && !m.mayHaveVoted() && knowsLeases
 		for _, overlap := range m.overlapping(r.Election, t.territory.encoded) {
 			m.forwardLease(from, overlap)
-			answer.Ended = max(answer.Ended, overlap.releasedTerm())
+			answer.Ended = max(answer.Ended, overlap.handedOverTerm())
 		}
 	}
 	m.send(from, answer)
 }
 
-// releasedTerm returns the largest term among the tenures in phase Released, or 0.
-func (t *territory) releasedTerm() (term uint64) {
+// handedOverTerm returns the largest term among the tenures in phase HandedOver, or 0.
+func (t *territory) handedOverTerm() (term uint64) {
 	for _, other := range t.tenures {
-		if other.Phase == standing.Released {
+		if other.Phase == standing.HandedOver {
 			term = max(term, other.Term)
 		}
 	}
@@ -356,7 +356,7 @@ func withVote(votes []registry.Vote, from *registry.Member) []registry.Vote {
 	return append(slices.DeleteFunc(slices.Clone(votes), lapsed), linkTo(from))
 }
 
-// awaitSuccessor ends the phase Released if the successor cannot become active. It may also have been active too briefly
+// awaitSuccessor ends the phase HandedOver if the successor cannot become active. It may also have been active too briefly
 // for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)

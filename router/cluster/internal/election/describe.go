@@ -120,7 +120,7 @@ func (m *Machine) describeUndeclared(c *candidate) {
 func (m *Machine) mayMissLeases() bool { return m.members.CutOff && !m.isMajority(1) }
 
 func outlastsDeclaration(c *candidate) bool {
-	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == Released) {
+	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == HandedOver) {
 		return false
 	}
 	if c.list.Find(func(e *registry.Entry) bool { return e.Standing().Drained }) != nil {

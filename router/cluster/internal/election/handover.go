@@ -84,9 +84,9 @@ func (m *Machine) hold(c *candidate) {
 			c.next.Forced = next.to.Standing().Incomplete
 		}
 		if c.switchover != nil {
-			c.switchover.released = true
+			c.switchover.handedOver = true
 		}
-		m.enter(c, Released)
+		m.enter(c, HandedOver)
 	}
 }
 

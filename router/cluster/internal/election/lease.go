@@ -421,7 +421,7 @@ func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
 // watchLapse has a holder pinged shortly before its lease runs out. If it is still silent then, its session ends. Without
 // that, the standby would wait until failover.unresponsiveAfter.
 func (m *Machine) watchLapse(c *candidate) {
-	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == Released {
+	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == HandedOver {
 		return
 	}
 	pingAt := c.endsAt.Add(-c.duration / 4)

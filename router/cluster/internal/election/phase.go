@@ -12,12 +12,12 @@ type Phase uint8
 
 // The phases, in the order in which a candidate passes them.
 const (
-	Standby   Phase = iota
-	Claiming        // its router collects votes for a new term
-	Active          // it gets the calls, and may take the lease
-	Stopping        // its job is asked to stop; it still gets the calls
-	Finishing       // it finishes its open calls; new calls wait
-	Released        // it has named its successor, and waits until that one is active
+	Standby    Phase = iota
+	Claiming         // its router collects votes for a new term
+	Active           // it gets the calls, and may take the lease
+	Stopping         // its job is asked to stop; it still gets the calls
+	Finishing        // it finishes its open calls; new calls wait
+	HandedOver       // it has named its successor, and waits until that one is active
 )
 
 // phaseRule is one row of the table of legal states.
@@ -34,12 +34,12 @@ type phaseRule struct {
 // phases is the table of legal states. A record in phase Standby has no tenure. Any other has one, with a term unless
 // the callee was serving when its procedure got an election.
 var phases = [...]phaseRule{
-	Standby:   {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
-	Claiming:  {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},
-	Active:    {name: "Active", published: standing.Active, next: []Phase{Stopping, Standby}},
-	Stopping:  {name: "Stopping", published: standing.Active, next: []Phase{Finishing, Active, Standby}, handsOver: true},
-	Finishing: {name: "Finishing", published: standing.Finishing, next: []Phase{Released, Active, Standby}, handsOver: true},
-	Released:  {name: "Released", published: standing.Released, next: []Phase{Standby}, namesSuccessor: true},
+	Standby:    {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
+	Claiming:   {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},
+	Active:     {name: "Active", published: standing.Active, next: []Phase{Stopping, Standby}},
+	Stopping:   {name: "Stopping", published: standing.Active, next: []Phase{Finishing, Active, Standby}, handsOver: true},
+	Finishing:  {name: "Finishing", published: standing.Finishing, next: []Phase{HandedOver, Active, Standby}, handsOver: true},
+	HandedOver: {name: "HandedOver", published: standing.HandedOver, next: []Phase{Standby}, namesSuccessor: true},
 }
 
 func (p Phase) String() string { return phases[p].name }

@@ -275,7 +275,7 @@ func (r *reflection) walkStruct(v reflect.Value, memory time.Duration) {
 		r.now = outer
 	case reflect.TypeFor[seat]():
 		s := *(*seat)(at)
-		if s.phase != Finishing && s.phase != Released { // other phases do not depend on their age
+		if s.phase != Finishing && s.phase != HandedOver { // other phases do not depend on their age
 			s.phaseSince = noTime
 		}
 		r.add(uint64(r.now.Sub(cmp.Or(s.phaseSince, r.now))))

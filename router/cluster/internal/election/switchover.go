@@ -49,9 +49,9 @@ type switchover struct {
 	deadline  time.Time
 	force     bool
 	outcome   Switched
-	// begun reports that the successor is fit, pauses that all jobs have stopped, and released that an election was handed
+	// begun reports that the successor is fit, pauses that all jobs have stopped, and handedOver that an election was handed
 	// over. Each stays set.
-	begun, pauses, released bool
+	begun, pauses, handedOver bool
 	// refusal is why the successor is not fit, or "".
 	refusal  string
 	canceled bool
@@ -243,10 +243,10 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		e := m.list(key).FindSession(m.self, o.from)
 		switching := e != nil && e.Standing().Switching
 		holds = holds || switching && e.Standing().Phase.Holds()
-		awaitsSuccessor = awaitsSuccessor || switching && e.Standing().Phase == standing.Released
+		awaitsSuccessor = awaitsSuccessor || switching && e.Standing().Phase == standing.HandedOver
 		leased = leased || m.leases.byElection[key].isHeldBy(o.from)
 	}
-	mayGiveUp := holds && !o.released
+	mayGiveUp := holds && !o.handedOver
 	overdue := mayGiveUp && !o.force && !m.now.Before(o.deadline)
 	list := m.list(o.elections[0])
 	active := list.Active()
@@ -254,14 +254,14 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	case mayGiveUp && o.canceled:
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
 	case overdue && leased:
-		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
+		return failedSwitch(wamp.ErrTimeout, "%q has not handedOver its lease in time and stays active; allow more time, or use force", o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case holds || awaitsSuccessor:
 		return Switched{}, false
 	case o.refusal != "" && (active == nil || active.Session != o.to):
 		return failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q cannot take over: %s", o.outcome.To, o.refusal), true
-	case o.released && list.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
+	case o.handedOver && list.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:
 		return failedSwitch(wamp.ErrUnavailable, "the link to the router of %q broke; the outcome of the switchover is unknown", o.outcome.To), true
 	case active == nil || active.Session != o.to:
 		return failedSwitch(wamp.ErrNoAvailableCallee, "%q left or could not be activated during the switchover", o.outcome.To), true

@@ -260,7 +260,7 @@ func (m *Machine) noteTenure(el *election, old, next *registry.Entry) {
 	if before.Term != after.Term {
 		m.endedTerm = max(m.endedTerm, before.Term)
 	}
-	if after.Phase.Holds() || after.Phase == standing.Released {
+	if after.Phase.Holds() || after.Phase == standing.HandedOver {
 		el.largestTerm = max(el.largestTerm, after.Term)
 	}
 	e := cmp.Or(next, old)

@@ -19,11 +19,11 @@ type Phase uint8
 
 // The phases, in the order in which a callee passes them. Their values are part of the protocol.
 const (
-	Standby   Phase = iota
-	Claiming        // its replica collects the votes of the others
-	Active          // it gets the calls
-	Finishing       // it gets no new calls, and still holds the procedure
-	Released        // it waits until its successor is active
+	Standby    Phase = iota
+	Claiming         // its replica collects the votes of the others
+	Active           // it gets the calls
+	Finishing        // it gets no new calls, and still holds the procedure
+	HandedOver       // it waits until its successor is active
 )
 
 // Holds reports whether a callee in this phase holds the procedure.
@@ -105,14 +105,14 @@ type Tenure struct {
 	Scope cbor.ByteString `cbor:"26,keyasint,omitempty"`
 	// Cause is why the activation began. In phase Claiming, Recovered marks a callee that resumes a tenure.
 	Cause Cause `cbor:"15,keyasint,omitempty"`
-	// Successor is the stamp of the next callee, and Handover the cause of its activation, in phase Released.
+	// Successor is the stamp of the next callee, and Handover the cause of its activation, in phase HandedOver.
 	Successor uint64 `cbor:"16,keyasint,omitempty"`
 	Handover  Cause  `cbor:"17,keyasint,omitempty"`
 	// Horizon is the latest place that the activation took into account. Callees behind it are newcomers.
 	Horizon uint64 `cbor:"18,keyasint,omitempty"`
 	// Pinned reports that a switchover chose the callee. Only a newcomer replaces it by preference.
 	Pinned bool `cbor:"19,keyasint,omitempty"`
-	// Forced reports that the callee was incomplete at that switchover. In phase Released after a switchover, it reports
+	// Forced reports that the callee was incomplete at that switchover. In phase HandedOver after a switchover, it reports
 	// that of the successor.
 	Forced bool `cbor:"29,keyasint,omitempty"`
 	// Switching reports that a switchover away from the callee is in progress.

@@ -348,7 +348,7 @@ func (r *router) narrate(key Key, old, next *registry.Entry) {
 	if r.stage.trace == nil || old == nil || old.Standing().Phase == s.Phase && old.Standing().Term == s.Term {
 		return
 	}
-	published := []string{"a standby", "claiming", "active", "finishing", "released"}
+	published := []string{"a standby", "claiming", "active", "finishing", "handed over"}
 	r.stage.world.note("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
 }
 

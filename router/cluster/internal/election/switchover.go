@@ -254,7 +254,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	case mayGiveUp && o.canceled:
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
 	case overdue && leased:
-		return failedSwitch(wamp.ErrTimeout, "%q has not handedOver its lease in time and stays active; allow more time, or use force", o.outcome.From), true
+		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case holds || awaitsSuccessor:

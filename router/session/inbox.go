@@ -62,6 +62,8 @@ type inbox struct {
 	moved    time.Time   // when a request was last handled, or the first one arrived
 	notReady bool        // the oldest request waits for callAdmitter.CallReady
 	expired  atomic.Bool // the timeout of a call is over
+	// waited is 0 unless a request is being handled; see Session.Waited.
+	waited time.Duration
 	// leaseEnds counts the requests for which mayEndLease is true.
 	leaseEnds int
 	lookahead
@@ -89,7 +91,12 @@ func (s *Session) Waiting() int { return int(s.waiting.Load()) }
 func (s *Session) Requests() uint32 { return s.requests }
 
 // Waited returns how long the message waited before Handler.Handle. Only during that call.
-func (s *Session) Waited() time.Duration { return s.waited }
+func (s *Session) Waited() time.Duration {
+	if s.inbox == nil {
+		return 0
+	}
+	return s.inbox.waited
+}
 
 // Wake makes the session check whether its waiting requests can be handled. It may be called from any
 // goroutine.
@@ -227,13 +234,15 @@ func (s *Session) handleWaiting(r *request) {
 	if !announcesWaits(r.Type) || s.inbox.requests.Len() > maxInquiries || r.bytes > largeMessage {
 		s.conn.Via().BeforeWait()
 	}
-	s.in, s.waited = r.Message, time.Since(r.arrived)
+	s.in = r.Message
+	s.inbox.waited = time.Since(r.arrived)
 	if r.inquiry != nil {
 		s.prefetched = r.inquiry.reply.Load()
 	}
 	s.release(r) // the handler may need this memory for its own copy
 	s.handle(false)
-	s.prefetched, s.waited = nil, 0
+	s.prefetched = nil
+	s.inbox.waited = 0
 	for _, s.in = range r.pieces {
 		s.handle(true)
 	}

@@ -170,12 +170,11 @@ type Session struct {
 	in        wamp.Message
 	frame     []byte // the message that in aliases
 	inbox     *inbox
-	waited    time.Duration // see Waited
-	admitter  callAdmitter  // the handler, or nil
-	requests  uint32        // see Requests
-	left      bool          // handler.Leave was called
-	reused    bool          // the connection had a session before
-	large     bool          // frame is a large message
+	admitter  callAdmitter // the handler, or nil
+	requests  uint32       // see Requests
+	left      bool         // handler.Leave was called
+	reused    bool         // the connection had a session before
+	large     bool         // frame is a large message
 	continues bool
 	accessState
 	runningJobs //nolint:unused // read through hidden.Of

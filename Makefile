@@ -86,9 +86,11 @@ OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) 
 
 # The slowest tests are left to make test-slow: installations of the chart, long histories of the operator, floods and storms.
 SLOW_TESTS := Lifecycle UpgradeWithoutNamespace MakeInstallUndeployAndUninstall TemplateHasWhatInstallMakes UpgradeWithReusedValues \
-	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt \
+	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt EveryValue \
 	Faults Rollout SplitSnapshot TwoOperatorsOnOneNamespace ManyTransitionsAtOnce ThousandsOfProcedures ManifestForProduction \
-	Flood BubbleStorm BubbleManyMembers
+	RestoredObjectsAreAdopted RestoreKeepsTheWinners UpgradeOfTheOperator RepairsBackOff \
+	Flood BubbleStorm BubbleManyMembers CountedMemoryIsTheLiveHeap DeclaredConcurrencyRefusesNothing \
+	SimulationRepeatsItself SimulationOfEditedServicesRepeatsItself
 SLOW := Test($(shell echo $(SLOW_TESTS) | tr ' ' '|'))
 
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.

@@ -90,14 +90,14 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 }
 
 // RevokeService revokes the registrations with the policy single that a session of this router has in a service.
-// An edit of invoke removes no callee, so registrations from before that edit stay until they keep the holder from registering.
+// Of those from before an edit of invoke, it revokes only the ones that keep the holder from registering the procedure.
 func (m *Machine) RevokeService(service Key, session wamp.ID) {
 	holder := m.list(service).Holder()
-	holderIsRefused := holder != nil && holder.Standing().Refused > 0
 	for _, key := range m.proceduresOf(service, session) {
 		list := m.list(key)
 		e := list.FindSession(m.self, session)
-		if e != nil && !e.Left() && (e.Invoke == registry.Single || list.Invoke == registry.Single && holderIsRefused) {
+		blocksHolder := list.Invoke == registry.Single && holder != nil && list.FindSession(holder.Member, holder.Session) == nil
+		if e != nil && !e.Left() && (e.Invoke == registry.Single || blocksHolder) {
 			m.host.Revoke(registry.RecordKey{Realm: key.Realm, URI: key.URI, Match: key.Match, Session: session})
 		}
 	}

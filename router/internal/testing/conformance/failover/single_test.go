@@ -59,6 +59,24 @@ func TestPartRegisteredBeforeAnEditToSingleKeepsNoInstanceOut(t *testing.T) {
 	})
 }
 
+// The stray callee has an optional procedure, which does not count for the size of an instance.
+func TestEditToSingleKeepsAStandbyBesideAStrayCallee(t *testing.T) {
+	const procedures = belowSvc + ", {uri: svc.extra, optional: true}"
+	withFenced(t, "first", serviceWith("svc", procedures, "invoke: first"), func(_ *testing.T, f *fenced) {
+		active := f.start(0, "a")
+		f.start(1, "b")
+		f.start(1, "stray", "svc.extra")
+		f.declareInTurn(serviceWith("svc", procedures, "invoke: single"), 0, 1, 2)
+		time.Sleep(3 * time.Second)
+		active.register("svc.extra")
+		time.Sleep(5 * time.Second)
+		f.servedBy("a", "svc.a", "svc.extra")
+		f.hostOf("a").Pause()
+		time.Sleep(15 * time.Second)
+		f.servedBy("b", "svc.a", "svc.b")
+	})
+}
+
 // An instance that asks only once would serve two procedures instead of three.
 func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {

@@ -13,18 +13,19 @@ type Job struct {
 	id  uint64
 }
 
-// JobOf returns the job in the first argument of a call about a lease.
+// JobOf returns the job that a call about a lease names, in its first argument or by keyword.
 func JobOf(p wamp.Payload) Job {
+	named, _ := wamp.Dict{Format: p.Format, Raw: p.Kwargs}.Get("registration")
 	arguments, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
-	if !ok {
-		return Job{}
+	if ok {
+		for first := range arguments {
+			named = first
+			break
+		}
 	}
-	for first := range arguments {
-		uri, _ := first.Str()
-		id, _ := first.Uint()
-		return Job{uri: strings.Clone(uri), id: id}
-	}
-	return Job{}
+	uri, _ := named.Str()
+	id, _ := named.Uint()
+	return Job{uri: strings.Clone(uri), id: id}
 }
 
 // RunningJobs has the jobs of a session that were last told that they have the lease. It only distinguishes a renewal from

@@ -51,6 +51,22 @@ func TestRenewalPassesWaitingRequests(t *testing.T) {
 	}
 }
 
+func TestRenewalMayNameItsProcedureInAnyWay(t *testing.T) {
+	withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
+		for _, procedure := range []any{"svc.a", uint64(f.registration(f.caller))} {
+			_, err := active.Call("wamp.service.lease", procedure)
+			f.must(err)
+			slow := active.StartCall("slow")
+			began := time.Now()
+			_, err = active.CallWith("wamp.service.lease", nil, map[string]any{"registration": procedure})
+			if took := time.Since(began); err != nil || took > time.Second {
+				t.Errorf("the renewal for %v took %v: %v", procedure, took, err)
+			}
+			<-slow
+		}
+	})
+}
+
 func TestLeaseRequestThatChangesTheLeaseKeepsItsOrder(t *testing.T) {
 	t.Parallel()
 	for _, behind := range []string{"no lease", "release", "UNREGISTER"} {

@@ -40,13 +40,28 @@ func (n *Node) checkLinks() {
 		now := registry.MonotonicNanos(time.Now())
 		n.table.Members.Range(func(_, value any) bool {
 			m := value.(*registry.Member)
-			age := time.Duration(now - m.LastConfirmed.Load())
-			if age > checkLinkAfter && age < checkLinkUntil {
+			if needsLinkCheck(m, now) {
 				peer.Send(m, nil, wire.Fence{Number: isLinkCheck | uint64(now)})
 			}
 			return true
 		})
 	}
+}
+
+// needsLinkCheck reports whether the link to a member lacks a recent confirmation. A new link has none until heartbeats
+// have gone both ways.
+func needsLinkCheck(m *registry.Member, now int64) bool {
+	confirmed := m.LastConfirmed.Load()
+	if confirmed != 0 {
+		age := time.Duration(now - confirmed)
+		return age > checkLinkAfter && age < checkLinkUntil
+	}
+	current := m.Link.Load()
+	if current == nil || !m.Up.Load() {
+		return false
+	}
+	l, ok := (*current).(*nodeLink)
+	return ok && time.Since(l.UpSince) < checkLinkUntil
 }
 
 // receiveLinkCheck handles the answer to a link check, and reports whether the frame is one.

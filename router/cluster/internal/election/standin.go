@@ -18,7 +18,10 @@ func (m *Machine) appointStandIns(c *candidate) {
 	if c.pool || !m.isOutdated(c) {
 		return
 	}
-	services := slices.DeleteFunc(m.targetsOf(c), func(service Key) bool { return m.declaredScope(service) == c.next.Scope })
+	// The holder's own service waits for the tenure too, even if an edit has given that name to other procedures.
+	services := slices.DeleteFunc(append(m.targetsOf(c), c.key), func(service Key) bool {
+		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
+	})
 	if len(services) == 0 || !m.mayAwaitCall(c) {
 		return
 	}

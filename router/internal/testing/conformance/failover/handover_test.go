@@ -123,6 +123,25 @@ func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 	}
 }
 
+// The services swap their names while a handler of one is about to call the other, which has no active instance yet.
+func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
+	documents := func(a, b string) string { return serviceOf(a, "{uri: svc.a}") + serviceOf(b, "{uri: svc.b}") }
+	withStandbys(t, "first", "", documents("red", "green"), func(t *testing.T, s *standbyService) {
+		active := s.join(0, "a")
+		s.must(s.register(active, "a", "svc.a"))
+		time.Sleep(2 * time.Second)
+		wait := s.stream(time.Second, time.Second, "svc.a", 1500, "svc.b")
+		time.Sleep(100 * time.Millisecond)
+		s.c.Declare(routertest.OpenRealm + documents("green", "red"))
+		s.must(s.register(active, "a", "svc.b"))
+		if took := wait(); took > 2*time.Second {
+			t.Errorf("a call of 1.5 s took %v", took)
+		}
+		s.answers(2, "a")
+		s.worked("a")
+	})
+}
+
 // The job needs more than half of the router's drainTimeout of 20 s.
 func TestJobFinishesWhenItsRouterStops(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "failover: {finishWithin: 60s}")

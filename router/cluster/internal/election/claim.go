@@ -275,6 +275,8 @@ func (m *Machine) keepsMajority(c *candidate) bool {
 		c.backed = true
 	case c.backed:
 		return m.table.Flaw.Is(flaw.EndlessTerm)
+	case c.next.Term == 0 && c.next.CutOff: // a term may have begun elsewhere, and the votes would not show that
+		return false
 	case c.since.IsZero():
 		c.since = m.now
 	}

@@ -109,6 +109,9 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 			"%q is declared with invoke %q, this registration asks for %q; register with invoke %q",
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
+	if key.IsService() && (invoke == registry.RoundRobin || invoke == registry.Random) {
+		invoke = registry.First // the candidates of a pool are standbys, also when the declaration is gone
+	}
 	stamp := uint64(m.Now.UnixMicro())
 	if stamp <= m.maxStamp { // the two sides of a split must not continue with the same stamps
 		stamp = m.maxStamp + 1 + uint64(m.random(256))

@@ -215,10 +215,11 @@ func (m *Machine) occupied(claim *tenure, strict bool) *territory {
 }
 
 // hasRival reports whether a tenure of another session overlaps a tenure, and holds or has the vote of this router. A
-// callee that only finishes the calls from before its election is no rival of a holder, and has none.
+// callee that only finishes the calls from before its election is no rival of a holder. It has a rival only if a term
+// began first, as on the other side of a split.
 func (m *Machine) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 || m.table.Flaw.Is(flaw.BlindVote) {
-		return false
+		return subject.Term == 0 && subject.followsTerm
 	}
 	isRival := func(t *tenure) bool {
 		switch {
@@ -275,8 +276,6 @@ func (m *Machine) keepsMajority(c *candidate) bool {
 		c.backed = true
 	case c.backed:
 		return m.table.Flaw.Is(flaw.EndlessTerm)
-	case c.next.Term == 0 && c.next.CutOff: // a term may have begun elsewhere, and the votes would not show that
-		return false
 	case c.since.IsZero():
 		c.since = m.now
 	}

@@ -33,9 +33,9 @@
 // Finishing can return to Active, and every phase to Standby. phase.go has the table.
 //
 // Without an election, invoke chooses the callee. When a procedure gets an election, that callee goes from Standby to Active
-// without a claim, only to finish its calls. Its tenure has no term. Every router votes for it, so it asks for no votes after
-// its router was cut off. When a procedure loses its election, the holder's tenure lasts until the calls with its term have ended,
-// so that the next claim waits for them.
+// without a claim, only to finish its calls. Its tenure has no term. A router votes for it unless another callee already
+// had the procedure in a term. When a procedure loses its election, the holder's tenure lasts until the calls with its term
+// have ended, so that the next claim waits for them.
 //
 // # Rules
 //

@@ -214,7 +214,7 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 	}
 	el := m.election(p.Key)
 	m.noteRoster(p, old, next)
-	m.noteTenure(el, old, next)
+	m.noteTenure(el, before, old, next)
 	if next == nil {
 		m.notePlace(el, before, old)
 	}

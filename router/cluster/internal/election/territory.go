@@ -46,6 +46,9 @@ type tenure struct {
 	standing.Tenure
 	// voted reports that this router has voted for the tenure in its present term.
 	voted bool
+	// followsTerm reports that another callee had the list in a term when this router learned of the tenure. It matters
+	// only for a tenure without a term, which has made no claim.
+	followsTerm bool
 }
 
 type tenureKey struct {
@@ -244,8 +247,8 @@ func (m *Machine) noteChange(t *territory) {
 	m.territories.release(t)
 }
 
-// noteTenure keeps the tenures and the terms in step with a record. Either entry may be nil.
-func (m *Machine) noteTenure(el *election, old, next *registry.Entry) {
+// noteTenure keeps the tenures and the terms in step with a record. Either entry may be nil. list is from before the change.
+func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next *registry.Entry) {
 	var before, after standing.Tenure
 	if old != nil {
 		before = old.Standing().Tenure
@@ -273,6 +276,10 @@ func (m *Machine) noteTenure(el *election, old, next *registry.Entry) {
 	}
 	if t == nil {
 		t = &tenure{member: e.Member, session: e.Session}
+		if after.Term == 0 {
+			holder := holderOf(list)
+			t.followsTerm = holder != nil && holder.Session != e.Session && list.Tenure(holder).Term != 0
+		}
 		m.territories.tenures[key] = t
 	}
 	t.voted = t.voted && t.Term == after.Term

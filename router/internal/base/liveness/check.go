@@ -39,7 +39,8 @@ type check struct {
 	quiet     time.Duration // since the ping, or else since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
-	// settled reports that the last sample showed no output, open call, ping or probe that awaits an answer.
+	// settled reports that the callee has limits, and that the last sample showed no output, open call, ping or probe that
+	// awaits an answer.
 	settled bool
 }
 
@@ -64,7 +65,8 @@ func (c *check) run(elapsed time.Duration) bool {
 	wasWoken := c.state.Swap(checked) == woken
 	queued := c.conn.Queued()
 	state, isTCP := c.conn.TCPState()
-	pending := wasWoken || isTCP && (queued || state.InFlight || state.Unsent)
+	unacknowledged := isTCP && (queued || state.InFlight || state.Unsent)
+	pending := wasWoken || unacknowledged
 	if c.limitsAge += elapsed; c.limitsAge >= limitsEvery || !pending && c.limits == (Limits{}) {
 		c.limits, c.limitsAge = c.callee.Limits(), 0
 	}
@@ -89,7 +91,7 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.conn.Drop(why)
 		return false
 	}
-	c.settled = !pending && !c.pinged && !c.acks.waiting && !c.callee.Working()
+	c.settled = c.limits != (Limits{}) && !unacknowledged && !c.pinged && !c.acks.waiting && !c.callee.Working()
 	return pending || replaceable || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
 		!c.state.CompareAndSwap(checked, resting)
 }

@@ -200,8 +200,8 @@ func TestCalleeThatOnlyRenewsIsSampledLessOften(t *testing.T) {
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.samples > 3*renewals {
-			t.Errorf("%d samples for %d renewals, want at most three for each", p.samples, renewals)
+		if p.samples > 2*renewals {
+			t.Errorf("%d samples for %d renewals, want at most two for each", p.samples, renewals)
 		}
 	})
 }

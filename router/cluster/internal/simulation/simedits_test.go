@@ -38,6 +38,8 @@ type simEditedRouter struct {
 	clients []*simClient
 	// edit is the number of the edit that it has loaded.
 	edit int
+	// quorum is that of the documents that the router has loaded.
+	quorum int
 }
 
 // TestSimulationOfEditedServices plays the scenarios of package servicetest.
@@ -129,7 +131,7 @@ func (w *simEdits) troubleOf(kind servicetest.Kind) simTrouble {
 
 func (w *simEdits) playScenario() {
 	s := w.net
-	s.declare = w.compile(w.scenario.Documents(w.size))
+	s.declare, _ = w.compile(w.scenario.Documents(w.size))
 	for range w.size {
 		w.start()
 	}
@@ -154,23 +156,24 @@ func (w *simEdits) playScenario() {
 	}
 }
 
-// compile returns the declarations of documents, as a router derives them.
-func (w *simEdits) compile(documents string) map[registry.ProcedureKey]registry.Declaration {
+// compile returns the declarations and the quorum of documents, as a router derives them.
+func (w *simEdits) compile(documents string) (map[registry.ProcedureKey]registry.Declaration, int) {
 	docs, err := config.ParseDocuments("simulation.yaml", []byte(documents))
 	if err != nil {
 		w.net.fail("%v in\n%s", err, documents)
-		return nil
+		return nil, 0
 	}
 	declared, err := realms.DeclarationsOf(docs)
 	if err != nil {
 		w.net.fail("%v in\n%s", err, documents)
 	}
-	return declared
+	return declared, docs.Quorum()
 }
 
 func (w *simEdits) equipRouter(n *simNode) {
 	realm := &simClientRealm{Realm: n.realm, w: w, node: n}
 	r := &simEditedRouter{dealer: dealer.New("realm1", realm, meta.New(meta.Config{Realm: realm}), dealer.Limits{}), edit: w.edits}
+	r.quorum = w.net.quorum
 	r.declare(w.net.declare)
 	w.routers[n] = r
 	n.dealerPending = r.pending
@@ -256,8 +259,9 @@ func (w *simEdits) Connect(instance string, client servicetest.Client) (servicet
 // Declare implements servicetest.Driver. Routers that start get the latest declarations.
 func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 	s := w.net
-	declared := w.compile(documents)
+	declared, quorum := w.compile(documents)
 	s.declare = declared
+	s.quorum = quorum
 	w.edits++
 	edit := w.edits
 	behind := func(n *simNode) bool { return w.routers[n].edit < edit }
@@ -266,6 +270,10 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 			if behind(n) {
 				s.note("%s loads edit %d", n.id, edit)
 				w.routers[n].edit = edit
+				if w.routers[n].quorum != quorum {
+					w.routers[n].quorum = quorum
+					n.step(func(m *control.Machine) { m.SetQuorum(quorum) })
+				}
 				n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 				w.routers[n].declare(declared)
 			}

@@ -22,6 +22,15 @@ const (
 	wampProcedure = "(WampProcedure)"
 )
 
+// Settings whose edit must disturb nothing.
+const (
+	notExclusive  = "exclusive: false"
+	available     = "partitionPolicy: Available"
+	longerSilence = "unreachableAfter: 4s, unresponsiveAfter: 20s"
+)
+
+var otherSettings = []string{notExclusive, available, longerSilence}
+
 // declaration is one version of the WampServices and WampProcedures. All have the same settings.
 type declaration struct {
 	// homes has the home of each of procedures. It is not changed after a step has it.
@@ -32,6 +41,10 @@ type declaration struct {
 	leaseDuration time.Duration
 	// drained, canary and preferred are names of instances, or empty.
 	drained, canary, preferred string
+	// optional is the procedure that a successor need not have, or empty.
+	optional string
+	// setting is the one of otherSettings that differs from the first declaration, or empty.
+	setting string
 }
 
 // pool reports whether all instances serve calls.
@@ -105,7 +118,8 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	write := func(kind, name, spec string) {
 		fmt.Fprintf(&b, "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: {%s}}\n", kind, name, spec)
 	}
-	if s.Majority {
+	majority := s.Majority && d.setting != available
+	if majority {
 		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
 	}
 	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, enforcement: Override, invoke: " + d.invoke + d.traffic()
@@ -113,22 +127,42 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	if d.preferred != "" && !d.pool() {
 		failover += ", failbackAfter: 500ms, prefer: [" + d.preferred + "]"
 	}
+	if d.setting == notExclusive || d.setting == longerSilence {
+		failover += ", " + d.setting
+	}
 	for _, name := range d.services() {
-		uris := d.proceduresOf(name)
-		entries := "{uri: " + strings.Join(uris, "}, {uri: ") + "}"
-		if d.byPattern && len(uris) == len(procedures) {
-			entries = "{uri: svc., match: prefix}"
-		}
-		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, entries, failover))
+		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, d.entries(name), failover))
+	}
+	if d.setting != notExclusive { // only a WampService is exclusive by default
+		failover += fmt.Sprintf(", exclusive: %t", majority)
 	}
 	for _, uri := range d.proceduresOf(wampProcedure) {
 		spec := common + ", uri: " + uri
 		if !d.pool() {
-			spec += fmt.Sprintf(", failover: {%s, exclusive: %t}", failover, s.Majority)
+			spec += ", failover: {" + failover + "}"
 		}
 		write("WampProcedure", uri, spec)
 	}
 	return b.String()
+}
+
+// entries returns the entries of the field procedures of a WampService.
+func (d declaration) entries(service string) string {
+	var entries []string
+	uris := d.proceduresOf(service)
+	byPrefix := d.byPattern && len(uris) == len(procedures)
+	if byPrefix {
+		entries = append(entries, "{uri: svc., match: prefix}")
+	}
+	for _, uri := range uris {
+		switch {
+		case uri == d.optional:
+			entries = append(entries, "{uri: "+uri+", optional: true}")
+		case !byPrefix:
+			entries = append(entries, "{uri: "+uri+"}")
+		}
+	}
+	return strings.Join(entries, ", ")
 }
 
 // traffic returns the field traffic with a leading comma, or nothing.

@@ -105,7 +105,11 @@ func Generate(seed uint64) *Scenario {
 	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
 	s.first.invoke = s.invoke
 	s.generateSteps(random)
-	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51))) // a source of its own keeps the other steps of each seed
+	// Sources of their own keep the other steps of each seed. They are chosen so that test/seeds.txt keeps its scenarios.
+	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51)))
+	s.addEditsOfOptional(rand.New(rand.NewPCG(seed, 165156)))
+	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))
+	s.addEditsOfSettings(rand.New(rand.NewPCG(seed, 167474)))
 	return s
 }
 
@@ -174,37 +178,6 @@ func (s *Scenario) someStep(random *rand.Rand, d declaration) step {
 
 func someLag(random *rand.Rand) time.Duration {
 	return pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
-}
-
-// addEditsOfInvoke puts changes of the policy between the steps of some scenarios. It leaves out those with deletions,
-// after which the policy is the one that the instances have asked for.
-func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
-	policies := []string{"first", "last", "roundrobin", "random"}
-	quarter := 0
-	if s.invoke == "single" { // the other scenarios have prefer and drains, which need standbys
-		policies = append(policies, "single", "single")
-		quarter = 1 // has none of test/seeds.txt, whose scenarios must not change
-	}
-	s.editsInvoke = !s.mayDelete && random.IntN(4) == quarter
-	if !s.editsInvoke {
-		return
-	}
-	var steps []step
-	current := s.first
-	previous := Warmup
-	for _, next := range s.steps {
-		if next.at > previous && random.IntN(3) == 0 {
-			current.invoke = pick(random, policies)
-			steps = append(steps, step{at: between(random, previous, next.at), action: edit, edited: current, what: "invoke", lag: someLag(random)})
-		}
-		if next.action == edit {
-			next.edited.invoke = current.invoke
-			current = next.edited
-		}
-		steps = append(steps, next)
-		previous = max(previous, next.at)
-	}
-	s.steps = steps
 }
 
 // hasStandbys reports whether instances that are not active are registered.

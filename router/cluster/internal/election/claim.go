@@ -304,7 +304,8 @@ func (m *Machine) onVoteRequest(from *registry.Member, r *VoteRequest) {
 		answer.Granted = m.vote(t, m.needsMajority(list))
 		// No other candidate has got a lease while a holder kept its majority.
 		knowsLeases := t.Phase.Holds() || !m.mayHaveForgottenLease(r.Election)
-		answer.Binding = m.needsMajority(list) && !m.mayHaveVoted() && knowsLeases
+		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
+		answer.Binding = list.Exclusive && !m.hasRival(t, true) && !m.mayHaveVoted() && knowsLeases
 		for _, overlap := range m.overlapping(r.Election, t.territory.encoded) {
 			m.forwardLease(from, overlap)
 			answer.Ended = max(answer.Ended, overlap.handedOverTerm())

@@ -1,0 +1,47 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// An edit of partitionPolicy to Majority reaches the router of the holder long before the others.
+func TestHolderKeepsItsLeaseWhileOnlyItsRouterNeedsAMajority(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(0)
+	declare := func(exclusive bool, nodes ...*simNode) {
+		declared := map[registry.ProcedureKey]registry.Declaration{}
+		declareServices(declared)
+		for _, d := range declared {
+			d.Failover.Exclusive = exclusive
+		}
+		for _, n := range nodes {
+			n.step(func(m *control.Machine) { m.SetDeclared(declared) })
+		}
+	}
+	declare(false, s.holder, s.voter, s.standby)
+	s.pass(2 * control.LeaseExpiry)
+	s.register(s.holder)
+	s.pass(time.Second)
+	renew := func() (answer control.Leased) {
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session}
+		s.holder.step(func(m *control.Machine) {
+			m.Lease(request, func(l control.Leased) { answer = l })
+		})
+		s.pass(500 * time.Millisecond)
+		return answer
+	}
+	first := renew()
+
+	s.holder.step(func(m *control.Machine) { m.SetQuorum(3) })
+	declare(true, s.holder)
+	for i := range 20 {
+		answer := renew()
+		if !answer.Held || answer.Recalled || answer.Term != first.Term {
+			t.Fatalf("renewal %d is answered with %+v, want the lease in term %d", i, answer, first.Term)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
@@ -107,7 +107,7 @@ func (p *plugin) namesInCluster(cmd *cobra.Command, cluster string, choose func(
 		if err != nil {
 			return nil
 		}
-		return choose(report.Names(c))
+		return choose(render.Names(c))
 	})
 }
 

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 )
 
 func explainCommand(p *plugin) *cobra.Command {
@@ -28,11 +28,11 @@ If both kinds have the name, write wampservice/NAME for the service.`,
 			}
 			if service := found[0].service; service != nil {
 				c, missing := s.Look(cmd.Context(), service.Spec.ClusterRef.Key(service.Namespace))
-				return p.print(cmd.OutOrStdout(), report.NewServiceExplanation(service, c, missing))
+				return p.print(cmd.OutOrStdout(), render.NewServiceExplanation(service, c, missing))
 			}
 			procedure := found[0].procedure
 			c, missing := s.Look(cmd.Context(), procedure.Spec.ClusterRef.Key(procedure.Namespace))
-			return p.print(cmd.OutOrStdout(), report.NewExplanation(procedure, c, missing))
+			return p.print(cmd.OutOrStdout(), render.NewExplanation(procedure, c, missing))
 		},
 	}
 	p.outputFlag(cmd)

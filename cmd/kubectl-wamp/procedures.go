@@ -8,12 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
 func proceduresCommand(p *plugin) *cobra.Command {
-	var filter report.Filter
+	var filter render.Filter
 	cmd := &cobra.Command{
 		Use:   "procedures CLUSTER",
 		Short: "List the registered and declared procedures of a WampCluster",
@@ -35,7 +35,7 @@ func proceduresCommand(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.print(cmd.OutOrStdout(), report.NewProcedures(c, filter))
+			return p.print(cmd.OutOrStdout(), render.NewProcedures(c, filter))
 		},
 	}
 	p.realmFlag(cmd, &filter.Realm, "show only this realm")

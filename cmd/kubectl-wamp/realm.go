@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -56,7 +56,7 @@ It connects to a router through the API server. Without --authid it joins anonym
 // entry is how a command gets into the realm that its flags choose.
 type entry struct {
 	p    *plugin
-	at   place.Place
+	at   connection.Place
 	door *door // found for the first connection, and used by all
 }
 
@@ -71,7 +71,7 @@ func (e *entry) connect(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Cl
 		return nil, err
 	}
 	change(&cfg)
-	return place.Dial(cmd, cfg)
+	return connection.Dial(cmd, cfg)
 }
 
 // door is a realm of a WampCluster, with a log-in.
@@ -81,7 +81,7 @@ type door struct {
 	// routers are the pods: first those that are ready, then others, which may be when a connection is lost.
 	routers []corev1.Pod
 	ready   int
-	at      place.Place
+	at      connection.Place
 	secret  string // where no file has it
 	turn    int
 }
@@ -188,10 +188,10 @@ func (d *door) login(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 			return nil
 		}
 	}
-	if !place.Terminal(cmd) {
+	if !connection.Terminal(cmd) {
 		return fmt.Errorf("reading the secret of %s (use --secret-file instead): %w", d.at.AuthID, err)
 	}
-	d.secret, err = place.Typed(cmd, d.at.AuthID)
+	d.secret, err = connection.Typed(cmd, d.at.AuthID)
 	return err
 }
 

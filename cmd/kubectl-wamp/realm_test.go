@@ -32,7 +32,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -350,7 +350,7 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 		args = strings.ReplaceAll(args, luggageDir, dir)
 	}
 	root := &cobra.Command{Use: "wamp-router", SilenceErrors: true, SilenceUsage: true}
-	var at place.Place
+	var at connection.Place
 	root.AddCommand(verbs.Some("wamp-router", nil, func(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
 		cfg, err := at.Config(func() (string, error) { return "", errors.New("no secret") })
 		if err != nil {
@@ -358,7 +358,7 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 		}
 		cfg.NetDial = c.reach
 		change(&cfg)
-		return place.Dial(cmd, cfg)
+		return connection.Dial(cmd, cfg)
 	}, "bench")...)
 	at.Flags(root.Commands()[0])
 	r, w := io.Pipe()

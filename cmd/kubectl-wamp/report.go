@@ -28,7 +28,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
@@ -103,8 +103,8 @@ type archive struct {
 
 func (a *archive) collect(cmd *cobra.Command, p *plugin) {
 	ctx := cmd.Context()
-	a.print("status.txt", report.NewStatus(a.c, a.at))
-	a.print("procedures.txt", report.NewProcedures(a.c, report.Filter{}))
+	a.print("status.txt", render.NewStatus(a.c, a.at))
+	a.print("procedures.txt", render.NewProcedures(a.c, render.Filter{}))
 	a.versions(cmd, p)
 	a.routers()
 	operators := a.resources(ctx)
@@ -131,7 +131,7 @@ func (a *archive) print(name string, r inspect.Report) {
 }
 
 func (a *archive) versions(cmd *cobra.Command, p *plugin) {
-	v := &report.Versions{Client: versionString()}
+	v := &render.Versions{Client: versionString()}
 	if err := p.versions(cmd, v, false); err != nil {
 		a.lacks("versions", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 )
 
 func statusCommand(p *plugin) *cobra.Command {
@@ -60,7 +60,7 @@ func (p *plugin) status(cmd *cobra.Command, s *session, name types.NamespacedNam
 	if err != nil {
 		return err
 	}
-	status := report.NewStatus(c, p.now())
+	status := render.NewStatus(c, p.now())
 	if err := p.print(cmd.OutOrStdout(), status); err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error
 			unattended[list[i].Namespace] = s.Unattended(cmd.Context(), list[i].Namespace)
 		}
 	}
-	if err := p.print(cmd.OutOrStdout(), report.NewClusters(list, unattended, p.now())); err != nil {
+	if err := p.print(cmd.OutOrStdout(), render.NewClusters(list, unattended, p.now())); err != nil {
 		return err
 	}
 	return p.checkAll(cmd.Context(), s, list)
@@ -97,13 +97,13 @@ func (p *plugin) checkAll(ctx context.Context, s *session, list []v1alpha1.WampC
 	if !p.check {
 		return nil
 	}
-	var all []*report.Status
+	var all []*render.Status
 	for i := range list {
 		c, err := s.Look(ctx, client.ObjectKeyFromObject(&list[i]))
 		if err != nil {
 			return err
 		}
-		all = append(all, report.NewStatus(c, p.now()))
+		all = append(all, render.NewStatus(c, p.now()))
 	}
 	return p.check.Verdict(all...)
 }

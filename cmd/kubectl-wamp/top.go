@@ -10,7 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
@@ -48,11 +48,11 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			}
 			var of *snapshot.ProcedureKey
 			if len(args) == 2 {
-				key, err := report.Choose(c, realm, args[1], match)
+				key, err := render.Choose(c, realm, args[1], match)
 				if err != nil {
 					return err
 				}
-				if !report.Declared(c, key) {
+				if !render.Declared(c, key) {
 					return fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", args[1])
 				}
 				of = &key
@@ -62,11 +62,11 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				return err
 			}
 			defer figures.Close()
-			var window report.TopWindow
+			var window render.TopWindow
 			tick := time.NewTicker(every)
 			defer tick.Stop()
 			for seen := 0; ; seen++ {
-				now := &report.TopSample{At: time.Now()}
+				now := &render.TopSample{At: time.Now()}
 				now.Figures, now.Trouble, err = figures.Read(cmd.Context(), of)
 				switch {
 				case cmd.Context().Err() != nil:

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -67,7 +67,7 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 		}()
 	}
 	code, out, said := s.execute(t.Context(), "top", "demo", "com.example.resize", "--every", "2s", "--count", "1", "-o", "json")
-	var top report.Top
+	var top render.Top
 	if err := json.Unmarshal([]byte(out), &top); err != nil || code != 0 {
 		t.Fatalf("code %d, %v: %s%s", code, err, out, said)
 	}

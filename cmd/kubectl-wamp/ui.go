@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
@@ -114,19 +114,19 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 		if err := s.Attach(ctx, c); err != nil {
 			return nil, errors.New(explained(err))
 		}
-		s.attached, s.partial, s.declared = time.Now(), c.Partial, report.Declarations(c)
+		s.attached, s.partial, s.declared = time.Now(), c.Partial, render.Declarations(c)
 	}
 	c.Partial = s.partial
 	token, err := s.Token(ctx, s.name)
 	if err != nil {
 		c.Silence = err.Error()
 	}
-	out := &ui.Cluster{Name: s.name.String(), Replicas: int(resource.Replicas(&c.Object)), Problems: report.Problems(c, s.now()), Declared: s.declared, Known: true}
+	out := &ui.Cluster{Name: s.name.String(), Replicas: int(resource.Replicas(&c.Object)), Problems: render.Problems(c, s.now()), Declared: s.declared, Known: true}
 	last := s.getters
 	s.getters = map[string]getter{}
 	for i := range c.Pods {
 		pod := &c.Pods[i]
-		r := ui.Router{Name: pod.Name, ID: string(pod.UID) + "/" + token, Place: pod.Spec.NodeName, State: report.Absence(pod)}
+		r := ui.Router{Name: pod.Name, ID: string(pod.UID) + "/" + token, Place: pod.Spec.NodeName, State: render.Absence(pod)}
 		if pod.Status.Phase == corev1.PodRunning && token != "" {
 			g := last[pod.Name]
 			if g.id != r.ID {

@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 )
 
 func versionCommand(p *plugin) *cobra.Command {
@@ -23,7 +23,7 @@ that the routers of the WampClusters in the namespace report.`,
   kubectl wamp version --client`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			v := &report.Versions{Client: versionString()}
+			v := &render.Versions{Client: versionString()}
 			if !onlyClient {
 				if err := p.versions(cmd, v, everywhere); err != nil {
 					return err
@@ -41,7 +41,7 @@ that the routers of the WampClusters in the namespace report.`,
 // operatorLabels are on the operator's Deployment, whatever it was installed with.
 var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "wamp-operator"}
 
-func (p *plugin) versions(cmd *cobra.Command, v *report.Versions, everywhere bool) error {
+func (p *plugin) versions(cmd *cobra.Command, v *render.Versions, everywhere bool) error {
 	s, err := p.connect(p)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (p *plugin) versions(cmd *cobra.Command, v *report.Versions, everywhere boo
 	}
 	for i := range deployments.Items {
 		d := &deployments.Items[i]
-		o := report.Operator{Namespace: d.Namespace, Name: d.Name, Ready: d.Status.ReadyReplicas, Replicas: 1}
+		o := render.Operator{Namespace: d.Namespace, Name: d.Name, Ready: d.Status.ReadyReplicas, Replicas: 1}
 		if d.Spec.Replicas != nil {
 			o.Replicas = *d.Spec.Replicas
 		}
@@ -67,7 +67,7 @@ func (p *plugin) versions(cmd *cobra.Command, v *report.Versions, everywhere boo
 		}
 		v.Operators = append(v.Operators, o)
 	}
-	slices.SortFunc(v.Operators, func(a, b report.Operator) int { return strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name) })
+	slices.SortFunc(v.Operators, func(a, b render.Operator) int { return strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name) })
 	clusters, err := s.clusters(ctx, everywhere)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (p *plugin) versions(cmd *cobra.Command, v *report.Versions, everywhere boo
 		if err != nil {
 			return err
 		}
-		v.Clusters = append(v.Clusters, report.NewRouters(c))
+		v.Clusters = append(v.Clusters, render.NewRouters(c))
 		if c.Silence != "" {
 			v.Notes = append(v.Notes, "The routers of "+clusters[i].Namespace+"/"+clusters[i].Name+" did not report their versions: "+c.Silence+".")
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
@@ -69,7 +69,7 @@ service, and whether the callee lists of the routers are the same. It reads the 
 				return err
 			}
 			defer readers.Close()
-			status := report.NewStatus(c, time.Now())
+			status := render.NewStatus(c, time.Now())
 			if err := output.Print(cmd.OutOrStdout(), status); err != nil {
 				return err
 			}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
@@ -45,12 +45,12 @@ func (p *chooser) fromRouters(finders ...func(*routers.Cluster) []string) cobra.
 }
 
 func procedureNames(c *routers.Cluster) []string {
-	procedures, _ := report.Names(c)
+	procedures, _ := render.Names(c)
 	return procedures
 }
 
 func serviceNames(c *routers.Cluster) []string {
-	_, services := report.Names(c)
+	_, services := render.Names(c)
 	return services
 }
 

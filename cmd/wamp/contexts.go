@@ -14,13 +14,13 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 )
 
 // contexts is the file of saved places.
 type contexts struct {
-	Current  string                 `yaml:"current,omitempty"`
-	Contexts map[string]place.Place `yaml:"contexts"`
+	Current  string                      `yaml:"current,omitempty"`
+	Contexts map[string]connection.Place `yaml:"contexts"`
 }
 
 // file returns where the contexts are.
@@ -105,7 +105,7 @@ WAMP_CONFIG names.`,
 				return err
 			}
 			for _, name := range slices.Sorted(maps.Keys(saved.Contexts)) {
-				at, mark := saved.Contexts[name].Over(place.Place{Addresses: []string{place.DefaultAddress}, Realm: place.DefaultRealm, Method: "anonymous"}), " "
+				at, mark := saved.Contexts[name].Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm, Method: "anonymous"}), " "
 				if name == saved.Current {
 					mark = "*"
 				}
@@ -151,7 +151,7 @@ you may read.`,
 				return err
 			}
 			if saved.Contexts == nil {
-				saved.Contexts = map[string]place.Place{}
+				saved.Contexts = map[string]connection.Place{}
 			}
 			saved.Contexts[name], saved.Current = at, name
 			return saved.save()
@@ -160,7 +160,7 @@ you may read.`,
 }
 
 // makeAbsolute changes the files of a place so that they are found from any folder.
-func makeAbsolute(at *place.Place) error {
+func makeAbsolute(at *connection.Place) error {
 	for _, path := range at.Files() {
 		if *path == "" {
 			continue
@@ -176,7 +176,7 @@ func makeAbsolute(at *place.Place) error {
 
 // withFilesFound resolves the relative paths of a saved context from the folder of the contexts file. A file that is
 // not there is left to the working folder.
-func withFilesFound(at place.Place) place.Place {
+func withFilesFound(at connection.Place) connection.Place {
 	contexts, err := file()
 	if err != nil {
 		return at
@@ -194,7 +194,7 @@ func withFilesFound(at place.Place) place.Place {
 }
 
 // secretFile returns the file with the secret of a log-in. It makes one where the log-in is new and names none.
-func secretFile(cmd *cobra.Command, name string, flags, before, at place.Place) (string, error) {
+func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Place) (string, error) {
 	switch {
 	case at.Method == "" || at.Method == "anonymous" || at.Method == "tls":
 		return "", nil
@@ -205,10 +205,10 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at place.Place) 
 	}
 	var secret string
 	var err error
-	if place.Terminal(cmd) {
-		secret, err = place.Typed(cmd, at.AuthID)
+	if connection.Terminal(cmd) {
+		secret, err = connection.Typed(cmd, at.AuthID)
 	} else {
-		secret, err = place.FirstLine(cmd)
+		secret, err = connection.FirstLine(cmd)
 	}
 	if err != nil {
 		return "", err

@@ -6,14 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // chooser is what the flags choose.
 type chooser struct {
 	context string
-	flagged place.Place
+	flagged connection.Place
 
 	secret string // read from the terminal, once
 }
@@ -31,10 +31,10 @@ func (p *chooser) flags(root *cobra.Command) {
 
 // chosen returns the place to connect to. Flags come first, then the environment unless --context
 // is given, then the context.
-func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
+func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
 	saved, err := load()
 	if err != nil {
-		return place.Place{}, err
+		return connection.Place{}, err
 	}
 	name := p.context
 	if name == "" {
@@ -43,9 +43,9 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 	out := p.flagged
 	ownLogin := false // the environment has a whole log-in
 	if !cmd.Flags().Changed("context") {
-		variables, err := place.FromEnvironment()
+		variables, err := connection.FromEnvironment()
 		if err != nil {
-			return place.Place{}, err
+			return connection.Place{}, err
 		}
 		if out.Method != "" && out.Method != variables.Method || out.AuthID != "" && variables.Method == "anonymous" {
 			variables.Method = "" // the flags choose another log-in
@@ -57,7 +57,7 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 	if name != "" {
 		below, ok := saved.Contexts[name]
 		if !ok {
-			return place.Place{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
+			return connection.Place{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
 		}
 		if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
 			below.SecretFile = "" // it is that of another log-in
@@ -67,7 +67,7 @@ func (p *chooser) chosen(cmd *cobra.Command) (place.Place, error) {
 		}
 		out = out.Over(withFilesFound(below))
 	}
-	return out.Over(place.Place{Addresses: []string{place.DefaultAddress}, Realm: place.DefaultRealm}), nil
+	return out.Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}), nil
 }
 
 // connect implements verbs.Connect.
@@ -80,11 +80,11 @@ func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*cli
 	if err != nil {
 		return nil, err
 	}
-	if err := place.UseProxy(&cfg); err != nil {
+	if err := connection.UseProxy(&cfg); err != nil {
 		return nil, err
 	}
 	change(&cfg)
-	c, err := place.Dial(cmd, cfg)
+	c, err := connection.Dial(cmd, cfg)
 	if err != nil && len(p.flagged.Admin) > 0 && len(p.flagged.Addresses) == 0 {
 		return nil, fmt.Errorf("%w; this command connects as a client, so it needs --address and not --admin", err)
 	}
@@ -95,7 +95,7 @@ func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*cli
 func (p *chooser) ask(cmd *cobra.Command, authID string) func() (string, error) {
 	return func() (secret string, err error) {
 		if p.secret == "" {
-			p.secret, err = place.Typed(cmd, authID)
+			p.secret, err = connection.Typed(cmd, authID)
 		}
 		return p.secret, err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/place"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
@@ -22,7 +22,7 @@ type callWatch struct {
 	cluster *routers.Cluster
 	realm   string               // empty for all realms
 	of      *merged.ProcedureKey // nil for all procedures of the realm
-	window  report.TopWindow
+	window  render.TopWindow
 }
 
 // watchCalls implements verbs.WatchCalls.
@@ -37,12 +37,12 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 	}
 	w := &callWatch{Readers: readers, cluster: c, realm: at.Realm}
 	served := slices.ContainsFunc(c.Realms, func(r v1alpha1.WampRealm) bool { return r.Spec.Realm == at.Realm })
-	if at.Realm == place.DefaultRealm && !served {
+	if at.Realm == connection.DefaultRealm && !served {
 		w.realm = "" // no realm was chosen, and the default one does not exist here
 	}
 	if uri != "" {
-		key, err := report.Choose(c, p.flagged.Realm, uri, "")
-		if err == nil && !report.Declared(c, key) {
+		key, err := render.Choose(c, p.flagged.Realm, uri, "")
+		if err == nil && !render.Declared(c, key) {
 			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)
 		}
 		if err != nil {
@@ -55,8 +55,8 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 	return w, nil
 }
 
-func (w *callWatch) sample(ctx context.Context) *report.Top {
-	now := &report.TopSample{At: time.Now()}
+func (w *callWatch) sample(ctx context.Context) *render.Top {
+	now := &render.TopSample{At: time.Now()}
 	now.Figures, now.Trouble = w.Figures(ctx, w.of)
 	return w.window.Add(now, w.of)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/router/ui"
@@ -87,7 +87,7 @@ func (s *pageSource) attach(ctx context.Context, c *routers.Cluster, readers rou
 	}
 	answering.Attach(ctx, c)
 	s.attached = time.Now()
-	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: report.Declarations(c), Known: c.Partial == ""}
+	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: render.Declarations(c), Known: c.Partial == ""}
 }
 
 // CommandLine returns the beginning of a command for these routers, which the page shows for copying.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/inspection"
 )
@@ -34,5 +34,5 @@ func (c *Calls) Print(cmd *cobra.Command, readers routers.Readers, realm, text s
 	if c.limit < 1 || c.limit > inspection.MaxCalls {
 		return fmt.Errorf("--limit %d: write a number from 1 to %d", c.limit, inspection.MaxCalls)
 	}
-	return c.output.Print(cmd.OutOrStdout(), report.NewCalls(readers.OpenCalls(cmd.Context(), realm, text, c.limit)))
+	return c.output.Print(cmd.OutOrStdout(), render.NewCalls(readers.OpenCalls(cmd.Context(), realm, text, c.limit)))
 }

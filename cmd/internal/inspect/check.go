@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
@@ -19,7 +19,7 @@ func (c *Check) Flag(cmd *cobra.Command) {
 }
 
 // Verdict returns an error if the flag is set and one of the clusters needs attention.
-func (c *Check) Verdict(all ...*report.Status) error {
+func (c *Check) Verdict(all ...*render.Status) error {
 	var names []string
 	for _, status := range all {
 		if bool(*c) && status.NeedsAttention {

@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
 // Events is what the flags of a command events choose.
 type Events struct {
 	output Output
-	filter report.EventFilter
+	filter render.EventFilter
 }
 
 // Describe adds the help and the flags to cmd.
@@ -44,5 +44,5 @@ func (e *Events) Print(cmd *cobra.Command, readers routers.Readers, realm, name 
 	}
 	e.filter.Realm = realm
 	e.filter.Name = name
-	return e.output.Print(cmd.OutOrStdout(), report.NewEvents(answers, trouble, e.filter, now))
+	return e.output.Print(cmd.OutOrStdout(), render.NewEvents(answers, trouble, e.filter, now))
 }

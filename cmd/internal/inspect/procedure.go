@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/report"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/merged"
@@ -52,23 +52,23 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 
 // Callees asks the routers about the procedure with a URI, or else about the WampService with that name. Realm and match
 // may be empty.
-func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*report.Callees, error) {
-	key, notFound := report.Choose(c, realm, name, match)
+func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*render.Callees, error) {
+	key, notFound := render.Choose(c, realm, name, match)
 	if notFound == nil {
 		return calleesOf(ctx, c, readers, key, now), nil
 	}
-	instances, err := report.NewInstances(c, realm, name, now)
+	instances, err := render.NewInstances(c, realm, name, now)
 	if instances == nil && err == nil {
 		return nil, notFound
 	}
 	return instances, err
 }
 
-func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *report.Callees {
-	callees := report.NewCallees(c, key, readers.Callees(ctx, c, key), now)
-	if shares := report.TrafficOf(c, key); len(shares) > 0 {
+func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *render.Callees {
+	callees := render.NewCallees(c, key, readers.Callees(ctx, c, key), now)
+	if shares := render.TrafficOf(c, key); len(shares) > 0 {
 		figures, trouble := readers.Figures(ctx, &key)
-		callees.Traffic = report.NewTraffic(shares, figures)
+		callees.Traffic = render.NewTraffic(shares, figures)
 		for _, router := range slices.Sorted(maps.Keys(trouble)) {
 			callees.Notes = append(callees.Notes, fmt.Sprintf("The calls at %s are missing: %s.", router, trouble[router]))
 		}

@@ -1,5 +1,5 @@
-// Package place has where a command connects, and as whom: what its flags choose, and the log-in that is made of it.
-package place
+// Package connection has where a command connects, and as whom: what its flags choose, and the log-in that is made of it.
+package connection
 
 import (
 	"context"

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -65,7 +65,7 @@ type Broker struct {
 	departures departures
 	counts     counts
 	log        *slog.Logger
-	lines      [reasons]lines.Limit // of the log
+	lines      [reasons]loglimit.Limit // of the log
 }
 
 // New returns the broker of a realm.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -24,7 +24,7 @@ type delivery struct {
 	publisher *Client // nil when it is connected to another replica
 	broker    *Broker
 	recorded  bool // see options
-	after     *position.Position
+	after     *cursor.Position
 
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT, except for what is in encoded

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -77,7 +77,7 @@ func TestEventsThatCannotBeDelivered(t *testing.T) {
 	if s := b.Stats(); s.Dropped["unrepresentable"] != 100 || s.Delivered != 2 {
 		t.Errorf("counted %+v", s)
 	}
-	if got := log.String(); !strings.Contains(got, "realm=realm1 topic="+topicURI+" reason=unrepresentable") || strings.Count(got, "\n") > 5*lines.PerSecond {
+	if got := log.String(); !strings.Contains(got, "realm=realm1 topic="+topicURI+" reason=unrepresentable") || strings.Count(got, "\n") > 5*loglimit.PerSecond {
 		t.Errorf("logged %s", got)
 	}
 	if reasonOf(transport.ErrTooLarge) != TooLarge || reasonOf(errors.New("x")) != Lost {

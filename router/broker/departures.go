@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -42,7 +42,7 @@ type departures struct {
 type peer struct {
 	replica string
 	state   peerState
-	last    *position.Position // its last event, if it has announced that it stops
+	last    *cursor.Position // its last event, if it has announced that it stops
 	// timer is set until the check of its absence. lastLoss is the latest reported loss when it was started.
 	timer    *time.Timer
 	lastLoss uint64
@@ -135,7 +135,7 @@ func (b *Broker) reportLoss(cause string) {
 		return
 	}
 	b.log.Warn("events of the history may be missing, followers get a gap notice", "realm", b.name, "cause", cause)
-	notified := position.Position{}.With(lossOrigin, b.clock.after(b.admitted().Of(lossOrigin))).Exact()
+	notified := cursor.Position{}.With(lossOrigin, b.clock.after(b.admitted().Of(lossOrigin))).Exact()
 	e := summaryEvent(map[string]any{"admitted": notified, "lost": notified})
 	b.applySummary(e.Options)
 	b.realm.Publish(e)
@@ -153,7 +153,7 @@ func (b *Broker) Leave() {
 	}
 	if realm, ok := b.realm.(membership); ok && len(ids) > 0 {
 		self, _ := realm.Members()
-		last := position.Position{}.With(b.journal.origin, b.admitted().Of(b.journal.origin))
+		last := cursor.Position{}.With(b.journal.origin, b.admitted().Of(b.journal.origin))
 		b.realm.Publish(summaryEvent(map[string]any{leavingOption: self, lastOption: last.Exact()}))
 		realm.AwaitDelivery(summaryTopic, true)
 	}

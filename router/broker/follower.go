@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,7 +14,7 @@ import (
 // position after it. One that resumes reads the history until it has caught up, and is live from then on. It is
 // guarded by subscription.mu.
 type follower struct {
-	at   position.Position // after the last event or notice
+	at   cursor.Position // after the last event or notice
 	live bool
 	gap  bool               // there was a gap before SUBSCRIBED
 	stop context.CancelFunc // of catching up
@@ -47,7 +47,7 @@ func (b *Broker) resume(s *subscription) {
 	if f == nil || f.live || f.stop != nil {
 		return
 	}
-	s.notify(position.Start)
+	s.notify(cursor.Start)
 	ctx, stop := context.WithCancel(s.client.session.Context())
 	f.stop = stop
 	from := f.at
@@ -65,9 +65,9 @@ func (s *subscription) sendFirstPosition() {
 	switch f := s.follower; {
 	case f == nil || !f.live:
 	case f.gap:
-		s.notify(position.Gap)
+		s.notify(cursor.Gap)
 	default:
-		s.notify(position.Start)
+		s.notify(cursor.Start)
 	}
 }
 
@@ -84,7 +84,7 @@ func (b *Broker) catchUp(s *subscription) (more bool) {
 	p := b.pageAfter(to, s.match, s.uri, f.at, s.answer.Load())
 	if f.at = p.start; p.gap || f.gap {
 		f.gap = false
-		s.notify(position.Gap)
+		s.notify(cursor.Gap)
 	}
 	for _, e := range p.events {
 		f.at = f.at.With(e.Origin, place(e))
@@ -131,9 +131,9 @@ func (d *delivery) writeToFollower(s *subscription) {
 
 // sendWithPosition is called with s.mu held.
 func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
-	if err := s.write(e, func(w *wamp.DictWriter) { w.Str(position.Key, s.follower.at.String()) }); err != nil {
+	if err := s.write(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) }); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
-		s.notify(position.Gap)
+		s.notify(cursor.Gap)
 		return
 	}
 	b.counts.delivered.Add(1)
@@ -143,8 +143,8 @@ func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
 func (s *subscription) notify(kind string) {
 	to := s.client.session
 	w := wamp.StartDict(to.Format(), nil)
-	w.Str(position.NoticeKey, kind)
-	w.Str(position.Key, s.follower.at.String())
+	w.Str(cursor.NoticeKey, kind)
+	w.Str(cursor.Key, s.follower.at.String())
 	_ = to.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()})
 }
 
@@ -180,7 +180,7 @@ func (b *Broker) reportGap(s *subscription) {
 	}
 	f.at, f.gap = b.present().Union(f.at).Union(missing), true
 	if s.ready {
-		s.notify(position.Gap)
+		s.notify(cursor.Gap)
 	}
 }
 
@@ -197,6 +197,6 @@ func (c *Client) SendPosition(match wamp.Match, uri string) {
 	defer s.mu.Unlock()
 	if f := s.follower; f != nil && f.live && s.ready && !s.ended {
 		f.at = c.broker.present().Union(f.at)
-		s.notify(position.Start)
+		s.notify(cursor.Start)
 	}
 }

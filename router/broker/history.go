@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -42,8 +42,8 @@ type topicHistory struct {
 	bytes    int
 	full     bool // older events were dropped
 
-	dropped position.Position // those events, and the ones before the rule
-	since   uint64            // when the rule began, on any replica whose history this one has
+	dropped cursor.Position // those events, and the ones before the rule
+	since   uint64          // when the rule began, on any replica whose history this one has
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.

@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -46,7 +46,7 @@ func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
 
 // scan returns the first events of a topic or pattern between two positions, in the order of their places. end
 // is behind all that it examined, and more reports whether it stopped early.
-func (h *history) scan(match wamp.Match, uri string, from, until position.Position) (events []*cluster.Event, end position.Position, more bool) {
+func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position) (events []*cluster.Event, end cursor.Position, more bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var lists [][]*cluster.Event

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -28,9 +28,9 @@ type journal struct {
 	// mu is locked after retained.mu, and before history.mu and subscription.mu.
 	mu       sync.Mutex
 	origin   uint32
-	admitted position.Position
-	lost     position.Position // up to the last event of each origin that never arrived
-	followed bool              // there has been a follower
+	admitted cursor.Position
+	lost     cursor.Position // up to the last event of each origin that never arrived
+	followed bool            // there has been a follower
 	began    time.Time
 	overdue  bool // see noteAge
 
@@ -53,14 +53,14 @@ func place(e *cluster.Event) uint64 {
 }
 
 // present returns the position of a subscriber that has all admitted events. Called with journal.mu held.
-func (b *Broker) present() position.Position {
+func (b *Broker) present() cursor.Position {
 	p := b.journal.admitted
 	p.Issuer, p.Time = b.journal.origin, b.clock.next()
 	return p
 }
 
 // admitted returns journal.admitted.
-func (b *Broker) admitted() position.Position {
+func (b *Broker) admitted() cursor.Position {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	return b.journal.admitted
@@ -68,7 +68,7 @@ func (b *Broker) admitted() position.Position {
 
 // noteAge notes events that arrive so late, after a long split, that the text of a position may wrongly include
 // them. The next summary then reports a loss. Called with journal.mu held.
-func (j *journal) noteAge(arrived position.Position) {
+func (j *journal) noteAge(arrived cursor.Position) {
 	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
 		j.overdue = true
 	}
@@ -116,7 +116,7 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 func (b *Broker) recordKept(e *cluster.Event) {
 	if origin, placed := e.Options.Uint(originOption); placed {
 		b.journal.mu.Lock()
-		b.journal.noteAge(position.Position{}.With(uint32(origin), e.Stamp))
+		b.journal.noteAge(cursor.Position{}.With(uint32(origin), e.Stamp))
 		b.journal.mu.Unlock()
 		b.record(e, 0)
 		return

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,7 +18,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := remembering(HistoryRule{URI: topicURI, Limit: 10})
 		c := join(t, b, wamp.JSON)
-		c.subscribe(topicURI, map[string]any{position.Key: ""})
+		c.subscribe(topicURI, map[string]any{cursor.Key: ""})
 		synctest.Wait()
 		c.conn.Sent()
 
@@ -34,7 +34,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 		time.Sleep(holeWait)
 		synctest.Wait()
 		sent := c.conn.Sent()
-		if len(sent) != 2 || wamptest.Details(sent[0])[position.NoticeKey] != position.Gap || sent[1].Publication != 2 {
+		if len(sent) != 2 || wamptest.Details(sent[0])[cursor.NoticeKey] != cursor.Gap || sent[1].Publication != 2 {
 			t.Fatalf("sent %v, want a gap notice and then the event", types(sent))
 		}
 	})
@@ -166,7 +166,7 @@ func TestResumeInALongHistory(t *testing.T) {
 		if !slices.Equal(got, want) {
 			a.t.Errorf("got %v, want %v", got, want)
 		}
-		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", position.Position{}, b.admitted()); len(events) > 2*maxScan {
+		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", cursor.Position{}, b.admitted()); len(events) > 2*maxScan {
 			a.t.Errorf("one page examines %d events", len(events))
 		}
 	})

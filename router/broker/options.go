@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -15,8 +15,8 @@ import (
 type subscribeOptions struct {
 	match    wamp.Match
 	retained bool
-	follow   bool               // with positions,
-	after    *position.Position // from this one, or else from now
+	follow   bool             // with positions,
+	after    *cursor.Position // from this one, or else from now
 }
 
 // parseSubscribe reads SUBSCRIBE.Options. A null option counts as not given: some clients send
@@ -35,13 +35,13 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 			if o.match, err = wamp.ParseMatch(name); err != nil {
 				return o, err
 			}
-		case position.Key:
+		case cursor.Key:
 			text, ok := value.Str()
 			if o.follow = ok; !ok {
 				return o, wrongType(key, "a string", value)
 			}
 			if text != "" {
-				after, err := position.Parse(text)
+				after, err := cursor.Parse(text)
 				if err != nil {
 					return o, err
 				}
@@ -69,10 +69,10 @@ type options struct {
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
 	publisher wamp.ID
-	recorded  bool               // in the journal, which delivers it to followers
-	after     *position.Position // set for that delivery
-	from      *Client            // the client on this replica that published the event, if any
-	answer    *access.Answer     // of the authorizer that allowed it, if any
+	recorded  bool             // in the journal, which delivers it to followers
+	after     *cursor.Position // set for that delivery
+	from      *Client          // the client on this replica that published the event, if any
+	answer    *access.Answer   // of the authorizer that allowed it, if any
 }
 
 // publisherOption is the option that holds the publisher of a retained event between replicas.

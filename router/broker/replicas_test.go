@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -121,7 +121,7 @@ type reader struct {
 
 func (r *replica) readFrom(at string) *reader {
 	f := &reader{joined: join(r.t, r.Broker, wamp.JSON), t: r.t}
-	f.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "h.t", Dict: wamp.MustDict(wamp.JSON, map[string]any{position.Key: at})})
+	f.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "h.t", Dict: wamp.MustDict(wamp.JSON, map[string]any{cursor.Key: at})})
 	f.read()
 	return f
 }
@@ -133,13 +133,13 @@ func (f *reader) read() {
 			continue
 		}
 		details := wamptest.Details(m)
-		f.at, _ = details[position.Key].(string)
+		f.at, _ = details[cursor.Key].(string)
 		f.positions = append(f.positions, f.at)
-		switch details[position.NoticeKey] {
+		switch details[cursor.NoticeKey] {
 		case nil:
 			f.got = append(f.got, fmt.Sprint(m.Publication))
-		case position.Gap:
-			f.got = append(f.got, position.Gap)
+		case cursor.Gap:
+			f.got = append(f.got, cursor.Gap)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -42,7 +42,7 @@ func (h *history) covers(match wamp.Match, uri string) bool {
 
 // bounds returns what was dropped from the history of a topic or pattern, and when that history began: 0 if there
 // is none.
-func (h *history) bounds(match wamp.Match, uri string) (dropped position.Position, since uint64) {
+func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position, since uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -54,7 +54,7 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped position.Positio
 }
 
 // awaitHistory waits while a replica that has just started may still get the events after a position.
-func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from position.Position) {
+func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {
 	ctx, cancel := context.WithTimeout(ctx, holeWait)
 	defer cancel()
 	for from.Issuer != 0 && ctx.Err() == nil {
@@ -72,12 +72,12 @@ func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string,
 type page struct {
 	gap        bool // events before start may be missing
 	more       bool // there are events after end
-	start, end position.Position
+	start, end cursor.Position
 	events     []*cluster.Event
 }
 
 // pageAfter returns admitted events that a session may receive. Called with journal.mu held.
-func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, from position.Position, answer *access.Answer) page {
+func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, from cursor.Position, answer *access.Answer) page {
 	j, h := &b.journal, b.history.Load()
 	missing, since := h.bounds(match, uri)
 	if missing = missing.Union(j.lost); from.Issuer != 0 { // an estimate may lie just before the history began
@@ -127,7 +127,7 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		defer b.journal.mu.Unlock()
 		return nil, b.present().String(), false, nil
 	}
-	from, err := position.Parse(after)
+	from, err := cursor.Parse(after)
 	if err != nil {
 		return nil, "", false, err
 	}
@@ -153,5 +153,5 @@ func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp
 	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
 		stamp = place(events[i])
 	}
-	return position.Position{Time: stamp, Floor: stamp}.String()
+	return cursor.Position{Time: stamp, Floor: stamp}.String()
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -62,7 +62,7 @@ type request struct {
 	events   []*cluster.Event // these
 	answer   *access.Answer
 	follow   bool // see subscribeOptions
-	after    *position.Position
+	after    *cursor.Position
 }
 
 // Subscribe handles SUBSCRIBE.

@@ -2,7 +2,7 @@ package broker
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -39,15 +39,15 @@ func summaryEvent(fields map[string]any) *cluster.Event {
 	}
 }
 
-func positionIn(summary wamp.Dict, name string) position.Position {
+func positionIn(summary wamp.Dict, name string) cursor.Position {
 	text, _ := summary.Str(name)
-	p, _ := position.Parse(text) // the zero position claims nothing
+	p, _ := cursor.Parse(text) // the zero position claims nothing
 	return p
 }
 
 // applySummary admits what another replica had admitted when it sent its history.
 func (b *Broker) applySummary(summary wamp.Dict) {
-	field := func(name string) position.Position { return positionIn(summary, name) }
+	field := func(name string) cursor.Position { return positionIn(summary, name) }
 	j := &b.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 )
 
 var errFollowed = errors.New("a client that follows a topic can have no other subscription to it")
@@ -50,7 +50,7 @@ func (sub *Subscription) withPosition() Options {
 	defer sub.queue.Unlock()
 	options := Options{}
 	maps.Copy(options, sub.options)
-	options[position.Key] = sub.following.position
+	options[cursor.Key] = sub.following.position
 	return options
 }
 
@@ -87,16 +87,16 @@ func (sub *Subscription) giveUpResuming(session int) {
 // track records the position of an event, and reports whether it is a publication. Called with queue held.
 func (sub *Subscription) track(e *Event) bool {
 	f := sub.following
-	notice, isNotice := e.details.Str(position.NoticeKey)
+	notice, isNotice := e.details.Str(cursor.NoticeKey)
 	if f.resuming && !isNotice { // the router has ignored the position
-		f.position, notice = "", position.Gap
+		f.position, notice = "", cursor.Gap
 	}
 	f.resuming = false
-	if at, ok := e.details.Str(position.Key); ok {
+	if at, ok := e.details.Str(cursor.Key); ok {
 		f.position = strings.Clone(at)
-		e.details = position.Without(e.details)
+		e.details = cursor.Without(e.details)
 	}
-	if notice == position.Gap {
+	if notice == cursor.Gap {
 		sub.queueGap()
 	}
 	return !isNotice

@@ -13,7 +13,7 @@ func TestImports(t *testing.T) {
 	allowed := []string{
 		own + "client", own + "transport", own + "wamp",
 		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket", own + "internal/base/turns",
-		own + "internal/base/eventloop", own + "internal/base/scan", own + "internal/base/position", own + "internal/base/liveness",
+		own + "internal/base/eventloop", own + "wamp/internal/scan", own + "internal/base/cursor", own + "internal/base/liveness",
 		own + "internal/base/oversize", "github.com/wamp-operator/wamp-operator/internal/hidden",
 		own + "internal/base/abilities", own + "internal/base/refusals",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",

@@ -6,15 +6,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 )
 
 // callLog writes the log lines that calls cause.
 type callLog struct {
 	logger   *slog.Logger // nil if nothing is logged
-	givenUp  lines.Limit
-	timeouts lines.Limit
+	givenUp  loglimit.Limit
+	timeouts loglimit.Limit
 	ignored  sync.Map // the names of the ignored options that were logged
 }
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -87,7 +87,7 @@ func (q *request) events(*input) {
 		q.stream.close()
 		q.r.LimitAnswer(q.w) // for the end of the body
 	}()
-	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained, position.Key: s.position})
+	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained, cursor.Key: s.position})
 	m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: s.topic, Dict: options}
 	q.subscriber.Subscribe(m)
 	switch a := q.wait(); {
@@ -196,7 +196,7 @@ func appendData(b []byte, topic string, details wamp.Dict, payload wamp.Payload)
 	w.Value("kwargs", wamp.Value{Format: wamp.JSON, Raw: orElse(payload.Kwargs, "{}")})
 	others, some := wamp.StartDict(wamp.JSON, nil), false
 	for key, value := range details.All() {
-		if key != "topic" && key != position.Key {
+		if key != "topic" && key != cursor.Key {
 			others.Value(key, value)
 			some = true
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/position"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -63,10 +63,10 @@ func (s *stream) Send(m *wamp.Message) error {
 
 // format returns an event or a notice as text.
 func (s *stream) format(m *wamp.Message) (text []byte) {
-	if at, ok := m.Dict.Str(position.Key); ok {
+	if at, ok := m.Dict.Str(cursor.Key); ok {
 		s.position = strings.Clone(at)
 	}
-	notice, isNotice := m.Dict.Str(position.NoticeKey)
+	notice, isNotice := m.Dict.Str(cursor.NoticeKey)
 	if s.position != "" && (s.mixed == nil || !s.mixed()) {
 		text = fmt.Appendf(text, "id: %d-%d-%s\n", m.Publication, time.Now().UnixMicro(), s.position)
 	} else if !isNotice {
@@ -77,9 +77,9 @@ func (s *stream) format(m *wamp.Message) (text []byte) {
 		topic = s.topic
 	}
 	switch notice {
-	case position.Start:
+	case cursor.Start:
 		return append(text, '\n')
-	case position.Gap:
+	case cursor.Gap:
 		return append(text, "event: gap\ndata: {}\n\n"...)
 	}
 	return appendData(text, topic, m.Dict, m.Payload)

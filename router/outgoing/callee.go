@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,7 +31,7 @@ type callee struct {
 	session  wamp.ID
 	dealer   *dealer.Client
 	log      *slog.Logger
-	lines    lines.Limit
+	lines    loglimit.Limit
 	requests requestCounts
 
 	ctx          context.Context // ends when calls are aborted

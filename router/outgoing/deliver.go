@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 )
 
 const (
@@ -103,7 +103,7 @@ func (w *webhook) logOverflows() {
 }
 
 // warn logs a line unless there are too many.
-func warn(log *slog.Logger, limit *lines.Limit, text string, attributes ...any) {
+func warn(log *slog.Logger, limit *loglimit.Limit, text string, attributes ...any) {
 	if ok, leftOut := limit.Take(time.Now()); ok {
 		log.Warn(text, append(attributes, "leftOut", leftOut)...)
 	}

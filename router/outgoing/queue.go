@@ -10,7 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -20,7 +20,7 @@ type webhook struct {
 	client *Client
 	memory *budget.Budget
 	log    *slog.Logger
-	lines  lines.Limit
+	lines  loglimit.Limit
 	spec   atomic.Pointer[webhookSpec]
 	gone   atomic.Pointer[retirement] // nil until a response has the status 410
 	ctx    context.Context            // ends in close

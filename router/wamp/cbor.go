@@ -7,7 +7,7 @@ import (
 
 	"github.com/x448/float16"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // cborSyntax reads and writes CBOR (RFC 8949). The state of enter and step is the number of

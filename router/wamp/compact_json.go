@@ -1,6 +1,6 @@
 package wamp
 
-import "github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+import "github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 
 // decodeCompactJSON reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
 // is most of what a router receives. It reports false for all else, and then leaves m unchanged.

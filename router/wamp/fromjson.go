@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // shortForms are the first bytes of the values that MessagePack and CBOR write alike. A text, list or map of

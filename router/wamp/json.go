@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // jsonSyntax reads and writes JSON (RFC 8259). The state of enter and step says which bracket

@@ -8,7 +8,7 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // msgpackSyntax reads and writes MessagePack (github.com/msgpack/msgpack, spec.md). The

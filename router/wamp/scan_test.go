@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // scanners pairs each function of package scan with the complete parser.

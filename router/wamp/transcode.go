@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scan"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // transcodings are those of large values that run now.

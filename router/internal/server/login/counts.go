@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -27,7 +27,7 @@ const (
 type logins struct {
 	mu      sync.Mutex
 	counts  map[login]uint64
-	measure lines.Limit
+	measure loglimit.Limit
 }
 
 type login struct{ realm, method, result string }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 )
 
 // A storm of failed log-ins is counted whole and logged in part, and no line is lost without being
@@ -20,10 +20,10 @@ func TestLoginsAreLoggedInMeasure(t *testing.T) {
 			logged++
 		}
 	}
-	if logged != lines.PerSecond {
+	if logged != loglimit.PerSecond {
 		t.Errorf("%d lines in one second", logged)
 	}
-	if log, leftOut := l.count(key, now.Add(time.Second)); !log || leftOut != 100-lines.PerSecond {
+	if log, leftOut := l.count(key, now.Add(time.Second)); !log || leftOut != 100-loglimit.PerSecond {
 		t.Errorf("a second later: logged %v, %d left out", log, leftOut)
 	}
 	if log, _ := l.count(login{result: loginOK}, now.Add(time.Minute)); log {

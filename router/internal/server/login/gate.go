@@ -16,7 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/meta"
@@ -43,9 +43,9 @@ type Gate struct {
 	logins       logins
 	failedLogins *failedLogins
 	// undecided limits log lines about authentications that the router could not decide.
-	undecided lines.Limit
+	undecided loglimit.Limit
 	// unnamed limits those about invalid instances.
-	unnamed lines.Limit
+	unnamed loglimit.Limit
 }
 
 // New returns a Gate. Delays of failed authentications end with ctx.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,7 +18,7 @@ type silentCallees struct {
 	limits atomic.Pointer[map[wamp.ID]liveness.Limits]
 	// unreachable counts how often a callee became unreachable.
 	unreachable atomic.Uint64
-	logged      lines.Limit
+	logged      loglimit.Limit
 }
 
 // declareSilences applies the limits of declared procedures, also to callees that are registered already.

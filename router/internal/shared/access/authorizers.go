@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -24,7 +24,7 @@ const (
 type Authorizers struct {
 	caller auth.Caller
 	log    *slog.Logger
-	lines  lines.Limit
+	lines  loglimit.Limit
 
 	cleared sync.Map // the realm of authorizers: *atomic.Uint64
 	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for

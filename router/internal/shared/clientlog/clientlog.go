@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/lines"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
@@ -20,7 +20,7 @@ type Log struct {
 	*slog.Logger
 	Level slog.Level // of events
 
-	endings, refusals lines.Limit
+	endings, refusals loglimit.Limit
 }
 
 // Event logs an event that concerns a client, and how many before it were left out.

@@ -1,9 +1,9 @@
-// Package position describes how far a subscriber has read the history of a realm.
+// Package cursor describes how far a subscriber has read the history of a realm.
 //
 // Replicas receive the events of different publishers in different orders, so one event cannot mark that
 // place. But the events of one origin, the replica of their publishers, have growing stamps. A position has
 // the last stamp of each origin, like a vector clock.
-package position
+package cursor
 
 import (
 	"cmp"

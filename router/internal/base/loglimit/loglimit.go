@@ -1,5 +1,5 @@
-// Package lines limits the rate of log lines that clients can cause.
-package lines
+// Package loglimit limits the rate of log lines that clients can cause.
+package loglimit
 
 import (
 	"sync"

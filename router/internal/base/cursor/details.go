@@ -1,4 +1,4 @@
-package position
+package cursor
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 

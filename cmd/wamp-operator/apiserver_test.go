@@ -16,7 +16,7 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
 
-	"github.com/wamp-operator/wamp-operator/internal/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 )
 
 // An operator that starts while the API server is away waits for it, alive and not ready, and

@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/wamp-operator/wamp-operator/internal/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )

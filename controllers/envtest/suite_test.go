@@ -30,7 +30,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func cluster(allowed v1alpha1.AllowedNamespaces) *v1alpha1.WampCluster {

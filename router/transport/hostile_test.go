@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var (

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/testport"
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // cluster is a `wamp-router dev` that all tests of the package share; each test has procedures and

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
 // A router that stops takes no application with it: the libraries whose users leave it to them to connect

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
 // secure are two replicas that speak TLS and ask for client certificates. They are `wamp-router

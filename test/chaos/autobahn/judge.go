@@ -1,6 +1,6 @@
 package autobahn
 
-import "github.com/wamp-operator/wamp-operator/internal/judge"
+import "github.com/wamp-operator/wamp-operator/internal/testing/judge"
 
 // Overlaps returns the calls that began while another callee executed one. calls are in the order of their start.
 func Overlaps(calls []Call) (overlaps []Call) {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // spread calls one procedure from all replicas, with several calls in flight, while the list is stable.

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
 const documentsFile = "documents.yaml"

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
 // Replica is one router. It may run as a process again and again, under the same name.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // Options say how histories are judged by Check.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // script writes a history as lines of "START END REPLICA WHAT", where END is - when no answer came.

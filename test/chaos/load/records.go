@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // laneRecords keeps the judge's records of a lane. The zero value is ready for use. The lane's lock guards it.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )

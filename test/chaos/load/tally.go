@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // Tally counts how calls ended.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // withoutMinority leaves out what a minority may do by itself: it goes on with calls, to those callees

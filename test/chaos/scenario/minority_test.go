@@ -3,7 +3,7 @@ package scenario
 import (
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // A minority may answer calls of first by what it has; it may not rotate, and that must stay judged.

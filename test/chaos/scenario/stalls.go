@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // asleep matches what a router logs that has got no processor for so long that the others may have given it up.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )

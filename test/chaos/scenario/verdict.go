@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 

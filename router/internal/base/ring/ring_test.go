@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A ring holds what a map holds, whatever comes and goes.

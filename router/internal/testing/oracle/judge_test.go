@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

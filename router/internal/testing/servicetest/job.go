@@ -3,7 +3,7 @@ package servicetest
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

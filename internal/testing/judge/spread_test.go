@@ -3,7 +3,7 @@ package judge
 import (
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 func TestSpread(t *testing.T) {

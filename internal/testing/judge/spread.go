@@ -1,6 +1,6 @@
 package judge
 
-import "github.com/wamp-operator/wamp-operator/internal/judge/history"
+import "github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 
 // Spread is the largest difference of calls received between any two callees of one roundrobin
 // procedure while its list was stable, however many callers there were: one rotation gives at most 1.

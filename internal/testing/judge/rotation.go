@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/wamp-operator/wamp-operator/internal/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
 // Rotation judges P2 for one roundrobin procedure that one caller calls, one call at a time: a call

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 )
 
 // Cluster describes routers that listen on one address of this machine and share a gossip key.

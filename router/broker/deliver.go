@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -60,7 +60,7 @@ var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 
 // largeDeliveries limits concurrent deliveries of large events: each has up to three copies of its
 // event.
-var largeDeliveries turns.Turns
+var largeDeliveries semaphore.Turns
 
 // deliver sends an event to every subscriber on this replica that may receive it, and returns how
 // they keep up. A subscriber does not get an event that its serialization cannot

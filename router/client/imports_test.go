@@ -12,7 +12,8 @@ func TestImports(t *testing.T) {
 	const own = "github.com/wamp-operator/wamp-operator/router/"
 	allowed := []string{
 		own + "client", own + "transport", own + "wamp",
-		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket", own + "internal/base/turns",
+		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket",
+		own + "internal/base/bufcopy", own + "internal/base/semaphore",
 		own + "internal/base/eventloop", own + "wamp/internal/scan", own + "internal/base/cursor", own + "internal/base/liveness",
 		own + "internal/base/oversize", "github.com/wamp-operator/wamp-operator/internal/hidden",
 		own + "internal/base/abilities", own + "internal/base/refusals",

@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -26,7 +26,7 @@ const (
 )
 
 // encodingHistories bounds the answers that are encoded at once, since a growing buffer leaves garbage.
-var encodingHistories turns.Turns
+var encodingHistories semaphore.Turns
 
 // withEvents returns a result with the size of the events that it contains.
 func (a *arguments) withEvents(events []*cluster.Event, r result) result {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/bufcopy"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 )
 
 const (
@@ -183,7 +183,7 @@ func (p *conn) keepPart(payload []byte) error {
 		if err := p.chargeBuffer(cap(in.parts), size); err != nil {
 			return err
 		}
-		in.parts = turns.Resize(in.parts, size)[:len(in.parts)]
+		in.parts = bufcopy.Resize(in.parts, size)[:len(in.parts)]
 	}
 	in.parts = append(in.parts, payload...)
 	return nil
@@ -366,7 +366,7 @@ func (p *conn) resize(size int) error {
 }
 
 func (in *inbound) move(size int) {
-	in.buf, in.r, in.w = turns.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
+	in.buf, in.r, in.w = bufcopy.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
 }
 
 // compact moves the data to the start of the buffer when the rest of a frame of total bytes needs

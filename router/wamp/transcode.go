@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // transcodings are those of large values that run now.
-var transcodings turns.Turns
+var transcodings semaphore.Turns
 
 // transcode writes the value raw, which is in from, in to.
 func transcode(to, from Format, raw []byte) ([]byte, error) {

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fair"
 	loglines "github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
 )
 
 // TickInterval is how often a driver passes the time to the machine.
@@ -62,7 +62,7 @@ type Core struct {
 
 	intake   intake
 	leases   leaseQueue
-	sessions turns.FairLock // see StepInOrder
+	sessions fair.Lock // see StepInOrder
 
 	mu sync.Mutex
 	// links has the link in use for exactly those members that the machine takes for linked.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/turns"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fair"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -35,7 +35,7 @@ type intake struct {
 	wake chan struct{} // contains a token if there may be work
 
 	mu      sync.Mutex
-	waiting turns.Queues[request]
+	waiting fair.Queues[request]
 	// bySession counts the requests in waiting, so that a session without any causes no search. It has no zero.
 	bySession map[wamp.ID]int
 	// rooms has a channel for each realm, which contains a token for each of its waiting requests.

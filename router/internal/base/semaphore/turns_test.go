@@ -1,4 +1,4 @@
-package turns
+package semaphore
 
 import (
 	"math"
@@ -28,12 +28,12 @@ func TestTake(t *testing.T) {
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			defer turns.Take(large)()
+			defer turns.Take(Large)()
 			n := now.Add(1)
 			for seen := most.Load(); n > seen && !most.CompareAndSwap(seen, n); seen = most.Load() {
 			}
 			runtime.Gosched()
-			turns.Take(large - 1)() // small ones do not wait
+			turns.Take(Large - 1)() // small ones do not wait
 			now.Add(-1)
 		})
 	}

@@ -1,18 +1,20 @@
-package turns
+package bufcopy
 
 import (
 	"bytes"
 	"math/rand/v2"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 )
 
 func TestResize(t *testing.T) {
-	content := make([]byte, 4*large)
+	content := make([]byte, 4*semaphore.Large)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	var wg sync.WaitGroup
-	for _, n := range []int{0, 1, copyChunk, large - 1, large, large + 1, len(content)} {
-		for _, size := range []int{n, n + large} {
+	for _, n := range []int{0, 1, copyChunk, semaphore.Large - 1, semaphore.Large, semaphore.Large + 1, len(content)} {
+		for _, size := range []int{n, n + semaphore.Large} {
 			wg.Go(func() {
 				if b := Resize(content[:n], size); len(b) != size || !bytes.Equal(b[:n], content[:n]) {
 					t.Errorf("%d bytes in a buffer of %d: wrong content, or a length of %d", n, size, len(b))

@@ -1,4 +1,4 @@
-package turns
+package fair
 
 import (
 	"slices"
@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 )
 
-func TestGroupsTakeTurnsAtAFairLock(t *testing.T) {
+func TestGroupsTakeTurnsAtALock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var lock FairLock
+		var lock Lock
 		var order []string
 		var all sync.WaitGroup
 		lock.Lock("a")

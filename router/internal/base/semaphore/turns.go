@@ -1,8 +1,6 @@
-// Package turns bounds how many large messages a router encodes at once. Encoding takes several times the
+// Package semaphore bounds how many large messages a router encodes at once. Encoding takes several times the
 // size of a message for a short time. Waiting costs less time than the memory of all of them at once.
-//
-// [Queues] and [FairLock] make realms take turns at other work that they share.
-package turns
+package semaphore
 
 import (
 	"math"
@@ -13,8 +11,8 @@ import (
 )
 
 const (
-	// large is the size in bytes from which on a message has to wait.
-	large = 256 << 10
+	// Large is the size in bytes from which on a message has to wait.
+	Large = 256 << 10
 	// each is how much memory the process must have for each concurrent message.
 	each = 128 << 20
 )
@@ -24,24 +22,24 @@ const (
 // to use.
 type Turns struct {
 	once  sync.Once
-	taken semaphore
+	taken Places
 }
 
 // Take waits to be admitted when bytes is large. Call done afterwards.
 func (t *Turns) Take(bytes int) (done func()) {
-	if bytes < large {
+	if bytes < Large {
 		return func() {}
 	}
-	t.once.Do(func() { t.taken = make(semaphore, places(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
-	return t.taken.acquire().Unlock
+	t.once.Do(func() { t.taken = make(Places, places(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
+	return t.taken.Acquire().Unlock
 }
 
-// semaphore has a mutex for each place. It is shared by the whole process, which testing/synctest
+// Places is a semaphore with a mutex for each place. It is shared by the whole process, which testing/synctest
 // does not allow for a channel or a sync.Cond.
-type semaphore []sync.Mutex
+type Places []sync.Mutex
 
-// acquire locks a free place, or waits for any one.
-func (s semaphore) acquire() *sync.Mutex {
+// Acquire locks a free place, or waits for any one.
+func (s Places) Acquire() *sync.Mutex {
 	for i := range s {
 		if s[i].TryLock() {
 			return &s[i]

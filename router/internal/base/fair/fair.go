@@ -1,11 +1,12 @@
-package turns
+// Package fair makes realms take turns at work that they share.
+package fair
 
 import "sync"
 
-// FairLock is a lock at which groups take turns. A goroutine waits for one holder from each other group, however many
+// Lock is a lock at which groups take turns. A goroutine waits for one holder from each other group, however many
 // goroutines of these groups wait. Those of one group get the lock in the order of their arrival. The zero value is
 // unlocked.
-type FairLock struct {
+type Lock struct {
 	mu   sync.Mutex
 	held bool
 	// waiting has a channel for each goroutine that waits. It is empty unless held is set.
@@ -13,7 +14,7 @@ type FairLock struct {
 }
 
 // Lock waits for the turn of a goroutine in a group.
-func (l *FairLock) Lock(group string) {
+func (l *Lock) Lock(group string) {
 	l.mu.Lock()
 	if !l.held {
 		l.held = true
@@ -27,7 +28,7 @@ func (l *FairLock) Lock(group string) {
 }
 
 // Unlock passes the lock to the next group.
-func (l *FairLock) Unlock() {
+func (l *Lock) Unlock() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if turn, ok := l.waiting.Pop(); ok {

@@ -8,27 +8,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 func init() {
-	handover.SetRules = func(node any, rules handover.Rules) {
+	contract.SetRules = func(node any, rules contract.Rules) {
 		node.(*Node).step(func(m *control.Machine) { election.Of(m).SetRules(rules) })
 	}
-	handover.NoteRevoked = func(realm any, session wamp.ID, match wamp.Match, uri string) {
+	contract.NoteRevoked = func(realm any, session wamp.ID, match wamp.Match, uri string) {
 		r, ok := realm.(*Realm)
 		if ok {
 			procedure := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 			r.node.stepInOrder(session, func(m *control.Machine) { election.Of(m).NoteRevoked(procedure, session) })
 		}
 	}
-	handover.BarredRoles = func(node any, realm, service string) []string {
+	contract.BarredRoles = func(node any, realm, service string) []string {
 		return node.(*Node).barredRoles(registry.ServiceKey(realm, service))
 	}
 }
 
-// barredRoles implements handover.BarredRoles.
+// barredRoles implements contract.BarredRoles.
 func (n *Node) barredRoles(service registry.ProcedureKey) (roles []string) {
 	p, ok := n.table.Find(service)
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -49,7 +49,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrInvalidURI, err.Error())
 		return
 	}
-	if handover.IsLeaseProcedure(m.URI) {
+	if contract.IsLeaseProcedure(m.URI) {
 		cl.callMeta(m)
 		return
 	}

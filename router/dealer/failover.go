@@ -7,27 +7,27 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 var (
-	_ handover.Callee        = (*Client)(nil)
-	_ handover.ServiceCallee = (*Client)(nil)
-	_ handover.Pingable      = (*Client)(nil)
+	_ contract.WorkingCallee = (*Client)(nil)
+	_ contract.ServiceCallee = (*Client)(nil)
+	_ contract.Pingable      = (*Client)(nil)
 )
 
-// Unfinished implements handover.Callee.
-func (cl *Client) Unfinished(registration wamp.ID, ended time.Time) (work handover.Work) {
+// Unfinished implements contract.WorkingCallee.
+func (cl *Client) Unfinished(registration wamp.ID, ended time.Time) (work contract.Work) {
 	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
 }
 
-// UnfinishedOf implements handover.ServiceCallee.
-func (cl *Client) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) handover.Work {
+// UnfinishedOf implements contract.ServiceCallee.
+func (cl *Client) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) contract.Work {
 	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
 }
 
-func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, ended time.Time) (work handover.Work) {
+func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, ended time.Time) (work contract.Work) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	calling := cl.callsOpen.Load() > 0
@@ -35,7 +35,7 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
 		if (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
-			work.Add(handover.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
+			work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
 		}
 	}
 	if calling && cl.invocations.Len() > 0 {
@@ -44,7 +44,7 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	return work
 }
 
-// awaitedOf returns the fields Awaited and Unregistered of handover.Work. Called with mu held.
+// awaitedOf returns the fields Awaited and Unregistered of contract.Work. Called with mu held.
 func (cl *Client) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, unregistered []wamp.ID) {
 	lacking := map[*call]wamp.ID{}
 	for _, c := range cl.calls.All() {

@@ -2,7 +2,7 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -21,7 +21,7 @@ func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
 	reg.anonymous = !d.Allows(auth.Disclose)
 	cl.mu.Unlock()
 	if d.Refuses(auth.Register) {
-		handover.NoteRevoked(cl.dealer.realm, cl.session.ID, match, uri)
+		contract.NoteRevoked(cl.dealer.realm, cl.session.ID, match, uri)
 		cl.Revoke(registration, wamp.ErrNotAuthorized)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -40,7 +40,7 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
 		return
 	}
-	if m.URI != handover.LeaseProcedure || cl.leaseRequests.Load() > 0 { // a session's only request for a lease is just queued
+	if m.URI != contract.LeaseProcedure || cl.leaseRequests.Load() > 0 { // a session's only request for a lease is just queued
 		cl.session.Via().BeforeWait() // a procedure may take a while
 	}
 	c := &call{client: cl, request: m.Request}
@@ -65,7 +65,7 @@ func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 	if !ok {
 		return false
 	}
-	if m.URI == handover.LeaseProcedure {
+	if m.URI == contract.LeaseProcedure {
 		cl.leaseRequests.Add(1)
 		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerLease)
 		if !started {

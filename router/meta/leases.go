@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -113,7 +113,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait}
 	*hidden.Of(&request) = a.caller.Waited()
 	running := runningJobsOf(a.caller)
-	job := handover.JobOf(a.payload)
+	job := contract.JobOf(a.payload)
 	realm.Lease(request, func(l control.Leased) {
 		running.Set(job, l.Held)
 		switch {
@@ -130,10 +130,10 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 }
 
 // runningJobsOf returns the running jobs of a session. Only for the goroutine that reads its connection.
-func runningJobsOf(s *session.Session) *handover.RunningJobs {
+func runningJobsOf(s *session.Session) *contract.RunningJobs {
 	running := hidden.Of(s)
 	if *running == nil {
-		*running = &handover.RunningJobs{}
+		*running = &contract.RunningJobs{}
 	}
 	return *running
 }
@@ -143,7 +143,7 @@ func (m *Meta) releaseLease(a *arguments) (result, error) {
 	target, err := m.leaseTarget(a)
 	realm, ok := m.realm.(serviceRealm)
 	if ok && err == nil && target.exists() {
-		runningJobsOf(a.caller).Set(handover.JobOf(a.payload), false)
+		runningJobsOf(a.caller).Set(contract.JobOf(a.payload), false)
 		realm.ReleaseLease(target.procedure, a.caller.ID)
 	}
 	return result{}, err

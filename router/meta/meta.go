@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -122,7 +122,7 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.registration.remove_callee": (*Meta).removeCallee,
 	"wamp.registration.get_active":    (*Meta).getActive,
 
-	handover.ReleaseProcedure: (*Meta).releaseLease,
+	contract.ReleaseProcedure: (*Meta).releaseLease,
 
 	"wamp.subscription.list":              (*Meta).subscriptionList,
 	"wamp.subscription.lookup":            (*Meta).subscriptionLookup,
@@ -149,7 +149,7 @@ func (m *Meta) run(caller *session.Session, procedure string, p wamp.Payload) (r
 	if f == nil {
 		return result{}, &cluster.Error{URI: wamp.ErrNoSuchProcedure, Message: fmt.Sprintf("the router has no procedure %q", procedure)}
 	}
-	if procedure != addTestament && procedure != flushTestaments && procedure != handover.ReleaseProcedure { // these are about the caller alone
+	if procedure != addTestament && procedure != flushTestaments && procedure != contract.ReleaseProcedure { // these are about the caller alone
 		m.realm.Refresh(caller.Context())
 	}
 	return f(m, newArguments(caller, procedure, p))

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -112,7 +112,7 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 
 // StartCancelable is Start, and also returns a function that gives the call up, or nil.
 func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
-	if realm, ok := m.realm.(serviceRealm); ok && procedure == handover.LeaseProcedure {
+	if realm, ok := m.realm.(serviceRealm); ok && procedure == contract.LeaseProcedure {
 		m.startLease(realm, newArguments(caller, procedure, p), done)
 		return nil, true
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -101,7 +101,7 @@ func (s *Session) question(m *wamp.Message) *access.Question {
 		name, _ := m.Dict.Str("match")
 		r.Match, err = wamp.ParseMatch(name)
 	}
-	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && handover.IsLeaseProcedure(m.URI) {
+	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && contract.IsLeaseProcedure(m.URI) {
 		return nil
 	}
 	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/hidden"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -21,7 +21,7 @@ import (
 // matters only to requests that give the lease up, and it does not pass those.
 
 // runningJobs is nil until the session asks for a lease. Package meta keeps it up to date.
-type runningJobs = hidden.Field[*handover.RunningJobs] //nolint:unused // read through hidden.Of
+type runningJobs = hidden.Field[*contract.RunningJobs] //nolint:unused // read through hidden.Of
 
 // SubscribePreparer is an optional interface of a Handler.
 type SubscribePreparer interface {
@@ -183,7 +183,7 @@ func (s *Session) addRequest() *request {
 	in := s.inbox
 	r.place = in.requests.PushBack(r)
 	s.waiting.Add(1)
-	r.mayEndLease = r.Type == wamp.Unregister || r.Type == wamp.Call && r.URI == handover.ReleaseProcedure
+	r.mayEndLease = r.Type == wamp.Unregister || r.Type == wamp.Call && r.URI == contract.ReleaseProcedure
 	if r.mayEndLease {
 		in.leaseEnds++
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -72,7 +72,7 @@ type proof struct {
 
 // ping is a ping of a session here.
 type ping struct {
-	callee handover.Pingable
+	callee contract.Pingable
 	askers []*Peer // nil for this member itself
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
@@ -162,7 +162,7 @@ func (m *Machine) ping(session wamp.ID) *ping {
 	if pings[session] != nil {
 		return pings[session]
 	}
-	callee, ok := m.sessionHandle(session).(handover.Pingable)
+	callee, ok := m.sessionHandle(session).(contract.Pingable)
 	if !ok || m.Resume == nil {
 		return nil
 	}

@@ -95,8 +95,16 @@ var (
 	typeChange    = regexp.MustCompile(`^\.(/[\w/]+\.).*: changed from (.*) to (.*)$`)
 )
 
-// undo writes the moved types in text by their released names.
+// renamedPackages lists the internal packages that released signatures mention under an earlier name. No program
+// outside the module can name such a package, so none can notice the change.
+var renamedPackages = strings.NewReplacer(
+	"/router/internal/handover.", "/router/internal/contract.",
+	"/router/internal/lines.", "/router/internal/loglimit.",
+)
+
+// undo writes the moved types in text by their released names, and internal packages by their current names.
 func (m moves) undo(text string) string {
+	text = renamedPackages.Replace(text)
 	return qualifiedName.ReplaceAllStringFunc(text, func(name string) string {
 		if old, ok := m[name]; ok {
 			return old

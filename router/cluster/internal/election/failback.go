@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -46,7 +46,7 @@ func (m *Machine) mayFailBack(c *candidate) bool {
 func (m *Machine) advanceFailbacks() {
 	for _, session := range slices.Sorted(maps.Keys(m.failbacks)) {
 		f := m.failbacks[session]
-		var work handover.Work
+		var work contract.Work
 		var limit time.Duration
 		leased := false
 		waiting := false
@@ -75,7 +75,7 @@ func (m *Machine) advanceFailbacks() {
 	}
 }
 
-func (f *failback) advance(now time.Time, work handover.Work, limit time.Duration, leased bool) {
+func (f *failback) advance(now time.Time, work contract.Work, limit time.Duration, leased bool) {
 	if f.since.IsZero() {
 		f.since = now
 		f.awaited = work.Newest

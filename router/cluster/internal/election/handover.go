@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/succession"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -336,7 +336,7 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 
 // needsSuccessor reports whether a holder that has called its own service can get the answer only from its successor,
 // because the holder has no registration of that procedure.
-func (m *Machine) needsSuccessor(c *candidate, next change, work handover.Work) bool {
+func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) bool {
 	if c.next.Left {
 		return !c.next.Away
 	}
@@ -355,7 +355,7 @@ func (s *seat) finishWithin() time.Duration {
 
 // workOf returns what a candidate has to finish. A call that has ended for its caller may still run, so it counts for
 // another finishWithin. Where the policy chooses the callee, a handover pauses no call, and waits only for those with a term.
-func (m *Machine) workOf(c *candidate) (work handover.Work) {
+func (m *Machine) workOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := scopeOfProcedure(c.key)
 	t := m.tenureOf(c.key, c.entry)
@@ -366,11 +366,11 @@ func (m *Machine) workOf(c *candidate) (work handover.Work) {
 		scope = m.declared[c.key].scope
 	}
 	switch callee := c.entry.Handle.(type) {
-	case handover.ServiceCallee:
+	case contract.ServiceCallee:
 		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
 			return scope.contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
 		}, ended)
-	case handover.Callee:
+	case contract.WorkingCallee:
 		work = callee.Unfinished(c.procedure.ID, ended)
 	}
 	switch {
@@ -380,13 +380,13 @@ func (m *Machine) workOf(c *candidate) (work handover.Work) {
 		work.Awaited = false // the answer needs no successor
 		return work
 	}
-	return handover.Work{}
+	return contract.Work{}
 }
 
 // sessionWork is the work of all elections that a session is handing over. They are handed over together, since their
 // calls may depend on each other.
 type sessionWork struct {
-	handover.Work
+	contract.Work
 	callbacks bool // it can still get more
 }
 
@@ -413,7 +413,7 @@ func (m *Machine) workOfSession(c *candidate) sessionWork {
 
 // hasInvocations reports false if the session of a callee is known to work on no call of any procedure.
 func hasInvocations(e *registry.Entry) bool {
-	callee, ok := e.Handle.(handover.ServiceCallee)
+	callee, ok := e.Handle.(contract.ServiceCallee)
 	return !ok || !callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, noTime).Done()
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -88,7 +88,7 @@ type Machine struct {
 	table  *registry.Table
 	self   *registry.Member
 	logger *slog.Logger
-	rules  handover.Rules
+	rules  contract.Rules
 
 	now     time.Time
 	started time.Time
@@ -189,7 +189,7 @@ func (m *Machine) SetTime(now time.Time) {
 }
 
 // SetRules replaces the rules. They apply from the next [Machine.Declare] on.
-func (m *Machine) SetRules(rules handover.Rules) { m.rules = rules }
+func (m *Machine) SetRules(rules contract.Rules) { m.rules = rules }
 
 // SetMembers passes the state of the other routers. [Machine.Declare] must follow if Older has changed.
 func (m *Machine) SetMembers(members Members) {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -397,13 +397,13 @@ type callee struct {
 
 func (callee) WaitRoom(context.Context) error { return nil }
 
-// UnfinishedOf implements handover.ServiceCallee.
-func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) handover.Work {
+// UnfinishedOf implements contract.ServiceCallee.
+func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) contract.Work {
 	own := c.stage.world.instanceOf(c.session)
 	for i, procedure := range procedures {
 		if own.session == c.session && own.calls[i].open && selects(procedure.Match, procedure.URI) {
-			return handover.Work{Oldest: 1, Newest: 1}
+			return contract.Work{Oldest: 1, Newest: 1}
 		}
 	}
-	return handover.Work{}
+	return contract.Work{}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -160,9 +160,9 @@ type simCalleeHandle struct {
 	client *simClient
 }
 
-var _ handover.Pingable = simCalleeHandle{}
+var _ contract.Pingable = simCalleeHandle{}
 
-// Probe implements handover.Pingable.
+// Probe implements contract.Pingable.
 func (h simCalleeHandle) Probe(answered func()) bool {
 	n := h.client.node
 	n.later(n.net.between(0, 5*time.Millisecond), func() {
@@ -173,7 +173,7 @@ func (h simCalleeHandle) Probe(answered func()) bool {
 	return true
 }
 
-// Drop implements handover.Pingable.
+// Drop implements contract.Pingable.
 func (h simCalleeHandle) Drop(why string) {
 	n := h.client.node
 	n.net.note("%s drops %v: %s", n.id, h.client.client, why)

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -46,11 +46,11 @@ func (c *simService) String() string { return fmt.Sprint("session ", c.session) 
 
 func (*simService) WaitRoom(context.Context) error { return nil }
 
-func (c *simService) Unfinished(wamp.ID, time.Time) handover.Work {
+func (c *simService) Unfinished(wamp.ID, time.Time) contract.Work {
 	if c.closed || !c.node.net.now.Before(c.busyUntil) {
-		return handover.Work{}
+		return contract.Work{}
 	}
-	return handover.Work{Oldest: 1, Newest: 1}
+	return contract.Work{Oldest: 1, Newest: 1}
 }
 
 var simStandbys = []struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -41,7 +41,7 @@ func (h *handler) Handle(m *wamp.Message) {
 	}
 	switch m.Type {
 	case wamp.Call:
-		if m.URI == handover.LeaseProcedure {
+		if m.URI == contract.LeaseProcedure {
 			h.noteJob()
 		}
 		if h.newCalls.Load() != callsDropped {

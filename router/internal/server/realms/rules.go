@@ -7,12 +7,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// electionRules implements handover.Rules for one version of the documents.
+// electionRules implements contract.Rules for one version of the documents.
 type electionRules struct {
 	services *services.Index
 	realms   map[string]*auth.Realm
@@ -42,15 +42,15 @@ func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
 func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
 	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	r.services.Store(index)
-	handover.SetRules(r.Node, electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
+	contract.SetRules(r.Node, electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
 }
 
-// Optional implements handover.Rules.
+// Optional implements contract.Rules.
 func (e electionRules) Optional(realm string, match wamp.Match, uri string) bool {
 	return e.services.Optional(realm, v1alpha1.MatchPolicy(match.String()), uri)
 }
 
-// MayRegister implements handover.Rules.
+// MayRegister implements contract.Rules.
 func (e electionRules) MayRegister(realm, role string, match wamp.Match, uri string) bool {
 	rules := e.realms[realm]
 	if rules == nil {
@@ -60,7 +60,7 @@ func (e electionRules) MayRegister(realm, role string, match wamp.Match, uri str
 	return !access.Decide(rules.Role(role), request, nil).Refuses(auth.Register)
 }
 
-// Owners implements handover.Rules.
+// Owners implements contract.Rules.
 func (e electionRules) Owners(realm string, match wamp.Match, uri string) []string {
 	return e.owners[rolePattern{realm: realm, match: match.String(), uri: uri}]
 }

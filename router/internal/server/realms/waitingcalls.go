@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/hidden"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/handover"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,11 +17,11 @@ func (h *handler) CallReady(*wamp.Message) bool {
 
 // Renews reports whether a message renews a lease that the session has, and can be handled now.
 func (h *handler) Renews(m *wamp.Message) bool {
-	if m.Type != wamp.Call || m.URI != handover.LeaseProcedure || h.newCalls.Load() != callsPass {
+	if m.Type != wamp.Call || m.URI != contract.LeaseProcedure || h.newCalls.Load() != callsPass {
 		return false
 	}
 	running := *hidden.Of(h.session)
-	return running.Has(handover.JobOf(m.Payload))
+	return running.Has(contract.JobOf(m.Payload))
 }
 
 // CallTimeout returns the timeout of a CALL, or 0.

@@ -70,7 +70,7 @@ func metaURIs(t *testing.T) []string {
 		if metaURI.MatchString(uri) && !strings.HasPrefix(uri, "wamp.error.") && !strings.HasPrefix(uri, "wamp.close.") {
 			found[uri] = true
 		}
-	}, "meta", "dealer", "broker", "internal/base/handover")
+	}, "meta", "dealer", "broker", "internal/base/contract")
 	if !found["wamp.session.kill"] || !found["wamp.session.on_join"] || !found["wamp.service.lease"] {
 		t.Fatalf("the source was not understood: found %v", found)
 	}

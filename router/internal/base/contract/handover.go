@@ -1,5 +1,4 @@
-// Package handover defines what the cluster needs from the dealer to change the active callee without overlap.
-package handover
+package contract
 
 import (
 	"time"
@@ -7,20 +6,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Callee is a session with registrations.
-type Callee interface {
+// This file has what the cluster needs from the dealer to change the active callee without overlap.
+
+// WorkingCallee is a session with registrations that reports its unanswered invocations.
+type WorkingCallee interface {
 	// Unfinished returns the unanswered invocations of a registration, including those from before an
 	// UNREGISTER. It leaves out calls that ended for their callers before the given time.
 	Unfinished(registration wamp.ID, ended time.Time) Work
 }
 
-// ServiceCallee is a Callee that finds the work of many registrations at once.
+// ServiceCallee is a WorkingCallee that finds the work of many registrations at once.
 type ServiceCallee interface {
 	// UnfinishedOf is Unfinished for all registrations that selects reports true for.
 	UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) Work
 }
 
-// Pingable is a Callee whose connection can be checked.
+// Pingable is a WorkingCallee whose connection can be checked.
 type Pingable interface {
 	// Probe pings the callee, and calls answered at its next input, which may never come. It reports false, and does
 	// not call answered, if the callee cannot be pinged.

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -85,7 +84,7 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 			warnings = append(warnings, unknown)
 		}
 	}
-	for _, refused := range *hidden.Of(docs) {
+	for _, refused := range docs.RefusedByKubernetes() {
 		r.log.Warn("documents have an invalid value, and are served nevertheless", "error", refused)
 		if len(warnings) < maxWarnings {
 			warnings = append(warnings, refused.Error())

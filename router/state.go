@@ -11,7 +11,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/metrics"
 )
 
@@ -90,7 +89,7 @@ func (r *Router) NotServing() []string {
 	if r.stopped.Load() {
 		return []string{stopping}
 	}
-	stalled := contract.SinceLastStep(r.node)
+	stalled := r.node.SinceLastStep()
 	if stalled > maxStall { // what follows could wait for that step
 		return []string{"the cluster protocol has been in one step for " + stalled.Round(time.Second).String()}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
@@ -42,7 +41,7 @@ A value that Kubernetes refuses and a router can serve is an error with -f, and 
 				return err
 			}
 			// With --config alone these are warnings: installed systemd units start a router only if that check passes.
-			refusedByKubernetes := *hidden.Of(docs)
+			refusedByKubernetes := docs.RefusedByKubernetes()
 			if len(documents) > 0 && len(refusedByKubernetes) > 0 {
 				return errors.Join(refusedByKubernetes...)
 			}

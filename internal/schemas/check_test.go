@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/schemas"
 	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -82,7 +81,7 @@ func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 	if err != nil {
 		return false
 	}
-	ofCheck := errors.Join(*hidden.Of(docs)...)
+	ofCheck := errors.Join(docs.RefusedByKubernetes()...)
 	ofServer := server.create(t.Context(), file)
 	if ofCheck == nil && ofServer != nil {
 		t.Errorf("%.150s: check accepts what the API server refuses: %.300v", what, ofServer)

@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -22,7 +21,7 @@ func (r *Realm) CanResend(registration, session wamp.ID) bool {
 		return false
 	}
 	v := p.Callees()
-	maxAttempts := *hidden.Of(v)
+	maxAttempts := v.MaxAttempts
 	return v.Flags&registry.Idempotent != 0 && maxAttempts != 1 &&
 		slices.ContainsFunc(v.Entries, func(e registry.Entry) bool {
 			return e.Session != session && e.Member.Up.Load() && !e.Unreachable()

@@ -5,18 +5,16 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func init() {
-	contract.SinceLastStep = func(node any) time.Duration {
-		last := node.(*Node).table.LastStep.Load()
-		if last == 0 {
-			return 0
-		}
-		return time.Duration(registry.MonotonicNanos(time.Now()) - last)
+// SinceLastStep returns how long ago the node began its last step, or 0 before the first one. It takes no lock.
+func (n *Node) SinceLastStep() time.Duration {
+	last := n.table.LastStep.Load()
+	if last == 0 {
+		return 0
 	}
+	return time.Duration(registry.MonotonicNanos(time.Now()) - last)
 }
 
 // driver runs the core of a node on the wall clock, with goroutines.

@@ -6,30 +6,26 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func init() {
-	contract.SetRules = func(node any, rules contract.Rules) {
-		node.(*Node).step(func(m *control.Machine) { election.Of(m).SetRules(rules) })
-	}
-	contract.NoteRevoked = func(realm any, session wamp.ID, match wamp.Match, uri string) {
-		r, ok := realm.(*Realm)
-		if ok {
-			procedure := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
-			r.node.stepInOrder(session, func(m *control.Machine) { election.Of(m).NoteRevoked(procedure, session) })
-		}
-	}
-	contract.BarredRoles = func(node any, realm, service string) []string {
-		return node.(*Node).barredRoles(registry.ServiceKey(realm, service))
-	}
+// SetRules passes the optional procedures and the permissions to the election. They apply from the next declarations on.
+func (n *Node) SetRules(rules contract.Rules) {
+	n.step(func(m *control.Machine) { m.SetRules(rules) })
 }
 
-// barredRoles implements contract.BarredRoles.
-func (n *Node) barredRoles(service registry.ProcedureKey) (roles []string) {
+var _ contract.RevocationObserver = (*Realm)(nil)
+
+// NoteRevoked records that a session is about to lose a registration for lack of permission.
+func (r *Realm) NoteRevoked(session wamp.ID, match wamp.Match, uri string) {
+	procedure := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
+	r.node.stepInOrder(session, func(m *control.Machine) { m.NoteRevoked(procedure, session) })
+}
+
+// BarredRoles returns the sorted roles whose instances of a service cannot become active.
+func (n *Node) BarredRoles(service registry.ProcedureKey) (roles []string) {
 	p, ok := n.table.Find(service)
 	if !ok {
 		return nil

@@ -3,7 +3,6 @@ package cluster
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
@@ -71,7 +70,7 @@ func receiveLinkCheck(from *registry.Member, f *wire.Frame) bool {
 	}
 	sent := int64(f.Fenced().Number &^ isLinkCheck)
 	if sent <= registry.MonotonicNanos(time.Now()) {
-		hidden.Of(from).Store(sent)
+		from.LastLinkCheck.Store(sent)
 	}
 	return true
 }

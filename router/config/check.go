@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -52,7 +51,7 @@ func checkFolder(path string) error {
 
 // Warnings returns what is valid in the documents and probably not intended.
 func (d *Documents) Warnings() (warnings []string) {
-	for _, refused := range *hidden.Of(d) {
+	for _, refused := range d.refused {
 		warnings = append(warnings, refused.Error())
 	}
 	warnings = append(warnings, d.advice...)

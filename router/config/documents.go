@@ -44,8 +44,8 @@ type Documents struct {
 	Unknown []string
 	// advice is the part of Warnings with file and line.
 	advice []string
-
-	refusedByKubernetes //nolint:unused // read through hidden.Of
+	// refused is the result of RefusedByKubernetes.
+	refused []error
 }
 
 // LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder

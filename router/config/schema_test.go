@@ -3,8 +3,6 @@ package config
 import (
 	"strings"
 	"testing"
-
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 )
 
 // internal/schemas compares every field with the API server.
@@ -28,7 +26,7 @@ spec: {clusterRef: {name: shop}, realm: shop, uri: com.pay, invoke: random, traf
 			t.Errorf("%s is served as %v", entry, docs.Procedures[0].Spec.Traffic)
 		}
 		warnings := strings.Join(docs.Warnings(), "\n")
-		if !strings.Contains(warnings, want) || (len(*hidden.Of(docs)) == 0) != (want == "") {
+		if !strings.Contains(warnings, want) || (len(docs.RefusedByKubernetes()) == 0) != (want == "") {
 			t.Errorf("%s: got the warnings %q, want %q", entry, warnings, want)
 		}
 	}

@@ -21,7 +21,9 @@ func (cl *Client) Recheck(registration wamp.ID, match wamp.Match, uri string) {
 	reg.anonymous = !d.Allows(auth.Disclose)
 	cl.mu.Unlock()
 	if d.Refuses(auth.Register) {
-		contract.NoteRevoked(cl.dealer.realm, cl.session.ID, match, uri)
+		if realm, ok := cl.dealer.realm.(contract.RevocationObserver); ok {
+			realm.NoteRevoked(cl.session.ID, match, uri)
+		}
 		cl.Revoke(registration, wamp.ErrNotAuthorized)
 	}
 }

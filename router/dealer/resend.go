@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
@@ -57,7 +56,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
-	s.maxAttempts = int(*hidden.Of(c))
+	s.maxAttempts = int(c.MaxAttempts)
 	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -57,7 +56,7 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 			done(wamp.Payload{}, err)
 			return
 		}
-		defer (*hidden.Of(m)).Give(reserved)
+		defer m.memory.Give(reserved)
 	}
 	endTurn := encodingHistories.Take(size)
 	payload, err := m.encode(caller, r)
@@ -67,7 +66,7 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 
 // reserve takes the memory to encode an answer of a size, once there is room to queue it too. It returns the bytes taken.
 func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
-	memory := *hidden.Of(m)
+	memory := m.memory
 	if memory.Limit() == 0 {
 		return 0, nil
 	}

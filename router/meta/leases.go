@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -110,8 +109,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 		return
 	}
 	format := a.caller.Format()
-	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait}
-	*hidden.Of(&request) = a.caller.Waited()
+	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait, Age: a.caller.Waited()}
 	running := runningJobsOf(a.caller)
 	job := contract.JobOf(a.payload)
 	realm.Lease(request, func(l control.Leased) {
@@ -131,11 +129,10 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 
 // runningJobsOf returns the running jobs of a session. Only for the goroutine that reads its connection.
 func runningJobsOf(s *session.Session) *contract.RunningJobs {
-	running := hidden.Of(s)
-	if *running == nil {
-		*running = &contract.RunningJobs{}
+	if s.RunningJobs == nil {
+		s.RunningJobs = &contract.RunningJobs{}
 	}
-	return *running
+	return s.RunningJobs
 }
 
 // releaseLease implements wamp.service.release. It succeeds if the caller has no such lease.

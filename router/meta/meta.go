@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
@@ -53,6 +52,8 @@ type Config struct {
 
 	// Deprecated: Use Sessions.
 	Peers ConnectedSessions
+	// Memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
+	Memory *budget.Budget
 }
 
 // Meta is the meta API of one realm on this replica. It implements dealer.MetaProcedures.
@@ -63,12 +64,8 @@ type Meta struct {
 	// crossbar is that of Config.
 	crossbar func() bool
 	replicas func() []string
-
-	memory //nolint:unused // read through hidden.Of
+	memory   *budget.Budget // may be nil
 }
-
-// memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
-type memory = hidden.Field[*budget.Budget] //nolint:unused // read through hidden.Of
 
 // New returns the meta API of a realm.
 func New(c Config) *Meta {
@@ -78,7 +75,7 @@ func New(c Config) *Meta {
 	if c.Crossbar == nil {
 		c.Crossbar = func() bool { return false }
 	}
-	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas}
+	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas, memory: c.Memory}
 }
 
 // result is the result of a procedure.

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -19,9 +18,6 @@ import (
 //
 // So does the renewal of a lease, which would run out meanwhile. A renewal only keeps what the session has, so its order
 // matters only to requests that give the lease up, and it does not pass those.
-
-// runningJobs is nil until the session asks for a lease. Package meta keeps it up to date.
-type runningJobs = hidden.Field[*contract.RunningJobs] //nolint:unused // read through hidden.Of
 
 // SubscribePreparer is an optional interface of a Handler.
 type SubscribePreparer interface {

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -177,7 +177,9 @@ type Session struct {
 	large     bool         // frame is a large message
 	continues bool
 	accessState
-	runningJobs //nolint:unused // read through hidden.Of
+	// RunningJobs is nil until the session asks for a lease. Package meta keeps it up to date, on the goroutine
+	// that reads the connection.
+	RunningJobs *contract.RunningJobs
 }
 
 // oversizeObserver is a Handler that wants to know when a message above the size limit is about to end the session.
@@ -356,7 +358,7 @@ func (s *Session) readMessage() ([]byte, error) {
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
 	if errors.As(err, &broken) {
-		message := *hidden.Of(broken)
+		message := broken.Oversized
 		observer, observes := s.handler.(oversizeObserver)
 		if message != nil && observes && !s.left {
 			observer.Oversized(message)

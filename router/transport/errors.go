@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 )
 
@@ -59,20 +58,18 @@ func (e *CloseError) Error() string {
 
 // ProtocolError is how the peer violated the protocol of the transport.
 type ProtocolError struct {
-	Code      CloseCode // what to close a WebSocket with
-	Reason    string    // a sentence without a full stop
-	oversized           //nolint:unused // read through hidden.Of
+	Code   CloseCode // what to close a WebSocket with
+	Reason string    // a sentence without a full stop
+	// Oversized has the beginning of a message that is above the limit, or is nil. It does not wrap the
+	// ProtocolError, because programs may assert the type of the error that ends a connection.
+	Oversized *oversize.Error
 }
-
-// oversized has the beginning of a message that is above the limit. It is no wrapping error, because programs may assert the
-// type of the error that ends a connection.
-type oversized = hidden.Field[*oversize.Error] //nolint:unused // read through hidden.Of
 
 // noteHead adds the beginning of an oversized message to a ProtocolError, unless that has one.
 func noteHead(err error, head []byte) {
 	broken, ok := errors.AsType[*ProtocolError](err)
-	if ok && *hidden.Of(broken) == nil {
-		*hidden.Of(broken) = oversize.New(errors.New(broken.Reason), head)
+	if ok && broken.Oversized == nil {
+		broken.Oversized = oversize.New(errors.New(broken.Reason), head)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
 )
 
@@ -31,7 +30,7 @@ func (l *sizeLimit) exceeded(n uint64) error {
 func (p *conn) noteOversized() {
 	in := &p.in
 	broken, ownError := errors.AsType[*ProtocolError](in.err)
-	if !ownError || *hidden.Of(broken) != nil {
+	if !ownError || broken.Oversized != nil {
 		return
 	}
 	head, deflated := in.parts, in.deflated

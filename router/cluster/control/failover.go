@@ -6,19 +6,26 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Package election decides which callee is active. This file passes it its inputs and carries out its output, host.go
 // answers its questions, and observe.go reports the results.
 
-func init() {
-	election.Of = func(machine any) *election.Machine { return machine.(*Machine).election }
+// SetRules passes the optional procedures and the permissions to the election. They apply from the next declaration on.
+func (m *Machine) SetRules(rules contract.Rules) { m.election.SetRules(rules) }
+
+// NoteRevoked records that a session of this router is about to lose a registration for lack of permission.
+func (m *Machine) NoteRevoked(procedure registry.ProcedureKey, session wamp.ID) {
+	m.election.NoteRevoked(procedure, session)
 }
+
+// CheckElection returns an error if an invariant of the election does not hold. Tests call it between steps.
+func (m *Machine) CheckElection() error { return m.election.Check() }
 
 func (p *Peer) supportsServices() bool { return p.Protocol.Load() >= election.ProtocolServices }
 
@@ -63,7 +70,7 @@ func (m *Machine) summarizeMembers() election.Members {
 	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
 	reached := 1
 	for _, p := range m.Peers {
-		backs := quorum != 0 && max(p.LastConfirmed.Load(), hidden.Of(p.Member).Load()) > recent
+		backs := quorum != 0 && max(p.LastConfirmed.Load(), p.LastLinkCheck.Load()) > recent
 		if backs {
 			reached++
 		}

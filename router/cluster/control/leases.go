@@ -3,7 +3,6 @@ package control
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -15,12 +14,9 @@ type LeaseRequest struct {
 	Session   wamp.ID
 	// Wait delays the answer until there is news for the callee, at most for a fifth of the lease's duration.
 	Wait bool
-
-	requestAge //nolint:unused // read through hidden.Of
+	// Age is how long the request has waited behind other requests of its session.
+	Age time.Duration
 }
-
-// requestAge is how long a LeaseRequest has waited behind other requests of its session.
-type requestAge = hidden.Field[time.Duration] //nolint:unused // read through hidden.Of
 
 // Leased answers a LeaseRequest. If Error is not nil, the other fields have no meaning.
 type Leased struct {
@@ -39,7 +35,7 @@ type Leased struct {
 // both report the lease as held are about the same term, unless the callee has released the lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 	m.noteInput(r.Session)
-	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: *hidden.Of(&r)}
+	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: r.Age}
 	m.election.Lease(request, func(grant election.Grant) { done(Leased(grant)) })
 	m.EndStep()
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/succession"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 )
@@ -283,7 +282,7 @@ type Vote struct {
 func (t *Table) Backed(votes []Vote, now time.Time) bool {
 	backers, since := int64(1), MonotonicNanos(now)-int64(LeaseDuration)
 	for _, v := range votes {
-		answered := v.Member.LastConfirmed.Load() > since || hidden.Of(v.Member).Load() > since
+		answered := v.Member.LastConfirmed.Load() > since || v.Member.LastLinkCheck.Load() > since
 		if answered && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(FlawEndlessTerm) {
 			backers++
 		}

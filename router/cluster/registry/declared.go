@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
@@ -43,13 +42,10 @@ type Declaration struct {
 	Covers *Declaration
 	// Refined reports, for a procedure of a service, that a WampProcedure names it.
 	Refined bool
-
-	declaredForCalls //nolint:unused // read through hidden.Of
+	// ForCalls is what the resources declare for calls under this name. Unlike the other fields, it keeps apart what
+	// each entry of a service overrides. If it is the zero value, the other fields apply.
+	ForCalls callsettings.Declaration
 }
-
-// declaredForCalls is what the resources declare for calls under the name of a Declaration. Unlike the fields of a
-// Declaration, it keeps apart what each entry of a service overrides. If it is the zero value, the fields apply.
-type declaredForCalls = hidden.Field[callsettings.Declaration] //nolint:unused // read through hidden.Of
 
 // Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
 type Failover struct {
@@ -67,10 +63,8 @@ type Failover struct {
 type CallLimits struct {
 	Timeouts map[string]*RealmTimeouts
 
-	settingsByRealm //nolint:unused // read through hidden.Of
+	settingsByRealm map[string]*callsettings.Realm
 }
-
-type settingsByRealm = hidden.Field[map[string]*callsettings.Realm] //nolint:unused // read through hidden.Of
 
 // NewCallLimits returns the limits in a set of declarations.
 func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
@@ -84,15 +78,13 @@ func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	for realm, declarations := range byRealm {
 		realms[realm] = callsettings.NewRealm(declarations)
 	}
-	limits := &CallLimits{Timeouts: newTimeouts(declared)}
-	*hidden.Of(limits) = realms
-	return limits
+	return &CallLimits{Timeouts: newTimeouts(declared), settingsByRealm: realms}
 }
 
 // forCalls returns the declaration as an input of the lookup of a call's settings.
 func (d *Declaration) forCalls(key ProcedureKey) callsettings.Declaration {
-	if *hidden.Of(d) != (callsettings.Declaration{}) {
-		return *hidden.Of(d)
+	if d.ForCalls != (callsettings.Declaration{}) {
+		return d.ForCalls
 	}
 	out := callsettings.Declaration{Name: key.name(), Service: d.Service, Base: d.settings()}
 	if d.Service != "" {
@@ -115,33 +107,30 @@ func (d *Declaration) settings() callsettings.Settings {
 
 func (k ProcedureKey) name() callsettings.Name { return callsettings.Name{Match: k.Match, URI: k.URI} }
 
-// realm returns the lookup of a realm, or nil.
-func (h *CallLimits) realm(name string) *callsettings.Realm {
+// Settings returns the settings of calls in a realm, or nil if nothing is declared there. h may be nil.
+func (h *CallLimits) Settings(name string) *callsettings.Realm {
 	if h == nil {
 		return nil
 	}
-	return (*hidden.Of(h))[name]
+	return h.settingsByRealm[name]
 }
 
 // Hold returns how long a call of the URI may wait for a callee.
 func (h *CallLimits) Hold(realm, uri string) time.Duration {
-	return h.realm(realm).Lookup(uri, nil).Hold
+	return h.Settings(realm).Lookup(uri, nil).Hold
 }
 
 // declareResends marks a list that is not published yet if some of its calls are idempotent. All calls of an exact
 // procedure have the same settings, so the list keeps their maxAttempts and they need no lookup.
 func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
-	realm := t.CallLimits.Load().realm(key.Realm)
+	realm := t.CallLimits.Load().Settings(key.Realm)
 	name := key.name()
 	if key.IsService() || !realm.MayResend(name) {
 		return
 	}
 	v.Flags |= Idempotent
-	*hidden.Of(v) = uint8(min(realm.Lookup(key.URI, &name).MaxAttempts, math.MaxUint8))
+	v.MaxAttempts = uint8(min(realm.Lookup(key.URI, &name).MaxAttempts, math.MaxUint8))
 }
-
-// maxAttempts is the declared failover.maxAttempts of an idempotent procedure, or 0.
-type maxAttempts = hidden.Field[uint8] //nolint:unused // read through hidden.Of
 
 // RealmTimeouts are the timeouts of the declarations of one realm, with 0 for those that have none. A realm without
 // any declared timeout has no RealmTimeouts, so that its calls need no lookup.

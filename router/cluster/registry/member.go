@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
@@ -45,12 +44,9 @@ type Member struct {
 	LastLostCall atomic.Uint64
 	// LastLostCallVia is the same for the links between the member and an owner: *Member to uint64.
 	LastLostCallVia sync.Map
-
-	lastLinkCheck //nolint:unused // read through hidden.Of
+	// LastLinkCheck is when this replica sent the last link check that the member has answered, by MonotonicNanos.
+	LastLinkCheck atomic.Int64
 }
-
-// lastLinkCheck is when this replica sent the last link check that the member has answered, by MonotonicNanos.
-type lastLinkCheck = hidden.Field[atomic.Int64] //nolint:unused // read through hidden.Of
 
 // NewMember returns a member that has no links yet.
 func NewMember(id member.ID, replica string) *Member {

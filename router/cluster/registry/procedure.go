@@ -86,7 +86,7 @@ type CalleeList struct {
 	Key         KeySource // for ByKey
 	Chooser     Chooser
 	Flags       RegistrationFlags // the union of the callees' flags
-	maxAttempts                   //nolint:unused // read through hidden.Of
+	MaxAttempts uint8             // the declared failover.maxAttempts of an idempotent procedure, or 0
 	// DetectsOutliers reports that callees are ejected when they fail.
 	DetectsOutliers bool
 	// KeyWaits is that of the Declaration.

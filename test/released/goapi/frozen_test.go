@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,9 +31,18 @@ func TestFrozenPackages(t *testing.T) {
 		for _, record := range records {
 			released = append(released, readRecord(t, record)...)
 		}
+		listed := listedNames(t)
 		for _, name := range newNames(released, now) {
-			t.Errorf("%s is a new exported name outside api, router, router/client and router/wamp: "+
-				"unexport it, or move it to an internal package", name)
+			if !slices.Contains(listed, name) {
+				t.Errorf("%s is a new exported name outside api, router, router/client and router/wamp: "+
+					"unexport it, move it to an internal package, or add it to %s if another package needs it", name, namesFile)
+			}
+		}
+		exported := frozenNames(now)
+		for _, name := range listed {
+			if !exported[name] {
+				t.Errorf("%s lists %s, which is not exported", namesFile, name)
+			}
 		}
 	})
 
@@ -44,6 +54,26 @@ func TestFrozenPackages(t *testing.T) {
 			}
 		}
 	})
+}
+
+// namesFile lists the names that frozen packages have gained for other packages of the module.
+const namesFile = "exported.txt"
+
+// listedNames returns the names in namesFile.
+func listedNames(t *testing.T) (names []string) {
+	content, err := os.ReadFile(namesFile)
+	must(t, err)
+	for line := range strings.Lines(string(content)) {
+		name := strings.TrimSpace(line)
+		if name == "" || name[0] == '#' {
+			continue
+		}
+		if len(names) > 0 && name <= names[len(names)-1] {
+			t.Errorf("%s is not sorted at %s", namesFile, name)
+		}
+		names = append(names, name)
+	}
+	return names
 }
 
 // packageComment returns the package comments of the files in dir, as one line.

@@ -3,7 +3,6 @@ package calls
 import (
 	"cmp"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
@@ -46,13 +45,11 @@ type Call struct {
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
 
-	wait        *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
-	described   registry.RegistrationFlags // see callRecord
-	maxAttempts                            //nolint:unused // read through hidden.Of
+	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
+	described registry.RegistrationFlags // see callRecord
+	// MaxAttempts is the declared failover.maxAttempts of the call, or 0. It is set when Describe is called.
+	MaxAttempts uint8
 }
-
-// maxAttempts is the declared failover.maxAttempts of a call, or 0. It is set when Describe is called.
-type maxAttempts = hidden.Field[uint8] //nolint:unused // read through hidden.Of
 
 // callState is where a call of a caller here is, and so what holds its record.
 //

@@ -3,7 +3,6 @@ package calls
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
@@ -129,7 +128,7 @@ func (r *routing) describeFor(flags registry.RegistrationFlags, maxAttempts uint
 	if c == nil {
 		c = r.rebuildCall()
 	}
-	*hidden.Of(c) = maxAttempts
+	c.MaxAttempts = maxAttempts
 	details, lacks := r.describe(c, missing)
 	if lacks != nil {
 		return lacks

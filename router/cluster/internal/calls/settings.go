@@ -4,17 +4,12 @@ import (
 	"math"
 
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // Declared returns the lookup for the settings of calls in a realm, which may be nil.
 func (x *Router) Declared(realm string) *callsettings.Realm {
-	limits := x.table.CallLimits.Load()
-	if limits == nil {
-		return nil
-	}
-	return (*hidden.Of(limits))[realm]
+	return x.table.CallLimits.Load().Settings(realm)
 }
 
 // Settings returns the settings of a call of the URI that p gets. p is nil for a call without a callee.
@@ -32,7 +27,7 @@ func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *regist
 	if flags&registry.Idempotent == 0 {
 		return r.describeFor(flags, 0)
 	}
-	maxAttempts := *hidden.Of(v)
+	maxAttempts := v.MaxAttempts
 	if r.pattern {
 		settings := x.Settings(r.realm, r.uri, p)
 		maxAttempts = attemptsOf(settings)

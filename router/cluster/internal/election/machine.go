@@ -162,9 +162,6 @@ type session struct {
 	healthySince, settlesAt time.Time
 }
 
-// Of returns the election of a *control.Machine. Package control sets it, because its exported names are frozen.
-var Of func(machine any) *Machine
-
 // New returns the machine of a router that knows no records.
 func New(host Host, table *registry.Table, self *registry.Member, logger *slog.Logger) *Machine {
 	return &Machine{

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -172,7 +171,7 @@ func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
 	var held []bool
 	for _, age := range []time.Duration{sceneLease * 3 / 4, 0, sceneLease / 2} {
 		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
-		*hidden.Of(&request) = age
+		request.Age = age
 		s.holder.step(func(m *control.Machine) {
 			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
 		})

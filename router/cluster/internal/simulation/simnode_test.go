@@ -11,7 +11,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -362,7 +361,7 @@ func (n *simNode) AfterStep(control.Output) {
 	n.revocations = nil
 	n.lastMessage = nil
 	if n.net.checksElection {
-		err := election.Of(n.m).Check()
+		err := n.m.CheckElection()
 		if err != nil {
 			n.net.fail("the election at %s: %v", n.id, err)
 		}

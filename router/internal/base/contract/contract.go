@@ -48,7 +48,3 @@ type RemoteCaller interface {
 	// Origin returns the name of the caller's router, and the number that Caller.Sent received there.
 	Origin() (router string, call uint64)
 }
-
-// SinceLastStep returns how long ago a *cluster.Node began its last step, or 0 before the first one. It takes no lock.
-// Package cluster sets it, because its exported names are frozen.
-var SinceLastStep func(node any) time.Duration

@@ -40,17 +40,11 @@ type Rules interface {
 	Owners(realm string, match wamp.Match, uri string) []string
 }
 
-// SetRules passes rules to a *cluster.Node, for its next declarations. Package cluster sets it, because its exported names
-// are frozen.
-var SetRules func(node any, rules Rules)
-
-// NoteRevoked records in a *cluster.Realm that a session is about to lose a registration for lack of permission.
-// Package cluster sets it.
-var NoteRevoked func(realm any, session wamp.ID, match wamp.Match, uri string)
-
-// BarredRoles returns the sorted roles whose instances of a service cannot become active, as a *cluster.Node knows them.
-// Package cluster sets it.
-var BarredRoles func(node any, realm, service string) []string
+// RevocationObserver is what the cluster adds to dealer.Realm, which is released and gains no method.
+type RevocationObserver interface {
+	// NoteRevoked records that a session is about to lose a registration for lack of permission.
+	NoteRevoked(session wamp.ID, match wamp.Match, uri string)
+}
 
 // Work describes unanswered invocations of one session.
 type Work struct {

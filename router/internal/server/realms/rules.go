@@ -7,7 +7,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,7 +41,7 @@ func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
 func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
 	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	r.services.Store(index)
-	contract.SetRules(r.Node, electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
+	r.Node.SetRules(electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
 }
 
 // Optional implements contract.Rules.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -45,8 +44,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			found = &Realm{Name: name, Cluster: handle}
 			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.brokerLimits(name), Logger: r.Log.Logger})
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
-			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members})
-			*hidden.Of(found.meta) = r.Limits.Memory
+			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members, Memory: r.Limits.Memory})
 			found.Dealer = dealer.New(name, handle, found.meta, r.dealerLimits(name))
 			found.Dealer.SetTracer(r.Tracer)
 			found.Dealer.SetLogger(r.Log.Logger)

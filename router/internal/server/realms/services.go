@@ -3,7 +3,6 @@ package realms
 import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -99,7 +98,7 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		for _, forCalls := range declarations {
 			key := cluster.ProcedureKey{Realm: realm, Match: forCalls.Match, URI: forCalls.URI}
 			d := declared[key]
-			*hidden.Of(&d) = forCalls
+			d.ForCalls = forCalls
 			declared[key] = d
 		}
 	}

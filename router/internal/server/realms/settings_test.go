@@ -14,7 +14,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -252,7 +251,7 @@ func (w *world) lookup(t *testing.T) *callsettings.Realm {
 	for key, d := range declared {
 		pointers[key] = &d
 	}
-	return (*hidden.Of(registry.NewCallLimits(pointers)))[realmName]
+	return registry.NewCallLimits(pointers).Settings(realmName)
 }
 
 func TestSettingsOfACallFollowTheRule(t *testing.T) {

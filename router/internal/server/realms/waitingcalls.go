@@ -3,7 +3,6 @@ package realms
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/hidden"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -20,8 +19,7 @@ func (h *handler) Renews(m *wamp.Message) bool {
 	if m.Type != wamp.Call || m.URI != contract.LeaseProcedure || h.newCalls.Load() != callsPass {
 		return false
 	}
-	running := *hidden.Of(h.session)
-	return running.Has(contract.JobOf(m.Payload))
+	return h.session.RunningJobs.Has(contract.JobOf(m.Payload))
 }
 
 // CallTimeout returns the timeout of a CALL, or 0.

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -139,7 +138,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	}
 	state.Term = election.Term
 	if active == nil {
-		for _, role := range contract.BarredRoles(node, key.Realm, key.ServiceID()) {
+		for _, role := range node.BarredRoles(key) {
 			state.Limitations = append(state.Limitations, fmt.Sprintf(barredRole, role))
 		}
 	}

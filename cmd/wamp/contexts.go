@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // contexts is the file of saved places.
@@ -277,5 +278,5 @@ func completeContexts(_ *cobra.Command, args []string, _ string) ([]cobra.Comple
 	if err != nil || len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return slices.Sorted(maps.Keys(saved.Contexts)), cobra.ShellCompDirectiveNoFileComp
+	return verbs.Completions(slices.Collect(maps.Keys(saved.Contexts)))
 }

@@ -36,6 +36,10 @@ type terminal struct {
 }
 
 func inTerminal(t *testing.T, args ...string) *terminal {
+	return programInTerminal(t, os.Args[0], args...)
+}
+
+func programInTerminal(t *testing.T, program string, args ...string) *terminal {
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	must(t, err)
 	must(t, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
@@ -45,7 +49,7 @@ func inTerminal(t *testing.T, args ...string) *terminal {
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(func() { cancel(); _, _ = tty.Close(), keyboard.Close() })
-	p := exec.CommandContext(ctx, os.Args[0], args...)
+	p := exec.CommandContext(ctx, program, args...)
 	p.Env, p.Stdin, p.Stdout, p.Stderr = append(os.Environ(), "TEST_RUN_MAIN=1"), tty, tty, tty
 	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	must(t, p.Start())

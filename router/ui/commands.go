@@ -1,12 +1,12 @@
 package ui
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/shellwords"
 )
 
 // commandSource is a Source that knows how its user reaches the cluster from a shell.
@@ -24,7 +24,7 @@ type command struct {
 	Line    string `json:"line"`
 }
 
-// command returns a list with one command, or nil if the user has no such command.
+// command returns a list with one command, or nil if the user has no such command or could not paste it safely.
 func (h *hub) command(purpose, verb string, arguments ...string) []command {
 	source, known := h.source.(commandSource)
 	if !known {
@@ -34,22 +34,11 @@ func (h *hub) command(purpose, verb string, arguments ...string) []command {
 	if words == nil {
 		return nil
 	}
-	return []command{{Purpose: purpose, Line: shellLine(slices.Concat(words, arguments))}}
-}
-
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)
-
-// shellLine joins words for a POSIX shell. Clients choose some of them, so none may be able to run anything.
-func shellLine(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = word
-		if !plainWord.MatchString(word) {
-			// Outside of the quotes, a backslash means the same to fish as to other shells.
-			quoted[i] = "'" + strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`).Replace(word) + "'"
-		}
+	line, ok := shellwords.Line(slices.Concat(words, arguments)...)
+	if !ok {
+		return nil
 	}
-	return strings.Join(quoted, " ")
+	return []command{{Purpose: purpose, Line: line}}
 }
 
 // operand returns the last argument of a command, so that it is not taken for a flag.

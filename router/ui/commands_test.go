@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -11,14 +10,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
-func TestShellLineKeepsNamesAsText(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip(err)
+func TestCommandsKeepNamesAsText(t *testing.T) {
+	h := newHub(withKubectl{})
+	if got := h.command("Drain", "drain", "$(id)"); len(got) != 1 || got[0].Line != "kubectl wamp drain '$(id)'" {
+		t.Errorf("got %q", got)
 	}
-	names := []string{"plain-1", "two words", "it's", `back\slash\'`, "$(echo x)", "`echo x`", "a;b", "*", "new\nline", "~", ""}
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", shellLine(append([]string{"printf", "%s|"}, names...))).Output()
-	if want := strings.Join(names, "|") + "|"; err != nil || string(out) != want {
-		t.Errorf("got %q, %v; want %q", out, err, want)
+	if got := h.command("Drain", "drain", "a\x15id\n"); got != nil {
+		t.Errorf("a command with keystrokes is offered: %q", got)
 	}
 }
 

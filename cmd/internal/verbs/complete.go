@@ -3,23 +3,20 @@ package verbs
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/shellwords"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // CompletionTimeout is how long somebody waits who has pressed the tabulator.
 const CompletionTimeout = 3 * time.Second
 
-// Completions returns names as a shell gets them: sorted, and without those that a terminal would not print.
+// Completions returns names as a shell gets them: sorted, and without those that a shell would interpret.
 func Completions(names []string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	names = slices.DeleteFunc(names, func(name string) bool {
-		return name == "" || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
-	})
+	names = slices.DeleteFunc(names, func(name string) bool { return !shellwords.IsPlainName(name) })
 	slices.Sort(names)
 	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
 }

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "06eabda155fd0b57900603b86972d54f5fb45e92"
+	Commit = "7e3660bfb54469075da71a9449b70c29f89a0a7d"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.4.0"
+	Tag = "0.5.0"
 )
 
 // Image is an image of that version, and the file that has it.

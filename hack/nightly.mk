@@ -25,7 +25,7 @@ sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 F
 	$(GO_TEST) $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 .PHONY: search
-search: ## Try every order of events in the election, within the bounds of docs/guarantees.md
+search: ## Search the election for violations of P8, within the bounds of docs/guarantees.md
 	$(GO_TEST) $(ELECTION) -count=1 -v -timeout 0 -run 'TestSearch$$' -args -search.large
 
 .PHONY: oracle

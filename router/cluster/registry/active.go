@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/succession"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
 // entryState is the standing of a callee. It is behind a pointer because most callees have none.
@@ -287,7 +288,7 @@ func (t *Table) Backed(votes []Vote, now time.Time) bool {
 			backers++
 		}
 	}
-	return 2*backers > t.Quorum.Load()
+	return 2*backers > t.Quorum.Load() || (t.Flaw.Is(flaw.HalfIsMajority) && 2*backers == t.Quorum.Load())
 }
 
 // Admits reports whether the callee here with this stamp may get a call now. term is not 0 if the procedure

@@ -199,7 +199,7 @@ func (m *Machine) hasMajority(c *candidate) bool {
 
 // mayHaveVoted reports whether an earlier run of this router may have given a vote that still counts.
 func (m *Machine) mayHaveVoted() bool {
-	return m.now.Sub(m.started) < VoteLife
+	return m.now.Sub(m.started) < VoteLife && !m.table.Flaw.Is(flaw.EarlyVote)
 }
 
 // occupied returns a territory that overlaps a claim and has a holder or a lease, or nil. Those of the claim's own session

@@ -92,6 +92,6 @@
 //
 // # Checks
 //
-// [Machine.Check] verifies a machine's state. search_test.go runs three machines through every order of events within a bound.
+// [Machine.Check] verifies a machine's state. search_test.go runs several machines through the scenarios of searchscenarios_test.go.
 // Package simulation runs them with real records, links and calls, from random seeds.
 package election

@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -295,7 +296,10 @@ func (m *Machine) needsMajority(list *registry.CalleeList) bool {
 	return list.Exclusive && m.table.Quorum.Load() != 0
 }
 
-func (m *Machine) isMajority(routers int) bool { return int64(2*routers) > m.table.Quorum.Load() }
+func (m *Machine) isMajority(routers int) bool {
+	quorum := m.table.Quorum.Load()
+	return int64(2*routers) > quorum || (m.table.Flaw.Is(flaw.HalfIsMajority) && int64(2*routers) == quorum)
+}
 
 func (m *Machine) send(to *registry.Member, message Message) {
 	m.Out.Messages = append(m.Out.Messages, Envelope{To: to, Message: message})

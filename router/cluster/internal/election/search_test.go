@@ -1,108 +1,23 @@
 package election
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
-	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// The search runs the real machines of three routers through every order of events within a bound, and checks P8 and
-// Machine.Check after each step. The events are ticks, faults, their repairs, and the arrival of one edit at each router.
-// Any of them can happen whenever no packet is in flight, after any number of ticks. A deviation lets one happen between two
-// packets, or delays all packets on one link in one direction, for any number of steps and at most one tick. A window bounds
-// the depth: the faults, the deviations and the whole edit then fall into that many consecutive units of time. Repairs can
-// come at any later time.
+// The search runs the real machines of two to four routers through the events of a scenario, and checks P8 and Machine.Check
+// after each step. The events are ticks, faults, their repairs, and the arrival of one edit at each router. They are tried
+// in every order, whenever no packet is in flight. Packets arrive in the order in which they were sent, except for a
+// deviation: it lets an event happen between two packets, or delays all packets on one link in one direction, for any number
+// of steps and at most one tick. A window bounds the depth: the faults, the deviations and the whole edit then fall into that
+// many consecutive units of time. Repairs can come at any later time.
 //
 // States that differ only in the absolute time count once. The search is breadth-first, so the trace of a violation has
 // the fewest events. At the end it checks that each repaired state leads to one instance that serves and runs the job.
-
-var searchLarge = flag.Bool("search.large", false, "search the larger bound")
-
-// edit is a change of the declarations. Each version lists the elections: "name:ab" is a service with the procedures svc.a
-// and svc.b, and ":a" is svc.a on its own. A trailing "!" drains the instance A.
-type edit struct {
-	name     string
-	versions [2]string
-	// holders has the instance that each version must lead to.
-	holders [2]string
-}
-
-var edits = []edit{
-	{"rename", [2]string{"svc:ab", "new:ab"}, [2]string{"A", "A"}},
-	{"split", [2]string{"svc:ab", "one:a two:b"}, [2]string{"A", "A"}},
-	{"move", [2]string{"svc:ab", "svc:b two:a"}, [2]string{"A", "A"}},
-	{"merge", [2]string{"svc:b two:a", "svc:ab"}, [2]string{"A", "A"}},
-	{"to procedures", [2]string{"svc:ab", ":a :b"}, [2]string{"A", "A"}},
-	{"join", [2]string{":a :b", ":a svc:b"}, [2]string{"A", "A"}},
-	{"delete", [2]string{"svc:ab", ""}, [2]string{"A", "A"}},
-	{"create", [2]string{"", "svc:ab"}, [2]string{"A", "A"}},
-	{"drain", [2]string{"svc:ab", "svc:ab!"}, [2]string{"A", "B"}},
-}
-
-// noEdit changes nothing, and has reached all routers. svc.b has no lease that would hide a flaw of its election.
-var noEdit = edit{"no edit", [2]string{"one:a two:b", "one:a two:b"}, [2]string{"A", "A"}}
-
-func editNamed(name string) edit {
-	return edits[slices.IndexFunc(edits, func(e edit) bool { return e.name == name })]
-}
-
-// scenario is an edit with a partition policy and a bound.
-type scenario struct {
-	edit     edit
-	majority bool
-	bound
-	// only restricts the faults to those whose names contain one of its elements, unless it is nil.
-	only []string
-	flaw flaw.Flaw
-	// divided makes B the holder of svc.b at the start, and makes a recalled job run until the next tick. The tenure of A
-	// can then outlast that of B in a merge, so that A stands in.
-	divided bool
-
-	declared [2]map[Key]*registry.Declaration
-}
-
-func (s *scenario) String() string {
-	policy := "Available"
-	if s.majority {
-		policy = "Majority"
-	}
-	if s.divided {
-		policy += ",divided"
-	}
-	return fmt.Sprintf("%s,%s,faults=%d,deviations=%d,window=%d", s.edit.name, policy, s.faults, s.deviations, s.window)
-}
-
-func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
-	if s.declared[version] != nil {
-		return s.declared[version]
-	}
-	all := map[Key]*registry.Declaration{}
-	for election := range strings.FieldsSeq(s.edit.versions[version]) {
-		name, members, _ := strings.Cut(election, ":")
-		members, drains := strings.CutSuffix(members, "!")
-		d := &registry.Declaration{
-			Invoke: registry.First, Override: true, Service: name,
-			Failover: &registry.Failover{Exclusive: s.majority, LeaseDuration: searchLease, FinishWithin: searchLease},
-		}
-		if drains {
-			d.Traffic = &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "A"}}}
-		}
-		if name != "" {
-			all[registry.ServiceKey(realm, name)] = d
-		}
-		for _, letter := range members {
-			all[procedures[letter-'a']] = d
-		}
-	}
-	s.declared[version] = all
-	return all
-}
 
 // event is something that the search lets happen.
 type event struct {
@@ -113,9 +28,10 @@ type event struct {
 }
 
 var tickEvent = event{
+	name: "tick",
 	possible: func(w *world) bool {
 		lacksEdit := func(r router) bool { return r.version == 0 }
-		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.routers[:], lacksEdit))
+		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.all(), lacksEdit))
 	},
 	happen: func(w *world) {
 		if w.window == 1 {
@@ -127,10 +43,8 @@ var tickEvent = event{
 	},
 }
 
-// routerEvents returns the events of one router, and of the link between the other two.
+// routerEvents returns the events of one router.
 func routerEvents(i int) []event {
-	j := (i + 1) % routers
-	k := (i + 2) % routers
 	runs := func(w *world) bool { return w.routers[i].machine != nil }
 	return []event{{
 		name:     fmt.Sprintf("the edit reaches r%d", i),
@@ -153,23 +67,24 @@ func routerEvents(i int) []event {
 		},
 	}, {
 		name: fmt.Sprintf("r%d is isolated, and notices that at the next tick", i), fault: true,
-		possible: func(w *world) bool { return runs(w) && (!w.cut[j] || !w.cut[k]) },
-		happen: func(w *world) {
-			w.split = true
-			w.cut[j] = true
-			w.cut[k] = true
-			w.breakLink(j, i, true)
-			w.breakLink(k, i, true)
-		},
-	}, {
-		name: fmt.Sprintf("the link between r%d and r%d is cut", min(j, k), max(j, k)), fault: true,
-		possible: func(w *world) bool { return !w.cut[i] },
-		happen: func(w *world) {
-			w.split = true
-			w.cut[i] = true
-			w.breakLink(j, k, false)
-		},
+		possible: func(w *world) bool { return runs(w) && w.canDivide(i) },
+		happen:   func(w *world) { w.divide(i) },
 	}}
+}
+
+func linkEvent(i, j int) event {
+	return event{
+		name: fmt.Sprintf("the link between r%d and r%d is cut", i, j), fault: true,
+		possible: func(w *world) bool { return !w.cut[i][j] },
+		happen:   func(w *world) { w.cutLink(i, j, false) },
+	}
+}
+
+// halvesEvent leaves one instance in each half of four routers.
+var halvesEvent = event{
+	name: "r0 and r2 are cut off from the other half, and notice that at the next tick", fault: true,
+	possible: func(w *world) bool { return w.canDivide(0, 2) },
+	happen:   func(w *world) { w.divide(0, 2) },
 }
 
 func instanceEvents(i int) []event {
@@ -204,9 +119,9 @@ var switchoverEvent = event{
 func (s *scenario) events() []event {
 	events := []event{tickEvent, switchoverEvent, {
 		name:     "all links heal",
-		possible: func(w *world) bool { return w.cut != [routers]bool{} },
+		possible: func(w *world) bool { return w.cut != [maxRouters][maxRouters]bool{} },
 		happen: func(w *world) {
-			w.cut = [routers]bool{}
+			w.cut = [maxRouters][maxRouters]bool{}
 			w.connectRouters()
 		},
 	}, {
@@ -217,13 +132,21 @@ func (s *scenario) events() []event {
 			w.delayedTicks = 0
 		},
 	}}
-	for i := range routers {
+	for i := range s.size() {
 		events = append(events, routerEvents(i)...)
+		for j := range i {
+			events = append(events, linkEvent(j, i))
+		}
 	}
-	events = slices.Concat(events, instanceEvents(0), instanceEvents(1))
-	return slices.DeleteFunc(events, func(e event) bool {
-		return e.fault && s.only != nil && !slices.ContainsFunc(s.only, func(part string) bool { return strings.Contains(e.name, part) })
-	})
+	if s.size() == maxRouters {
+		events = append(events, halvesEvent)
+	}
+	return slices.Concat(events, instanceEvents(0), instanceEvents(1))
+}
+
+// allows reports whether the search may choose an event.
+func (s *scenario) allows(e event) bool {
+	return !e.fault || s.only == nil || slices.ContainsFunc(s.only, func(part string) bool { return strings.Contains(e.name, part) })
 }
 
 // The choices that are not events.
@@ -251,34 +174,33 @@ type search struct {
 	seen       map[uint64]int32
 }
 
-func newSearch(s *scenario) *search {
+func newSearch(s *scenario, planted flaw.Flaw) *search {
 	st := &stage{scenario: s, members: map[[3]int]*registry.Member{}}
 	for i := range st.tables {
 		st.tables[i] = registry.New()
-		st.tables[i].Flaw = s.flaw
+		st.tables[i].Flaw = planted
 		if s.majority {
-			st.tables[i].Quorum.Store(routers)
+			st.tables[i].Quorum.Store(int64(s.size()))
 		}
 	}
 	return &search{scenario: s, stage: st, events: s.events(), reflection: newReflection(), seen: map[uint64]int32{}}
 }
 
-func (s *search) start() *world {
+// start returns the first world of the search. trace may be nil.
+func (s *search) start(trace *[]string) *world {
 	w := newWorld(s.stage)
-	if s.divided {
-		switchoverEvent.happen(w)
-		for range 3 {
-			w.settle()
-			w.tick()
-		}
-		w.settle()
-	}
-	w.bound = s.bound
-	for i := range w.routers {
-		if s.edit == noEdit {
+	s.stage.trace = trace
+	w.note("%v: A is at r0 and B at r1; the edit turns %q into %q", w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])
+	if s.edit.versions[0] == s.edit.versions[1] {
+		for i := range w.all() {
 			w.routers[i].version = 1
 		}
 	}
+	for _, name := range s.given {
+		at := slices.IndexFunc(s.events, func(e event) bool { return strings.Contains(e.name, name) })
+		s.apply(w, int8(at))
+	}
+	w.bound = s.bound
 	return w
 }
 
@@ -292,7 +214,7 @@ func (s *search) choices(w *world) (choices []int8) {
 		choices = append(choices, chooseDelay)
 	}
 	for i, e := range s.events {
-		if (!e.fault || w.faults > 0) && e.possible(w) {
+		if (!e.fault || w.faults > 0) && s.allows(e) && e.possible(w) {
 			choices = append(choices, int8(i))
 		}
 	}
@@ -308,11 +230,11 @@ func (s *search) apply(w *world, choice int8) {
 	case chooseNext:
 		w.next()
 	case chooseDelay:
-		w.delayed = w.packets[0].from*routers + w.packets[0].to
+		w.delayed = w.packets[0].link()
 		w.note("the packets from r%d to r%d are delayed", w.packets[0].from, w.packets[0].to)
 	default:
 		e := s.events[choice]
-		if e.name != "" {
+		if e.name != tickEvent.name {
 			w.note("%s", e.name)
 		}
 		if e.fault {
@@ -333,9 +255,9 @@ func (s *search) run() (trace string) {
 		world *world
 	}
 	s.states = []state{{}, {}} // 0 stands for none
-	queue := []open{{1, s.start()}}
+	queue := []open{{1, s.start(nil)}}
 	if queue[0].world.failure != "" {
-		return "before the first event: " + queue[0].world.failure
+		return s.traceOf(nil, 0)
 	}
 	for len(queue) > 0 {
 		from := queue[0]
@@ -415,13 +337,8 @@ func (s *search) pathTo(id int32) (choices []int8) {
 
 // traceOf replays choices and some further ticks, and returns what happens as a transcript.
 func (s *search) traceOf(choices []int8, ticks int) string {
-	w := s.start()
-	lines := []string{fmt.Sprintf("%v: A is active at r0 and B stands by at r1; the edit turns %q into %q",
-		w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])}
-	if s.divided {
-		lines = append(lines, "  svc.b has been switched over to B")
-	}
-	s.stage.trace = &lines
+	var lines []string
+	w := s.start(&lines)
 	for _, choice := range choices {
 		s.apply(w, choice)
 	}
@@ -433,97 +350,4 @@ func (s *search) traceOf(choices []int8, ticks int) string {
 		w.fail("this goes on for ever: %s", w.unfinished())
 	}
 	return strings.Join(lines, "\n")
-}
-
-// bound limits a search. A window of 0 is unlimited.
-type bound struct{ faults, deviations, window int }
-
-// combine returns the scenarios of a bound for some edits, or for all.
-func combine(b bound, policies []bool, names ...string) (scenarios []*scenario) {
-	for _, e := range edits {
-		for _, majority := range policies {
-			if len(names) == 0 || slices.Contains(names, e.name) {
-				scenarios = append(scenarios, &scenario{edit: e, majority: majority, bound: b})
-			}
-		}
-	}
-	return scenarios
-}
-
-// divide sets scenario.divided.
-func divide(scenarios []*scenario) []*scenario {
-	for _, s := range scenarios {
-		s.divided = true
-	}
-	return scenarios
-}
-
-var (
-	majorityOnly = []bool{true}
-	bothPolicies = []bool{true, false}
-)
-
-func TestSearch(t *testing.T) {
-	scenarios := slices.Concat(
-		combine(bound{}, bothPolicies),
-		combine(bound{faults: 1, window: 1}, majorityOnly, "move"),
-		combine(bound{deviations: 1}, majorityOnly, "merge"),
-		[]*scenario{{edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}}},
-		divide(combine(bound{faults: 1, window: 1}, majorityOnly, "merge")),
-	)
-	if *searchLarge {
-		scenarios = slices.Concat(
-			combine(bound{faults: 2, window: 1}, majorityOnly, "move"),
-			combine(bound{faults: 1}, bothPolicies),
-			combine(bound{faults: 1, deviations: 1, window: 1}, majorityOnly, "merge"),
-			combine(bound{deviations: 1}, bothPolicies),
-			divide(combine(bound{faults: 1}, bothPolicies, "merge")),
-			divide(combine(bound{faults: 2, window: 1}, majorityOnly, "merge")),
-		)
-	}
-	var total atomic.Int64
-	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })
-	for _, s := range scenarios {
-		t.Run(s.String(), func(t *testing.T) {
-			t.Parallel()
-			search := newSearch(s)
-			trace := search.run()
-			total.Add(int64(len(search.seen)))
-			t.Logf("%v: %d states", s, len(search.seen))
-			if trace != "" {
-				t.Error(s.String() + "\n" + trace)
-			}
-		})
-	}
-}
-
-func TestSearchFindsFlaws(t *testing.T) {
-	if !flaw.BlindVote.Is(flaw.BlindVote) {
-		t.Skip("needs -tags flaws")
-	}
-	for name, s := range map[string]*scenario{
-		"a lease request stays when its procedure moves":  {flaw: flaw.RequestStays, edit: editNamed("move"), bound: bound{faults: 1}, only: []string{"switchover"}},
-		"a merge does not wait for open calls":            {flaw: flaw.RegroupAtOnce, edit: editNamed("merge")},
-		"only tenures of one election exclude each other": {flaw: flaw.NoOverlap, edit: editNamed("rename")},
-		"a router votes for a rival":                      {flaw: flaw.BlindVote, edit: noEdit, bound: bound{faults: 2}, only: []string{"r0 and r1", "r1 crashes"}},
-		"a claim does not wait for a lease":               {flaw: flaw.IgnoredLease, edit: noEdit, bound: bound{faults: 1}, only: []string{"A loses"}},
-		"a voter does not forward leases":                 {flaw: flaw.NoLeaseForwarding, edit: noEdit, bound: bound{faults: 2}, only: []string{"r0 and r1", "r0 crashes"}},
-		"a lease is granted without a majority":           {flaw: flaw.UnconfirmedLease, edit: editNamed("rename"), bound: bound{faults: 1, deviations: 1, window: 2}, only: []string{"r0 crashes"}},
-		"a holder needs no majority":                      {flaw: flaw.EndlessTerm, edit: noEdit, bound: bound{faults: 1}, only: []string{"r0 is isolated"}},
-		"a claim keeps an old term":                       {flaw: flaw.OldTerm, edit: editNamed("join"), bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}},
-		"a restarted router assumes that it knows all leases": {
-			flaw: flaw.ForgottenLease, edit: noEdit, bound: bound{faults: 3}, only: []string{"r0 and r1", "r0 is isolated", "r2 crashes"},
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s.majority = true
-			search := newSearch(s)
-			trace := search.run()
-			if trace == "" {
-				t.Fatalf("%s: not found in %d states", name, len(search.seen))
-			}
-			t.Logf("%s: found after %d states:\n%s", name, len(search.seen), trace)
-		})
-	}
 }

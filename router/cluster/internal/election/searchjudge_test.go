@@ -28,7 +28,7 @@ func (w *world) admitted(index int, procedure Key) (term uint64, ok bool) {
 		return 0, false
 	}
 	e := p.Callees().FindSession(r.self(), w.instances[index].session)
-	if e == nil || !p.Callees().Held && p.Callees().Active() != e {
+	if e == nil || (!p.Callees().Held && !p.Callees().Open() && p.Callees().Active() != e) {
 		return 0, false
 	}
 	return r.table().Admits(p, e.Stamp, func() time.Time { return r.clock() })
@@ -45,7 +45,7 @@ func (w *world) judge() {
 				w.instances[index].calls[i] = call{open: true, term: terms[index]}
 			}
 		}
-		if !w.promises() {
+		if !w.promises() || w.stage.scenario.isPool() {
 			continue
 		}
 		if terms[0] != 0 && terms[1] != 0 && serves[0] && serves[1] {
@@ -100,7 +100,7 @@ func (w *world) noteCrash() {
 	}
 	var largest uint64
 	var known [len(w.instances)]bool
-	for i := range w.routers {
+	for i := range w.all() {
 		m := w.routers[i].machine
 		if m == nil {
 			continue
@@ -127,8 +127,8 @@ func (w *world) noteCrash() {
 
 // isRepaired reports whether nothing is broken or late, and all routers have the same declarations.
 func (w *world) isRepaired() bool {
-	for i := range w.routers {
-		if w.cut[i] || w.routers[i].machine == nil || w.routers[i].version != w.routers[0].version {
+	for i := range w.all() {
+		if w.cut[i] != [maxRouters]bool{} || w.routers[i].machine == nil || w.routers[i].version != w.routers[0].version {
 			return false
 		}
 	}
@@ -138,18 +138,22 @@ func (w *world) isRepaired() bool {
 // unfinished returns what a repaired world has yet to reach, or "".
 func (w *world) unfinished() string {
 	version := w.routers[0].version
-	want := w.stage.scenario.edit.holders[version]
+	want, insists := w.stage.scenario.holder(version)
 	for _, procedure := range procedures {
 		_, a := w.admitted(0, procedure)
 		_, b := w.admitted(1, procedure)
 		switch {
+		case w.stage.scenario.isPool():
+			if !a || !b {
+				return "an instance of the pool gets no calls of " + procedure.URI
+			}
 		case a == b:
 			return "not exactly one instance gets the calls of " + procedure.URI
-		case want == "B" && a, want == "A" && b && !w.disturbed && !w.switched:
+		case a != (want == "A") && (insists || (!w.disturbed && !w.switched)):
 			return "the wrong instance gets the calls of " + procedure.URI
 		}
 	}
-	hasLease := w.stage.scenario.declarations(version)[procedures[0]] != nil
+	hasLease := w.routers[0].table().Declaration(procedures[0]) != nil && !w.stage.scenario.quickRestart
 	if hasLease == (w.instances[0].job.term == w.instances[1].job.term) {
 		return "the job does not run as declared"
 	}

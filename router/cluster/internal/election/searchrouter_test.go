@@ -21,7 +21,7 @@ import (
 // lists over ordered links, and drops the list of a router that no other has reached for a tick.
 
 const (
-	routers = 3
+	maxRouters = 4
 	// firstSerial lies above all small numbers and below all terms; see isCounter.
 	firstSerial = 1 << 40
 )
@@ -30,11 +30,11 @@ const (
 type stage struct {
 	scenario *scenario
 	world    *world
-	tables   [routers]*registry.Table
+	tables   [maxRouters]*registry.Table
 	// listed has the procedures that were added to each table since it was last emptied.
-	listed [routers][]*registry.Procedure
+	listed [maxRouters][]*registry.Procedure
 	// loaded has the version of the declarations in each table, plus one.
-	loaded  [routers]int
+	loaded  [maxRouters]int
 	members map[[3]int]*registry.Member
 	// trace is nil unless a trace is being written.
 	trace *[]string
@@ -60,7 +60,7 @@ type router struct {
 	run     int
 	// version is that of its declarations: 0 before the edit, 1 after it.
 	version int
-	links   [routers]link
+	links   [maxRouters]link
 	records []record
 	// changes are those of its own records that are not sent yet.
 	changes []record
@@ -90,6 +90,9 @@ type packet struct {
 	message  Message
 }
 
+// link returns a number for the link and the direction of a packet. It is not 0.
+func (p *packet) link() int { return p.from*maxRouters + p.to }
+
 func (r *router) table() *registry.Table { return r.stage.tables[r.index] }
 
 func (r *router) self() *registry.Member { return r.stage.member(r.index, r.index, r.run) }
@@ -100,7 +103,7 @@ func (r *router) peer(index int) *registry.Member {
 
 // clock returns the time at the router. That of router 1 is behind, so its terms cannot rely on it.
 func (r *router) clock() time.Time {
-	if r.index == 1 {
+	if r.index == 1 && !r.stage.scenario.quickRestart {
 		return r.stage.world.now.Add(-time.Hour)
 	}
 	return r.stage.world.now
@@ -112,6 +115,9 @@ func (r *router) start() {
 	r.records = nil
 	r.machine = New(r, r.table(), r.self(), slog.New(slog.DiscardHandler))
 	r.machine.leases.serial = firstSerial << r.index
+	if r.stage.scenario.quickRestart {
+		r.machine.SetTime(r.clock().Add(-quickLease * 3 / 2))
+	}
 	r.load()
 	r.step(r.declare)
 }
@@ -205,14 +211,16 @@ func (r *router) step(input func()) {
 	r.loadMembers()
 	m.SetTime(r.clock())
 	input()
-	members := Members{CutOff: true}
+	var members Members
+	reached := 1
 	for _, l := range r.links {
 		members.Hash = members.Hash*64 + uint64(l.count)*2
 		if l.up {
 			members.Hash++
-			members.CutOff = false
+			reached++
 		}
 	}
+	members.CutOff = reached == 1 || int64(2*reached) <= r.table().Quorum.Load()
 	m.SetMembers(members)
 	m.Run()
 	if len(m.agenda.backlog) > 0 {
@@ -238,7 +246,7 @@ func (r *router) flush() {
 	if len(r.changes) == 0 {
 		return
 	}
-	for to := range routers {
+	for to := range maxRouters {
 		r.send(to, &packet{records: r.changes})
 	}
 	r.changes = nil
@@ -364,7 +372,12 @@ func (r *router) Peers() (peers []*registry.Member) {
 
 // HasAllLists implements Host.
 func (r *router) HasAllLists() bool {
-	return r.links[(r.index+1)%routers].synced && r.links[(r.index+2)%routers].synced
+	for i := range r.stage.scenario.size() {
+		if i != r.index && !r.links[i].synced {
+			return false
+		}
+	}
+	return true
 }
 
 // Ping implements Host. Instances answer at once.
@@ -375,13 +388,41 @@ func (r *router) Ping(callee *registry.Entry, _ Key) Verdict {
 	return Silent
 }
 
-// The rest of Host concerns reports, returns and the policy single, which the search leaves to the simulation.
+// Revoke implements Host.
+func (r *router) Revoke(key registry.RecordKey) {
+	p := r.procedure(key.Procedure())
+	r.stage.world.note("    %s loses its registration of %s", instanceName(key.Session), key.URI)
+	r.machine.End(p, p.Callees().FindSession(r.self(), key.Session), false)
+}
+
+// register handles the REGISTERs of a session for the procedures that it lacks. With the policy single, the router stands in for
+// the owner, and refuses a procedure that a reachable callee has.
+func (r *router) register(session wamp.ID, stamp uint64) {
+	for _, procedure := range procedures {
+		list := r.machine.list(procedure)
+		invoke := registry.First
+		d := r.table().Declaration(procedure)
+		if d != nil {
+			invoke = d.Invoke
+		}
+		taken := list.Find(func(e *registry.Entry) bool { return e.Member.Up.Load() && !e.Left() }) != nil
+		switch {
+		case list.FindSession(r.self(), session) != nil:
+		case invoke == registry.Single && taken:
+			r.machine.NoteRefused(serviceKey(procedure, d.Service), procedure, session)
+		default:
+			key := registry.RecordKey{Realm: realm, URI: procedure.URI, Session: session}
+			r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: invoke}, callee{r.stage, session})
+		}
+	}
+}
+
+// The rest of Host concerns reports and returns, which the search leaves to the simulation.
 
 func (*router) Relinking(*registry.CalleeList) bool                            { return false }
 func (*router) Version() uint64                                                { return 0 }
 func (*router) Acknowledged(uint64) bool                                       { return true }
 func (*router) Registering(Key, wamp.ID) bool                                  { return false }
-func (*router) Revoke(registry.RecordKey)                                      {}
 func (*router) DropIfSilent(wamp.ID, time.Time)                                {}
 func (*router) Horizon(Key) uint64                                             { return 0 }
 func (*router) FailbackWait(_ Key, _ uint64, wait time.Duration) time.Duration { return wait }
@@ -402,7 +443,8 @@ func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time)
 	own := c.stage.world.instanceOf(c.session)
 	for i, procedure := range procedures {
 		if own.session == c.session && own.calls[i].open && selects(procedure.Match, procedure.URI) {
-			return contract.Work{Oldest: 1, Newest: 1}
+			id := wamp.ID(c.stage.world.now.UnixMicro()) // a call lasts for one tick; see also isCounter
+			return contract.Work{Oldest: id, Newest: id}
 		}
 	}
 	return contract.Work{}

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A world has three routers and two instances, A at router 0 and B at router 1. Both register two procedures, and keep
+// A world has two to four routers and two instances, A at router 0 and B at router 1. Both register two procedures, and keep
 // asking for the lease of the first. An instance that is admitted always has an open call, which ends at the next tick.
 
 const (
@@ -17,7 +17,9 @@ const (
 	tick = time.Second
 	// searchLease is the leaseDuration, and the finishWithin too.
 	searchLease = 3 * tick
-	realm       = "r"
+	// quickLease is the leaseDuration with scenario.quickRestart.
+	quickLease = tick / 2
+	realm      = "r"
 )
 
 var (
@@ -29,13 +31,13 @@ var (
 type world struct {
 	stage     *stage
 	now       time.Time
-	routers   [routers]router
+	routers   [maxRouters]router
 	instances [2]instance
 	// packets are those in flight, the oldest first.
 	packets []*packet
-	// cut has the broken links, by the router that they do not touch.
-	cut [routers]bool
-	// delayed is the link whose packets wait, as from*routers+to, or 0. delayedTicks counts the ticks since then.
+	// cut has the broken links, in both directions.
+	cut [maxRouters][maxRouters]bool
+	// delayed is the link whose packets wait, as packet.link returns it, or 0. delayedTicks counts the ticks since then.
 	delayed, delayedTicks int
 	// bound is what is left of it.
 	bound
@@ -54,8 +56,10 @@ type instance struct {
 	askedAt  time.Time
 	rests    bool
 	releases bool
-	job      job
-	calls    [len(procedures)]call
+	// registers reports that it asks for the procedures that it lacks. With the policy single, it does so at each tick.
+	registers bool
+	job       job
+	calls     [len(procedures)]call
 }
 
 // job runs while its instance believes that it has the lease, even without a session.
@@ -98,7 +102,7 @@ func (w *world) fail(format string, args ...any) {
 func newWorld(s *stage) *world {
 	w := &world{stage: s, now: epoch}
 	s.world = w
-	for i := range w.routers {
+	for i := range w.all() {
 		w.routers[i] = router{stage: s, index: i}
 		w.routers[i].start()
 	}
@@ -113,14 +117,17 @@ func newWorld(s *stage) *world {
 	return w
 }
 
+// all returns the routers of the scenario.
+func (w *world) all() []router { return w.routers[:w.stage.scenario.size()] }
+
 // load makes the world the one on its stage.
 func (w *world) load() {
 	w.stage.world = w
-	for i := range w.routers {
+	for i := range w.all() {
 		w.routers[i].load()
 	}
 	for i := range w.instances {
-		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.stage.scenario.faults+1); session++ {
+		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.stage.scenario.faults+len(w.stage.scenario.given)+1); session++ {
 			w.listSession(session, session == w.instances[i].session)
 		}
 	}
@@ -145,7 +152,7 @@ func (w *world) listSession(session wamp.ID, listed bool) {
 // next makes the step that comes next unless the search deviates, and reports whether there was one. Packets arrive in the
 // order in which they were sent, and then the instances act.
 func (w *world) next() bool {
-	at := slices.IndexFunc(w.packets, func(p *packet) bool { return p.from*routers+p.to != w.delayed })
+	at := slices.IndexFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	if at >= 0 {
 		p := w.packets[at]
 		w.packets = slices.Delete(w.packets, at, at+1)
@@ -166,7 +173,7 @@ func (w *world) settle() {
 
 // isQuiet reports whether only the search can make the next step.
 func (w *world) isQuiet() bool {
-	flows := slices.ContainsFunc(w.packets, func(p *packet) bool { return p.from*routers+p.to != w.delayed })
+	flows := slices.ContainsFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	return !flows && !w.wantsToAct(0) && !w.wantsToAct(1)
 }
 
@@ -193,7 +200,8 @@ func (w *world) wantsToAct(index int) bool {
 	if w.routers[index].machine == nil || own.offline {
 		return false
 	}
-	return own.session == 0 || (own.releases || own.askedAt.IsZero()) && !own.rests
+	hasRequest := (own.releases || own.askedAt.IsZero()) && !w.stage.scenario.quickRestart
+	return own.session == 0 || own.registers || (hasRequest && !own.rests)
 }
 
 // act lets an instance connect, release its lease or ask for it, and reports whether it did.
@@ -209,13 +217,10 @@ func (w *world) act(index int) bool {
 		own.session = wamp.ID(100*(index+1) + own.sessions)
 		w.listSession(own.session, true)
 		w.note("  %s registers at r%d", instanceName(own.session), index)
-		stamp := uint64(10 * (w.instances[0].sessions + w.instances[1].sessions))
-		r.step(func() {
-			for _, p := range procedures {
-				key := registry.RecordKey{Realm: realm, URI: p.URI, Session: own.session}
-				r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: registry.First}, callee{w.stage, own.session})
-			}
-		})
+		fallthrough
+	case own.registers:
+		own.registers = false
+		r.step(func() { r.register(own.session, uint64(10*(w.instances[0].sessions+w.instances[1].sessions))) })
 	case own.releases:
 		own.releases = false
 		own.job = job{}
@@ -245,7 +250,7 @@ func (w *world) answer(a Answer) {
 		}
 	case a.Grant.Recalled:
 		own.releases = true
-		own.rests = w.stage.scenario.divided
+		own.rests = w.stage.scenario.slowJob
 	case w.now.Before(until):
 		if own.job.term != a.Grant.Term {
 			w.note("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
@@ -264,12 +269,13 @@ func (w *world) tick() {
 	for i := range w.instances {
 		own := &w.instances[i]
 		own.rests = false
+		own.registers = w.stage.scenario.invoke == registry.Single
 		own.calls = [len(procedures)]call{}
 		if !w.now.Before(own.job.until) {
 			own.job = job{}
 		}
 	}
-	for i := range w.routers {
+	for i := range w.all() {
 		r := &w.routers[i]
 		for j := range r.links {
 			if r.links[j].silent {
@@ -281,7 +287,7 @@ func (w *world) tick() {
 		}
 	}
 	w.judge() // new calls begin
-	for i := range w.routers {
+	for i := range w.all() {
 		r := &w.routers[i]
 		if r.machine != nil {
 			r.step(func() {
@@ -298,31 +304,65 @@ func (w *world) isGone(r *router, m *registry.Member) bool {
 	if of == r.index || m.Up.Load() {
 		return false
 	}
-	third := routers - of - r.index
-	return !r.links[third].up || !w.routers[third].links[of].up || m != w.stage.member(r.index, of, w.routers[of].run)
+	isWitness := func(third router) bool { return r.links[third.index].up && third.links[of].up }
+	return !slices.ContainsFunc(w.all(), isWitness) || m != w.stage.member(r.index, of, w.routers[of].run)
 }
 
 // connectRouters brings up each link that is not cut, between routers that run.
 func (w *world) connectRouters() {
-	for third := range routers {
-		a := &w.routers[(third+1)%routers]
-		b := &w.routers[(third+2)%routers]
-		if w.cut[third] || a.machine == nil || b.machine == nil {
-			continue
+	for i := range w.all() {
+		for j := range i {
+			if !w.cut[i][j] && w.routers[i].machine != nil && w.routers[j].machine != nil {
+				connect(&w.routers[j], &w.routers[i])
+			}
 		}
-		if a.links[b.index].up && b.links[a.index].up && !a.links[b.index].silent && !b.links[a.index].silent {
-			continue
-		}
-		a.links[b.index] = link{run: b.run, count: a.links[b.index].count + 1, up: true}
-		b.links[a.index] = link{run: a.run, count: b.links[a.index].count + 1, up: true}
-		a.step(func() { a.greet(b.index) })
-		b.step(func() { b.greet(a.index) })
 	}
+}
+
+func connect(a, b *router) {
+	if a.links[b.index].up && b.links[a.index].up && !a.links[b.index].silent && !b.links[a.index].silent {
+		return
+	}
+	a.links[b.index] = link{run: b.run, count: a.links[b.index].count + 1, up: true}
+	b.links[a.index] = link{run: a.run, count: b.links[a.index].count + 1, up: true}
+	a.step(func() { a.greet(b.index) })
+	b.step(func() { b.greet(a.index) })
+}
+
+// canDivide reports whether a link between some routers and the others is not cut yet.
+func (w *world) canDivide(side ...int) bool {
+	for other := range w.all() {
+		if !slices.Contains(side, other) && slices.ContainsFunc(side, func(i int) bool { return !w.cut[i][other] }) {
+			return true
+		}
+	}
+	return false
+}
+
+// divide cuts some routers off from the others. They notice that late.
+func (w *world) divide(side ...int) {
+	for _, i := range side {
+		for other := range w.all() {
+			if !slices.Contains(side, other) {
+				w.cutLink(other, i, true)
+			}
+		}
+	}
+}
+
+// cutLink is breakLink for a link that stays broken until it heals.
+func (w *world) cutLink(first, second int, late bool) {
+	w.split = true
+	w.cut[first][second] = true
+	w.cut[second][first] = true
+	w.breakLink(first, second, late)
 }
 
 // breakLink loses the packets between two routers. The first one notices at once, the second one too unless it is late.
 func (w *world) breakLink(first, second int, late bool) {
-	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool { return p.from+p.to == first+second })
+	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool {
+		return (p.from == first && p.to == second) || (p.from == second && p.to == first)
+	})
 	for _, side := range [][2]int{{second, first}, {first, second}} {
 		r := &w.routers[side[0]]
 		l := &r.links[side[1]]
@@ -344,9 +384,12 @@ func (w *world) crash(index int) {
 	if index < len(w.instances) {
 		w.dropSession(index)
 	}
-	w.breakLink((index+1)%routers, index, false)
-	w.breakLink((index+2)%routers, index, false)
-	w.routers[index].links = [routers]link{}
+	for other := range w.all() {
+		if other != index && !w.cut[other][index] { // a crash goes unnoticed behind a cut
+			w.breakLink(other, index, false)
+		}
+	}
+	w.routers[index].links = [maxRouters]link{}
 	w.noteCrash()
 }
 
@@ -365,8 +408,10 @@ func (w *world) disconnect(index int) {
 	w.dropSession(index)
 	r.step(func() {
 		for _, key := range slices.Concat(r.machine.Candidacies(session), procedures[:]) {
-			p, _ := r.table().Find(key)
-			r.machine.End(p, p.Callees().FindSession(r.self(), session), false)
+			e := r.machine.list(key).FindSession(r.self(), session)
+			if e != nil {
+				r.machine.End(r.procedure(key), e, false)
+			}
 		}
 		r.machine.CloseSession(session)
 	})

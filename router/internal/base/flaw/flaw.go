@@ -84,4 +84,6 @@ const (
 	UnconfirmedLease  // a renewal is answered before a majority knows it
 	OldTerm           // a claim keeps a term that is not above all that have ended
 	ForgottenLease    // a router that has just started assumes that it knows all leases
+	HalfIsMajority    // half of the routers count as a majority
+	EarlyVote         // the vote of a router that has just started counts towards a majority
 )

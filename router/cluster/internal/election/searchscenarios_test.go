@@ -1,0 +1,306 @@
+package election
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+)
+
+var searchLarge = flag.Bool("search.large", false, "search the large scenarios too")
+
+// edit is a change of the declarations. Each version lists the elections: "name:ab" is a service with the procedures svc.a
+// and svc.b, "name:*" one with the prefix "svc.", and ":a" is svc.a on its own. A trailing "!" drains the instance A.
+type edit struct {
+	name     string
+	versions [2]string
+}
+
+var edits = []edit{
+	{"rename", [2]string{"svc:ab", "new:ab"}},
+	{"split", [2]string{"svc:ab", "one:a two:b"}},
+	{"move", [2]string{"svc:ab", "svc:b two:a"}},
+	{"merge", [2]string{"svc:b two:a", "svc:ab"}},
+	{"to procedures", [2]string{"svc:ab", ":a :b"}},
+	{"join", [2]string{":a :b", ":a svc:b"}},
+	{"delete", [2]string{"svc:ab", ""}},
+	{"create", [2]string{"", "svc:ab"}},
+	{"drain", [2]string{"svc:ab", "svc:ab!"}},
+	{"rename a prefix", [2]string{"svc:*", "new:*"}},
+	{"split a prefix", [2]string{"svc:*", "one:a two:b"}},
+	{"merge into a prefix", [2]string{"one:a two:b", "svc:*"}},
+}
+
+// These edits change nothing, and have reached all routers. In twoServices, svc.b has no lease that would hide a flaw of
+// its election.
+var (
+	twoServices = edit{"two services", [2]string{"one:a two:b", "one:a two:b"}}
+	onePrefix   = edit{"one prefix", [2]string{"svc:*", "svc:*"}}
+)
+
+func editNamed(name string) edit {
+	return edits[slices.IndexFunc(edits, func(e edit) bool { return e.name == name })]
+}
+
+// bound limits a search. A window of 0 is unlimited.
+type bound struct{ faults, deviations, window int }
+
+// scenario describes one search.
+type scenario struct {
+	edit edit
+	// routers is 3 unless it is set. majority selects partitionPolicy Majority and exclusive, in place of the defaults.
+	routers  int
+	majority bool
+	// invoke is the policy of all procedures. prefersA sets failover.prefer, so that a failback follows the return of A.
+	invoke   registry.Policy
+	prefersA bool
+	// slowJob makes a recalled job run until the next tick.
+	slowJob bool
+	// quickRestart tests the wait of a restarted router for its earlier votes. The wait for forgotten leases is longer, and
+	// would hide it. So no job runs, leases are shorter than a tick, and a router has been up for most of a tick when it links.
+	quickRestart bool
+
+	// given has parts of the names of events that happen in this order before the search begins.
+	given []string
+	bound
+	// only restricts the faults to those whose names contain one of its elements, unless it is nil.
+	only []string
+	// finds has the flaws with which the search must fail.
+	finds []flaw.Flaw
+
+	declared [2]map[Key]*registry.Declaration
+}
+
+// gate returns the scenarios that every test run searches. They pass on the real code, and each flaw fails one of them.
+func gate() []*scenario {
+	first := scenario{invoke: registry.First}
+	return slices.Concat(first.combine(bothPolicies), []*scenario{
+		// One for each flaw.
+		{finds: finds(flaw.NoOverlap), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
+		{finds: finds(flaw.RegroupAtOnce), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
+		{
+			finds: finds(flaw.RequestStays), invoke: registry.First, majority: true, edit: editNamed("move"),
+			bound: bound{faults: 1}, only: []string{"switchover"},
+		},
+		{
+			finds: finds(flaw.IgnoredLease), invoke: registry.RoundRobin, majority: true, edit: onePrefix,
+			bound: bound{faults: 1, window: 1},
+		},
+		{
+			finds: finds(flaw.EndlessTerm), invoke: registry.First, majority: true, edit: twoServices,
+			given: []string{"r0 is isolated"},
+		},
+		{
+			finds: finds(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 4,
+			given: []string{"other half"},
+		},
+		{
+			finds: finds(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 2,
+			bound: bound{faults: 1, window: 1},
+		},
+		{
+			finds: finds(flaw.EarlyVote), invoke: registry.First, majority: true, edit: twoServices, quickRestart: true,
+			given: []string{"r0 is isolated", "r1 crashes", "r2 crashes", "r1 starts"},
+		},
+		{
+			finds: finds(flaw.BlindVote), invoke: registry.First, majority: true, edit: twoServices,
+			given: []string{"r0 and r1", "r1 crashes"},
+		},
+		{
+			finds: finds(flaw.NoLeaseForwarding), invoke: registry.First, majority: true, edit: twoServices,
+			given: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 crashes"},
+		},
+		{
+			finds: finds(flaw.ForgottenLease), invoke: registry.First, majority: true, edit: twoServices,
+			given: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 is isolated", "r2 crashes"},
+		},
+		{
+			finds: finds(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename"),
+			given: []string{"reaches r0", "reaches r1", "reaches r2"},
+			bound: bound{faults: 1, deviations: 1, window: 2}, only: []string{"r0 crashes"},
+		},
+		{
+			finds: finds(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("join"),
+			given: []string{"reaches r0", "reaches r1", "r0 and r1", "tick", "r0 crashes"},
+		},
+
+		// Each policy, with a fault under the default partition policy.
+		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.First, edit: onePrefix, prefersA: true, given: []string{"A loses"}},
+		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.RoundRobin, edit: editNamed("rename a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
+
+		// Edits beside a fault or a deviation.
+		{invoke: registry.First, majority: true, edit: editNamed("move"), bound: bound{faults: 1, window: 1}},
+		{invoke: registry.First, majority: true, edit: editNamed("merge"), bound: bound{deviations: 1}},
+		{invoke: registry.First, edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}},
+	}, divided(bound{faults: 1, window: 1}).combine(majorityOnly, "merge"))
+}
+
+// large returns the scenarios that make search adds.
+func large() []*scenario {
+	oneFault := bound{faults: 1}
+	all := slices.Concat(
+		scenario{invoke: registry.First, bound: oneFault}.combine(bothPolicies),
+		scenario{invoke: registry.First, bound: bound{deviations: 1}}.combine(bothPolicies),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.combine(majorityOnly, "move"),
+		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge"),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.combine(majorityOnly, "join"),
+		divided(oneFault).combine(bothPolicies, "merge"),
+		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge"),
+	)
+	for _, majority := range bothPolicies {
+		for _, invoke := range []registry.Policy{registry.Last, registry.Single, registry.RoundRobin} {
+			all = append(all, &scenario{invoke: invoke, majority: majority, edit: onePrefix, bound: oneFault})
+		}
+		all = append(all,
+			&scenario{invoke: registry.First, majority: majority, edit: onePrefix, routers: 4, bound: oneFault},
+			&scenario{invoke: registry.First, majority: majority, edit: onePrefix, prefersA: true, bound: oneFault},
+		)
+	}
+	return all
+}
+
+// divided returns a scenario in which B holds svc.b at the start. The tenure of A can then outlast that of B in a merge, so
+// that A stands in.
+func divided(b bound) scenario {
+	return scenario{invoke: registry.First, slowJob: true, given: []string{"switchover", "tick", "tick", "tick"}, bound: b}
+}
+
+func finds(flaws ...flaw.Flaw) []flaw.Flaw { return flaws }
+
+var (
+	majorityOnly = []bool{true}
+	bothPolicies = []bool{true, false}
+)
+
+// combine returns copies of a scenario for some values of majority, and for some edits or for all.
+func (s scenario) combine(policies []bool, names ...string) (scenarios []*scenario) {
+	for _, e := range edits {
+		if len(names) > 0 && !slices.Contains(names, e.name) {
+			continue
+		}
+		for _, majority := range policies {
+			s.edit = e
+			s.majority = majority
+			scenarios = append(scenarios, new(s))
+		}
+	}
+	return scenarios
+}
+
+func (s *scenario) size() int { return cmp.Or(s.routers, 3) }
+
+func (s *scenario) isPool() bool { return isOpen(s.invoke) }
+
+// holder returns the instance that a version of the declarations leads to. insists reports that it does so after faults too.
+func (s *scenario) holder(version int) (name string, insists bool) {
+	switch {
+	case strings.HasSuffix(s.edit.versions[version], "!"):
+		return "B", true
+	case s.invoke == registry.Last:
+		return "B", false
+	}
+	return "A", s.prefersA
+}
+
+func (s *scenario) String() string {
+	policy := "Available"
+	if s.majority {
+		policy = "Majority"
+	}
+	return fmt.Sprintf("%s,%v,%s,routers=%d,given=%s,faults=%d,deviations=%d,window=%d",
+		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.given, "+"), s.faults, s.deviations, s.window)
+}
+
+func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
+	if s.declared[version] != nil {
+		return s.declared[version]
+	}
+	failover := &registry.Failover{Exclusive: s.majority, LeaseDuration: searchLease, FinishWithin: searchLease}
+	if s.quickRestart {
+		failover.LeaseDuration = quickLease
+	}
+	if s.prefersA {
+		failover.Prefer = []string{"A"}
+		failover.FailbackAfter = tick
+	}
+	all := map[Key]*registry.Declaration{}
+	for election := range strings.FieldsSeq(s.edit.versions[version]) {
+		name, members, _ := strings.Cut(election, ":")
+		members, drains := strings.CutSuffix(members, "!")
+		d := &registry.Declaration{Invoke: s.invoke, Override: true, Service: name, Failover: failover}
+		if drains {
+			d.Traffic = &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "A"}}}
+		}
+		if name != "" {
+			all[registry.ServiceKey(realm, name)] = d
+		}
+		if members == "*" {
+			prefix := *d
+			prefix.Covers = d
+			all[Key{Realm: realm, Match: registry.Prefix, URI: "svc."}] = &prefix
+			continue
+		}
+		for _, letter := range members {
+			all[procedures[letter-'a']] = d
+		}
+	}
+	s.declared[version] = all
+	return all
+}
+
+func TestSearch(t *testing.T) {
+	scenarios := gate()
+	if *searchLarge {
+		scenarios = append(scenarios, large()...)
+	}
+	var total atomic.Int64
+	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })
+	for _, s := range scenarios {
+		t.Run(s.String(), func(t *testing.T) {
+			t.Parallel()
+			search := newSearch(s, flaw.None)
+			trace := search.run()
+			total.Add(int64(len(search.seen)))
+			t.Logf("%v: %d states", s, len(search.seen))
+			if trace != "" {
+				t.Error(s.String() + "\n" + trace)
+			}
+		})
+	}
+}
+
+func TestSearchFindsFlaws(t *testing.T) {
+	if !flaw.BlindVote.Is(flaw.BlindVote) {
+		t.Skip("needs -tags flaws")
+	}
+	planted := []flaw.Flaw{flaw.EndlessTerm, flaw.BlindVote, flaw.IgnoredLease}
+	for f := flaw.RequestStays; f <= flaw.EarlyVote; f++ {
+		planted = append(planted, f)
+	}
+	for _, f := range planted {
+		scenarios := slices.DeleteFunc(gate(), func(s *scenario) bool { return !slices.Contains(s.finds, f) })
+		if len(scenarios) == 0 {
+			t.Errorf("no scenario finds flaw %d", f)
+		}
+		for _, s := range scenarios {
+			t.Run(fmt.Sprintf("flaw %d,%v", f, s), func(t *testing.T) {
+				t.Parallel()
+				search := newSearch(s, f)
+				trace := search.run()
+				if trace == "" {
+					t.Fatalf("not found in %d states", len(search.seen))
+				}
+				t.Logf("found after %d states:\n%s", len(search.seen), trace)
+			})
+		}
+	}
+}

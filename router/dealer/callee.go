@@ -104,9 +104,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 			return waiting.ErrPaused
 		}
 	}
-	if reg.served != nil || d.Timeout > 0 {
-		inv.since = d.Via.Now()
-	}
+	inv.since = d.Via.Now()
 	if d.Flags&cluster.Progress != 0 || cl.session.Has(session.CalleeReroute) {
 		var err error
 		inv.copy, err = cl.copyDelivery(reg, d, payload)
@@ -251,6 +249,9 @@ func (cl *Client) Yield(m *wamp.Message) {
 	cl.mu.Lock()
 	inv, failed := cl.endInvocation(m.Request)
 	cl.answer.Served = inv.answered(cl.answer.Via, false)
+	if inv.isSlow(cl.answer.Served) {
+		cl.recordDelivery(&inv, "")
+	}
 	inv.span.End("")
 	cl.recordAnswer(&inv, "")
 	cl.unlock(cl.answer.Via)
@@ -303,6 +304,7 @@ func (cl *Client) Error(m *wamp.Message) {
 		inv.span.End(strings.Clone(m.URI))
 	}
 	cl.recordAnswer(&inv, m.URI)
+	cl.recordDelivery(&inv, uri)
 	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
 	if back {
 		cl.detach(&inv.copy.delivery)
@@ -362,6 +364,7 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 		lost = append(lost, inv.caller)
 		if inv.caller.Open() {
 			inv.countForEntry(inv.age(), true)
+			cl.recordDelivery(&inv, wamp.ErrCanceled)
 		}
 		inv.registration.open--
 		cl.dealer.finished(inv.registration)

@@ -39,6 +39,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.continueCall(m)
 		return
 	}
+	cl.noteCalled(m.URI)
 	earlier, ok := cl.calls.Find(m.Request)
 	if ok && earlier.Open() {
 		cl.refuseCall(m.Request, wamp.ErrInvalidArgument, fmt.Sprintf(
@@ -55,8 +56,7 @@ func (cl *Client) Call(m *wamp.Message) {
 	}
 	may := s.Actions(auth.Call, m.URI)
 	if may&auth.Call == 0 {
-		cl.failures.Add(1)
-		s.NotAuthorized(wamp.Call, m.Request, auth.Call, m.URI)
+		cl.denyCall(m)
 		return
 	}
 	if isMeta(m.URI) {
@@ -74,7 +74,7 @@ func (cl *Client) Call(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrUnavailable, cl.memoryText()+": "+awaitAnswers)
 		return
 	}
-	c := &call{client: cl, request: m.Request, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
+	c := &call{client: cl, request: m.Request, uri: cl.called, rules: s.Access.Load(), figures: cl.figuresOf(m.URI)}
 	cl.keepGrant(c, m.URI)
 	c.since = s.Via().Now()
 	cl.call = cluster.Call{}
@@ -100,6 +100,9 @@ func (cl *Client) Call(m *wamp.Message) {
 	}
 	if cl.dealer.tracer != nil {
 		cl.trace(c, m)
+	}
+	if hasEntries(cl.call.Details) {
+		c.keepTraceID(cl.call.Details)
 	}
 	cl.mu.Lock()
 	if cl.calls.Long() && cl.callsOpen.Load() == 0 {
@@ -176,6 +179,7 @@ func (cl *Client) failWaiting(c *call, text string) {
 // refuseCall answers a CALL that the router has not begun.
 func (cl *Client) refuseCall(request wamp.ID, uri, text string) {
 	cl.failures.Add(1)
+	cl.recordRefusal(uri, text)
 	if refusals.HasURI(uri) {
 		c := call{client: cl}
 		err := c.send(nil, wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: request, URI: uri}, refusals.Payload(uri, text))
@@ -208,7 +212,11 @@ type call struct {
 	grant   *callGrant  // nil unless an authorizer allowed it
 	extras  *callExtras
 	figures *Figures // nil if the procedure is not declared
-	since   backlog.Moment
+	// since is 0 for a call of a meta procedure, which is not measured.
+	since backlog.Moment
+	// uri is the beginning of the called URI. A call without one is not recorded. Of the calls of meta procedures,
+	// only those about a lease have one.
+	uri string
 }
 
 func over(c *call) bool { return c.over.Load() }
@@ -268,15 +276,15 @@ func (c *call) finishAs(uri string, a *cluster.Answer) {
 	case err != nil:
 		c.refuseAnswer(err)
 	case a.Error == "":
-		cl.results.Add(1)
+		c.countAnswer(&cl.results)
 		c.measure(a.Via, OK, a.Served)
 		return
 	}
-	cl.failures.Add(1)
+	c.countAnswer(&cl.failures)
 	if isRefusal(err) || errors.Is(err, errPassthru) {
-		c.measure(a.Via, Refused, a.Served)
+		c.measureError(a.Via, Refused, refusalURI(err), a.Served)
 	} else {
-		c.measure(a.Via, outcomeOf(a, c.killed.Load()), a.Served)
+		c.measureError(a.Via, outcomeOf(a, c.killed.Load()), uri, a.Served)
 	}
 }
 

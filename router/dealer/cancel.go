@@ -89,6 +89,9 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	caller := inv.caller
 	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
 	cl.recordInterrupt(id, inv, i, tell)
+	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
+		cl.recordDelivery(inv, i.Reason)
+	}
 	if i.Reason == wamp.ErrTimeout && !inv.overdue {
 		cl.logInvocationTimeout(inv)
 		inv.countTimeoutForEntry()

@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -52,6 +53,7 @@ type Dealer struct {
 	tracer      *tracing.Tracer                             // nil without traces
 	traffic     atomic.Pointer[map[wamp.ID]*trafficFigures] // see SetTraffic
 	log         callLog
+	ended       *calllog.Log // nil if calls are not recorded
 }
 
 // New returns the dealer of a realm. Meta answers the calls of procedures that begin with wamp.; it
@@ -128,6 +130,8 @@ type Client struct {
 	// measured and measuredLast remember the last procedure; see figuresOf.
 	measured     *declaredFigures
 	measuredLast *Figures
+	// called is the URI of the last CALL; see noteCalled.
+	called string
 
 	grants        atomic.Pointer[callGrants] // nil before an authorizer has allowed a call
 	callsOpen     atomic.Int32

@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -29,6 +30,7 @@ type Figures struct {
 	Since  time.Time    // when counting began
 	target atomic.Int64 // see Declared
 	shards [shardCount]atomic.Pointer[shard]
+	causes calllog.Counters
 }
 
 // shard is the part of the figures that some goroutines write, so that processors rarely write to the
@@ -231,7 +233,8 @@ const (
 	Unavailable
 	// NoCallee is a call for which no callee was registered.
 	NoCallee
-	// Refused is a call or an answer that could not be delivered, for example because of its size.
+	// Refused is a call that was denied, or a call or an answer that could not be delivered, for example because of
+	// its size.
 	Refused
 
 	outcomes = iota
@@ -273,6 +276,11 @@ func outcomeOf(a *cluster.Answer, killed bool) Outcome {
 
 // measure counts a call that has ended.
 func (c *call) measure(via *backlog.Via, how Outcome, served time.Duration) {
+	c.measureError(via, how, "", served)
+}
+
+// measureError is measure with the error URI that the caller got.
+func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, served time.Duration) {
 	if c.extras != nil && c.extras.span != nil {
 		word := ""
 		if how != OK {
@@ -280,7 +288,14 @@ func (c *call) measure(via *backlog.Via, how Outcome, served time.Duration) {
 		}
 		c.extras.span.End(word)
 	}
+	if c.since == 0 {
+		return
+	}
+	took := time.Duration(via.Now() - c.since)
 	if c.figures != nil {
-		c.figures.count(via, how, time.Duration(via.Now()-c.since), served)
+		c.figures.count(via, how, took, served)
+	}
+	if how != OK || took > c.figures.slowAfter() {
+		c.record(how, errorURI, took, served)
 	}
 }

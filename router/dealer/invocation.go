@@ -24,7 +24,7 @@ type invocation struct {
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth
-	// since is when it was sent; 0 if the procedure is not declared and the call has no timeout.
+	// since is when it was sent.
 	since backlog.Moment
 	span  *tracing.Span // nil if the call is not sampled
 	// copy is set when the call may be returned to the cluster or may get further pieces.

@@ -44,6 +44,9 @@ func (cl *Client) callMeta(m *wamp.Message) {
 		cl.session.Via().BeforeWait() // a procedure may take a while
 	}
 	c := &call{client: cl, request: m.Request}
+	if contract.IsLeaseProcedure(m.URI) {
+		c.uri = cl.called
+	}
 	if cl.startMeta(c, m) {
 		return
 	}

@@ -44,6 +44,7 @@ func (c *call) progress(a *cluster.Answer) {
 		return
 	}
 	c.dropCopy() // the caller has received a part of the result
+	c.extras.streamed = true
 	if c.extras.timer != nil {
 		c.extras.timer.Reset(c.extras.timeout)
 	}

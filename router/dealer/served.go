@@ -14,6 +14,8 @@ type ServedCounts struct {
 	Times    latency.Histogram // from INVOCATION to the answer, or until the call was interrupted
 	Failed   atomic.Uint64     // calls that it answered with ERROR
 	TimedOut atomic.Uint64     // calls that were interrupted because of their timeout
+
+	figures *Figures // of the procedure; nil in the counts of an entry of spec.traffic
 }
 
 // measure starts or ends counting when the procedure is declared or no longer is.
@@ -24,15 +26,18 @@ func (r *registration) measure(d *Dealer, id wamp.ID) {
 	case !declared:
 		r.served = nil
 	case r.served == nil:
-		r.served = &ServedCounts{}
+		r.served = &ServedCounts{figures: all.byID[id]}
 	}
 }
 
 // answered counts an answer. It returns how long the callee had the call, or 0 if that is not
 // known. Called with mu held.
 func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
-	if i.since == 0 || i.registration.served == nil {
+	if i.since == 0 {
 		return 0
+	}
+	if i.registration.served == nil {
+		return max(1, time.Duration(via.Now()-i.since))
 	}
 	d := i.observe(via, failed)
 	i.countForEntry(d, failed)

@@ -74,7 +74,7 @@ func (cl *Client) findSuspect() (cluster.Caller, suspicion) {
 
 // deliveredWithin reports false for a procedure that is not declared. Its calls are never sent again.
 func (i *invocation) deliveredWithin(d time.Duration) bool {
-	return i.since != 0 && time.Duration(backlog.Now()-i.since) <= d
+	return i.since != 0 && i.registration.served != nil && time.Duration(backlog.Now()-i.since) <= d
 }
 
 // details returns the details of the answer for a suspected call.

@@ -30,6 +30,8 @@ type callExtras struct {
 	stopped  bool
 	span     *tracing.Span      // nil if the call is not sampled
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
+	streamed bool               // the caller has got a progressive result
+	traceID  [16]byte           // zero without one
 	uri      string             // see call.keepURI
 }
 

@@ -22,6 +22,9 @@ func (cl *Client) TimeoutOf(m *wamp.Message) time.Duration {
 // RefuseCall answers a CALL with an error in place of Call, and counts it.
 func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 	c := call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
+	if !isMeta(m.URI) && (uri != wamp.ErrUnavailable || !cl.session.RepeatsCalls()) { // a repeated call has not failed
+		c.uri = m.URI
+	}
 	a := notExecuted(uri, text)
 	switch uri {
 	case wamp.ErrCanceled:

@@ -1,0 +1,156 @@
+package view
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Cause is why a call is in the list of failed and slow calls. Later releases may add values.
+type Cause string
+
+// The causes of failed calls. The caller got no answer from the application.
+const (
+	// CauseRuntimeError is wamp.error.runtime_error: the handler has raised an exception.
+	CauseRuntimeError Cause = "RuntimeError"
+	// CauseTimedOut is a call that was not answered within its timeout.
+	CauseTimedOut Cause = "TimedOut"
+	// CauseGivenUp is a call that its caller canceled or left after GivenUpAfter.
+	CauseGivenUp Cause = "GivenUp"
+	// CauseLost is a call whose callee, or the callee's router, was lost.
+	CauseLost Cause = "Lost"
+	// CauseNoCallee is a call of a declared procedure that no callee accepted.
+	CauseNoCallee Cause = "NoCallee"
+	// CauseRefused is a call or a result that a router refused, for example because of a limit.
+	CauseRefused Cause = "Refused"
+	// CausePermissionRemoved is a denied call that the caller's role could recently make.
+	CausePermissionRemoved Cause = "PermissionRemoved"
+	// CauseDenied is any other denied call.
+	CauseDenied Cause = "Denied"
+	// CauseUnknownURI is a call of a URI that is not registered, and that no manifest or earlier instance promises.
+	CauseUnknownURI Cause = "UnknownURI"
+)
+
+// The causes of entries that are not failed calls.
+const (
+	// CauseApplicationError is a call that the callee answered with an error URI of its own.
+	CauseApplicationError Cause = "ApplicationError"
+	// CauseSlow is a call whose result took longer than latencyTarget, or than SlowAfter without one.
+	CauseSlow Cause = "Slow"
+	// CauseLoginFailed is a refused log-in. Its group has no URI, and Role is the authentication method.
+	CauseLoginFailed Cause = "LoginFailed"
+)
+
+const (
+	// SlowAfter is the duration from which a call without a latencyTarget is slow.
+	SlowAfter = time.Second
+	// GivenUpAfter is how long a caller must have waited for a canceled call to count as failed.
+	GivenUpAfter = 2 * time.Second
+	// CallsPerGroup is how many single calls a CallGroup has at most.
+	CallsPerGroup = 3
+)
+
+// IsFailedCall reports whether the caller got no answer from the application.
+func (c Cause) IsFailedCall() bool {
+	return c != CauseApplicationError && c != CauseSlow && c != CauseLoginFailed
+}
+
+// EndedCalls is what GET /v1/ended answers: the recent failed and slow calls of this router's callers.
+type EndedCalls struct {
+	// Groups are sorted by their latest call, the newest first.
+	Groups []CallGroup `json:"groups"`
+	// Totals counts by cause since the router started, including the calls of groups that were dropped.
+	Totals map[Cause]uint64 `json:"totals"`
+}
+
+// CallKind is what the calls of a group have in common.
+type CallKind struct {
+	Cause Cause  `json:"cause"`
+	Realm string `json:"realm"`
+	// URI is the one that was called, and Error the URI of the error that the caller got.
+	URI   string `json:"uri,omitempty"`
+	Error string `json:"error,omitempty"`
+	// Role is the caller's role in a denied call.
+	Role string `json:"role,omitempty"`
+}
+
+// CallGroup counts the calls of one kind. It has neither arguments nor results.
+type CallGroup struct {
+	CallKind
+	// Declared reports that a WampService or WampProcedure covers the URI. Service is the WampService.ID.
+	Declared bool      `json:"declared,omitempty"`
+	Service  string    `json:"service,omitempty"`
+	Count    uint64    `json:"count"`
+	First    time.Time `json:"first"`
+	Last     time.Time `json:"last"`
+	// Nearest is the registered URI that is most similar to an unknown one, if any is similar.
+	Nearest string `json:"nearest,omitempty"`
+	// Detail is the router's reason for the latest refusal or denial.
+	Detail string `json:"detail,omitempty"`
+	// Latest has the last calls, the newest first.
+	Latest []EndedCall `json:"latest"`
+}
+
+// EndedCall is one call of a group.
+type EndedCall struct {
+	At time.Time `json:"at"`
+	// Caller is the instance of the caller, else its authid. Router is the caller's.
+	Caller  string `json:"caller"`
+	Session uint64 `json:"session,omitempty"`
+	Router  string `json:"router"`
+	// Instance and CalleeRouter are empty if no callee had the call, or its router does not remember the call.
+	Instance     string `json:"instance,omitempty"`
+	CalleeRouter string `json:"calleeRouter,omitempty"`
+	// WaitedSeconds is the time until a callee had the call, and RanSeconds the time at the callee.
+	WaitedSeconds float64 `json:"waitedSeconds"`
+	RanSeconds    float64 `json:"ranSeconds"`
+	TraceID       string  `json:"traceId,omitempty"`
+	// Names identify the call in GET /v1/deliveries.
+	Names []string `json:"names,omitempty"`
+}
+
+// MergeEndedCalls returns the calls of a cluster from the answers of its routers, by their names.
+func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
+	out := &EndedCalls{Groups: []CallGroup{}, Totals: map[Cause]uint64{}}
+	position := map[CallKind]int{}
+	for _, router := range slices.Sorted(maps.Keys(answers)) {
+		for cause, n := range answers[router].Totals {
+			out.Totals[cause] += n
+		}
+		for _, group := range answers[router].Groups {
+			at, seen := position[group.CallKind]
+			if seen {
+				out.Groups[at].add(&group)
+				continue
+			}
+			position[group.CallKind] = len(out.Groups)
+			group.Latest = slices.Clone(group.Latest)
+			out.Groups = append(out.Groups, group)
+		}
+	}
+	out.Sort()
+	return out
+}
+
+// Sort orders the groups by their latest call, the newest first.
+func (e *EndedCalls) Sort() {
+	slices.SortFunc(e.Groups, func(a, b CallGroup) int {
+		return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Error, b.Error))
+	})
+}
+
+func (g *CallGroup) add(other *CallGroup) {
+	g.Count += other.Count
+	g.Nearest = cmp.Or(g.Nearest, other.Nearest)
+	if other.First.Before(g.First) {
+		g.First = other.First
+	}
+	if other.Last.After(g.Last) {
+		g.Last = other.Last
+		g.Detail = other.Detail
+	}
+	g.Latest = append(g.Latest, other.Latest...)
+	slices.SortStableFunc(g.Latest, func(a, b EndedCall) int { return b.At.Compare(a.At) })
+	g.Latest = g.Latest[:min(len(g.Latest), CallsPerGroup)]
+}

@@ -1,0 +1,194 @@
+package dealer
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// SetCallLog sets the list that failed and slow calls are recorded in. Call it before the dealer is used.
+func (d *Dealer) SetCallLog(log *calllog.Log) { d.ended = log }
+
+// Causes returns how many calls of the procedure have failed or were slow, by cause.
+func (f *Figures) Causes() calllog.Counts { return f.causes.Load() }
+
+// slowAfter returns the duration beyond which a call is slow. f is nil for a procedure that is not declared.
+func (f *Figures) slowAfter() time.Duration {
+	if f == nil {
+		return view.SlowAfter
+	}
+	return cmp.Or(f.Target(), view.SlowAfter)
+}
+
+// noteCalled keeps the URI of the CALL that is being handled, which otherwise belongs to its frame. Most clients call
+// the same procedure again, which needs no copy.
+func (cl *Client) noteCalled(uri string) {
+	if cl.called != uri {
+		cl.called = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
+	}
+}
+
+// keepTraceID keeps the trace id in the details of a call, if they have a valid one.
+func (c *call) keepTraceID(details wamp.Dict) {
+	_, parent := traceOf(details)
+	_, rest, _ := strings.Cut(parent, "-")
+	id, _, _ := strings.Cut(rest, "-")
+	var decoded [16]byte
+	if len(id) != hex.EncodedLen(len(decoded)) {
+		return
+	}
+	_, err := hex.Decode(decoded[:], []byte(id))
+	if err != nil {
+		return
+	}
+	if c.extras == nil {
+		c.extras = &callExtras{}
+	}
+	c.extras.traceID = decoded
+}
+
+// record records a call that has ended without a result, or late. errorURI is the one that its caller got, if any.
+func (c *call) record(how Outcome, errorURI string, took, served time.Duration) {
+	cause, listed := c.causeOf(how, errorURI, took)
+	if !listed || c.uri == "" {
+		return
+	}
+	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.sentNumber.Load(), Took: took, Ran: served}
+	ended.Ref.Number = uint64(c.request)
+	if c.extras != nil && c.extras.traceID != [16]byte{} {
+		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])
+	}
+	c.client.addEnded(&ended, c.figures)
+}
+
+// causeOf returns why a call is listed. A stream that has begun is neither slow nor given up.
+func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
+	streamed := c.extras != nil && (c.extras.streamed || c.extras.pieces)
+	switch how {
+	case OK:
+		return calllog.Slow, !streamed
+	case Canceled:
+		return calllog.GivenUp, !streamed && took >= view.GivenUpAfter
+	case TimedOut:
+		return calllog.TimedOut, true
+	case Lost:
+		return calllog.Lost, true
+	case Refused:
+		return calllog.Refused, true
+	case Unavailable:
+		return calllog.NoCallee, true
+	case NoCallee:
+		if c.isPromised() {
+			return calllog.NoCallee, true
+		}
+		return calllog.UnknownURI, true
+	}
+	if errorURI == wamp.ErrRuntime {
+		return calllog.RuntimeError, true
+	}
+	return calllog.ApplicationError, true
+}
+
+// isPromised reports whether the caller could expect a callee.
+func (c *call) isPromised() bool {
+	d := c.client.dealer
+	switch {
+	case c.figures == nil:
+		return false
+	case c.figures.Match == wamp.Exact || d.ended == nil:
+		return true
+	}
+	return d.ended.Past.Promises(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
+}
+
+// countAnswer adds a call to one of its session's totals, unless it is about a lease. Packages make those by themselves.
+func (c *call) countAnswer(total *atomic.Uint64) {
+	if c.since != 0 || c.uri == "" {
+		total.Add(1)
+	}
+}
+
+// refusalURI returns the error that refuseAnswer sends.
+func refusalURI(err error) string {
+	switch {
+	case errors.Is(err, errPassthru):
+		return wamp.ErrFeatureNotSupported
+	case errors.Is(err, transport.ErrTooLarge):
+		return wamp.ErrPayloadSizeExceeded
+	}
+	return wamp.ErrInvalidArgument
+}
+
+// denyCall answers a CALL that the last decision did not allow, and counts it.
+func (cl *Client) denyCall(m *wamp.Message) {
+	s := cl.session
+	errorURI, text := s.Denial(auth.Call, m.URI)
+	cl.failures.Add(1)
+	s.Refuse(wamp.Call, m.Request, errorURI, text)
+
+	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(cl.role), Detail: text}
+	log := cl.dealer.ended
+	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, m.URI) {
+		ended.Cause = calllog.PermissionRemoved
+	}
+	figures := cl.figuresOf(m.URI)
+	if figures != nil {
+		figures.count(s.Via(), Refused, 0, 0)
+	}
+	cl.addEnded(&ended, figures)
+}
+
+// recordRefusal records that the CALL that is being handled was not begun. Its caller has made a mistake or reached a
+// limit, so the figures of the procedure do not count it.
+func (cl *Client) recordRefusal(errorURI, text string) {
+	cl.addEnded(&calllog.Call{Cause: calllog.Refused, URI: cl.called, Error: errorURI, Detail: text}, nil)
+}
+
+// addEnded completes and records a call of this session. figures may be nil.
+func (cl *Client) addEnded(ended *calllog.Call, figures *Figures) {
+	ended.Realm = cl.dealer.name
+	ended.Caller = cl.name()
+	ended.Ref.Session = uint64(cl.session.ID)
+	if figures != nil {
+		figures.causes[ended.Cause].Add(1)
+		ended.Declared = &calllog.Pattern{Match: figures.Match, URI: figures.URI}
+	}
+	cl.dealer.ended.Add(ended)
+}
+
+// name returns the instance of the session, else its authid.
+func (cl *Client) name() string {
+	return cmp.Or(cl.session.Identity.Instance, cl.session.Identity.AuthID)
+}
+
+// isSlow reports whether an invocation that the callee has had for a time is slow.
+func (i *invocation) isSlow(ran time.Duration) bool {
+	switch {
+	case i.registration == nil:
+		return false
+	case i.registration.served == nil:
+		return ran > view.SlowAfter
+	}
+	return ran > i.registration.served.figures.slowAfter()
+}
+
+// recordDelivery records that this callee had a call which ended with an error, or late. Called with mu held.
+func (cl *Client) recordDelivery(inv *invocation, errorURI string) {
+	ref := refOf(inv.caller)
+	if ref == (CallRef{}) {
+		return
+	}
+	cl.dealer.ended.AddDelivery(calllog.Delivery{
+		Ref:   calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))},
+		Realm: cl.dealer.name, Procedure: inv.registration.uri, Error: errorURI, Instance: cl.name(), Ran: inv.age(),
+	})
+}

@@ -1,0 +1,288 @@
+// Package calllog keeps the recent failed and slow calls of one router, without their arguments and results.
+//
+// The caller's router counts a call in the group of its kind: cause, realm, called URI, error URI and role. Each cause
+// has its own bounded set of groups. When a set is full, a group of the declaration or realm with the most groups is
+// dropped. So a flood of one kind displaces no other kind.
+//
+// The caller's router does not learn which callee of another router had a call. The callee's router therefore keeps
+// those deliveries that ended badly or late, and readers join the two by the name of the call.
+package calllog
+
+import (
+	"cmp"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// maxGroups is how many groups of one cause are kept.
+	maxGroups = 64
+	// keptFor is how long a group is kept after its last call.
+	keptFor = time.Hour
+	// MaxText is how many bytes of a client's text are kept.
+	MaxText = 256
+	// logEvery is the shortest time between two log lines about one group.
+	logEvery = time.Minute
+	// linePause is the shortest time between two log lines about one cause, beyond the first lineBurst.
+	linePause = 6 * time.Second
+	lineBurst = 10
+)
+
+// Pattern is the declaration that covers a called URI.
+type Pattern struct {
+	Match wamp.Match
+	URI   string
+}
+
+// Past is what a router remembers of earlier instances and permissions. Its methods are called under the locks of
+// dealer and cluster, and must not block.
+type Past interface {
+	// Promises reports whether callers can expect a callee for a URI that a declared pattern covers.
+	Promises(realm string, covering Pattern, uri string) bool
+	// CouldCall reports whether a role was recently allowed to call a URI.
+	CouldCall(realm, role, uri string) bool
+}
+
+// Call is a call that has failed or was slow. Add copies the texts that it keeps.
+type Call struct {
+	Cause                   Cause
+	Realm, URI, Error, Role string
+	// Declared is nil if no declaration covers the URI.
+	Declared *Pattern
+	Detail   string
+	Caller   string
+	// Ref names the call at a callee of this router, and Number at a callee of another one. Number may be 0.
+	Ref    Ref
+	Number uint64
+	// Took is the time from CALL to the end, and Ran the part of it at a callee, if that is known.
+	Took, Ran time.Duration
+	TraceID   string
+}
+
+// Log is the list of one router. It is safe for concurrent use.
+type Log struct {
+	Past   Past
+	router string
+	logger *slog.Logger
+
+	totals     Counters
+	sets       [causes]groupSet
+	deliveries deliveries
+}
+
+// New returns the empty list of a router.
+func New(router string, past Past, logger *slog.Logger) *Log {
+	return &Log{Past: past, router: router, logger: logger}
+}
+
+// groupSet has the groups of one cause.
+type groupSet struct {
+	mu       sync.Mutex
+	groups   map[view.CallKind]*group
+	families map[familyKey]*family
+	// linesUntil is when the log lines written so far have been paid for, at linePause each.
+	linesUntil time.Time
+}
+
+// familyKey identifies the groups of one declaration, or those without one in a realm.
+type familyKey struct {
+	realm    string
+	declared Pattern
+}
+
+type family struct {
+	key familyKey
+	// size is the number of its groups, and is never 0.
+	size int
+}
+
+type group struct {
+	kind   view.CallKind
+	family *family
+	count  uint64
+	first  time.Time
+	detail string
+	// latest is a ring. The newest call is at (count-1) modulo its length.
+	latest   [view.CallsPerGroup]sample
+	loggedAt time.Time
+}
+
+type sample struct {
+	at        time.Time
+	caller    string
+	ref       Ref
+	number    uint64
+	took, ran time.Duration
+	traceID   string
+}
+
+// newest returns the call that came n calls before the last one.
+func (g *group) newest(n uint64) *sample { return &g.latest[(g.count-1-n)%view.CallsPerGroup] }
+
+// Add records a call. l may be nil.
+func (l *Log) Add(c *Call) {
+	if l == nil {
+		return
+	}
+	l.totals[c.Cause].Add(1)
+	now := time.Now()
+	set := &l.sets[c.Cause]
+	set.mu.Lock()
+	g := set.groupOf(c, now)
+	g.count++
+	g.detail = keep(g.detail, c.Detail)
+	last := g.newest(0)
+	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
+	logged := g.kind.Cause.IsFailedCall() && set.takeLine(g, now)
+	count := g.count
+	set.mu.Unlock()
+	if logged {
+		l.logger.Info("call failed", "realm", g.kind.Realm, "procedure", valid(g.kind.URI), "cause", string(g.kind.Cause),
+			"error", valid(g.kind.Error), "caller", valid(cut(c.Caller)), "count", count)
+	}
+}
+
+// LoginFailed records a refused log-in. l may be nil.
+func (l *Log) LoginFailed(realm, method, authID, errorURI string) {
+	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI})
+}
+
+// groupOf returns the group of a call, and adds it if there is none.
+func (s *groupSet) groupOf(c *Call, now time.Time) *group {
+	kind := view.CallKind{Cause: causeNames[c.Cause], Realm: cut(c.Realm), URI: cut(c.URI), Error: cut(c.Error), Role: cut(c.Role)}
+	known := s.groups[kind]
+	switch {
+	case known != nil && now.Sub(known.newest(0).at) < keptFor:
+		return known
+	case known != nil:
+		s.remove(known)
+	case s.groups == nil:
+		s.groups = map[view.CallKind]*group{}
+		s.families = map[familyKey]*family{}
+	case len(s.groups) == maxGroups:
+		s.remove(s.mostDispensable(now))
+	}
+	for _, text := range []*string{&kind.Realm, &kind.URI, &kind.Error, &kind.Role} {
+		*text = strings.Clone(*text)
+	}
+	key := familyKey{realm: kind.Realm}
+	if c.Declared != nil {
+		key.declared = *c.Declared
+	}
+	if s.families[key] == nil {
+		s.families[key] = &family{key: key}
+	}
+	g := &group{kind: kind, family: s.families[key], first: now}
+	g.family.size++
+	s.groups[kind] = g
+	return g
+}
+
+// mostDispensable returns an expired group, or else the rarest and oldest one of the largest family.
+func (s *groupSet) mostDispensable(now time.Time) *group {
+	var worst *group
+	for _, g := range s.groups {
+		last := g.newest(0).at
+		if now.Sub(last) >= keptFor {
+			return g
+		}
+		if worst == nil {
+			worst = g
+			continue
+		}
+		order := cmp.Or(
+			cmp.Compare(g.family.size, worst.family.size),
+			cmp.Compare(min(worst.count, 2), min(g.count, 2)), // a flood of random URIs has one call of each
+			worst.newest(0).at.Compare(last),
+		)
+		if order > 0 {
+			worst = g
+		}
+	}
+	return worst
+}
+
+func (s *groupSet) remove(g *group) {
+	delete(s.groups, g.kind)
+	g.family.size--
+	if g.family.size == 0 {
+		delete(s.families, g.family.key)
+	}
+}
+
+// takeLine reports whether a line about a group may be logged now.
+func (s *groupSet) takeLine(g *group, now time.Time) bool {
+	if now.Sub(g.loggedAt) < logEvery || s.linesUntil.Sub(now) > (lineBurst-1)*linePause {
+		return false
+	}
+	if s.linesUntil.Before(now) {
+		s.linesUntil = now
+	}
+	s.linesUntil = s.linesUntil.Add(linePause)
+	g.loggedAt = now
+	return true
+}
+
+// List returns all groups, the newest first.
+func (l *Log) List() *view.EndedCalls {
+	out := &view.EndedCalls{Groups: []view.CallGroup{}, Totals: map[view.Cause]uint64{}}
+	for cause, n := range l.totals.Load() {
+		if n > 0 {
+			out.Totals[causeNames[cause]] = n
+			out.Groups = append(out.Groups, l.Groups(Cause(cause))...)
+		}
+	}
+	out.Sort()
+	return out
+}
+
+// Groups returns the groups of one cause, in no order.
+func (l *Log) Groups(cause Cause) []view.CallGroup {
+	set := &l.sets[cause]
+	set.mu.Lock()
+	defer set.mu.Unlock()
+	var out []view.CallGroup
+	for _, g := range set.groups {
+		last := g.newest(0).at
+		if time.Since(last) >= keptFor {
+			continue
+		}
+		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail}
+		for n := range min(g.count, view.CallsPerGroup) {
+			listed.Latest = append(listed.Latest, l.describe(g.newest(n)))
+		}
+		out = append(out, listed)
+	}
+	return out
+}
+
+func (l *Log) describe(s *sample) view.EndedCall {
+	out := view.EndedCall{
+		At: s.at, Caller: s.caller, Session: s.ref.Session, Router: l.router,
+		WaitedSeconds: max(0, s.took-s.ran).Seconds(), RanSeconds: s.ran.Seconds(), TraceID: s.traceID,
+	}
+	if s.ref.Number != 0 {
+		out.Names = append(out.Names, s.ref.String())
+	}
+	if s.number != 0 {
+		out.Names = append(out.Names, Ref{Router: l.router, Number: s.number}.String())
+	}
+	return out
+}
+
+func cut(text string) string { return text[:min(len(text), MaxText)] }
+
+func valid(text string) string { return strings.Clone(strings.ToValidUTF8(text, "?")) }
+
+// keep returns a copy of the beginning of a text. It allocates nothing if that equals the previous one.
+func keep(previous, text string) string {
+	if previous == cut(text) {
+		return previous
+	}
+	return strings.Clone(cut(text))
+}

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -17,7 +16,7 @@ import (
 // reports returns the paths of the administration port that admin.Source has no methods for.
 func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
-		"/v1/problems":     func(url.Values) (any, error) { return problems.NewList(r.problems.Find()), nil },
+		"/v1/problems":     func(url.Values) (any, error) { return view.NewProblems(r.problems.Find()), nil },
 		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
 		"/v1/history": func(query url.Values) (any, error) {
 			return r.recorder.History(r.replica(), r.node.Member(), query), nil
@@ -46,8 +45,8 @@ func (r *Router) judgedDocuments() *config.Documents {
 	return r.documents()
 }
 
-func (r *Router) declared() *inspection.Declarations {
-	out := &inspection.Declarations{Realms: r.Realms()}
+func (r *Router) declared() *view.Declarations {
+	out := &view.Declarations{Realms: r.Realms()}
 	if c := r.cfg.Configuration.Cluster; c != nil {
 		out.Cluster = c.Name
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // callWatch reads the figures of calls from the administration ports. It implements verbs.CallWatch.
 type callWatch struct {
 	routers.Readers
 	cluster *routers.Cluster
-	realm   string               // empty for all realms
-	of      *merged.ProcedureKey // nil for all procedures of the realm
+	realm   string             // empty for all realms
+	of      *view.ProcedureKey // nil for all procedures of the realm
 	window  render.TopWindow
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // report is what one router has reported on its current stream.
@@ -65,14 +65,14 @@ func (r *report) replace(procedures []v1alpha1.RouterProcedureState) (changed []
 
 // merge returns a procedure of the cluster from the reports of its routers.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
-	return merged.One(key, sortedReports(reports))
+	return view.OneProcedure(key, sortedReports(reports))
 }
 
-func sortedReports(reports map[string]*report) []merged.Report {
-	sorted := make([]merged.Report, 0, len(reports))
+func sortedReports(reports map[string]*report) []view.Report {
+	sorted := make([]view.Report, 0, len(reports))
 	for _, name := range sortedNames(reports) {
 		r := reports[name]
-		sorted = append(sorted, merged.Report{Name: name, Router: &r.replica, Procedures: r.procedures, Services: r.services})
+		sorted = append(sorted, view.Report{Name: name, Router: &r.replica, Procedures: r.procedures, Services: r.services})
 	}
 	return sorted
 }

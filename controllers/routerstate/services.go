@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Service is one WampService as the whole cluster has it.
-type Service = merged.Service
+type Service = view.Service
 
 // Service returns a service of a cluster by its v1alpha1.WampService.ID. It reports false if the service has no
 // instance.
@@ -22,7 +22,7 @@ func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) 
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return merged.OneService(id, sortedReports(c.heard()))
+	return view.OneService(id, sortedReports(c.heard()))
 }
 
 // foldServices adds the services of a line, and returns the IDs of those that it changed.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reachability is the share of a cluster's routers that the operator receives state from.
@@ -70,7 +70,7 @@ func (v View) ServingHashes() map[string]string {
 }
 
 // Procedure is one procedure as the whole cluster has it.
-type Procedure = merged.Procedure
+type Procedure = view.Procedure
 
 // Change describes what has changed in a cluster.
 type Change struct {

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // ObjectKey names a WampRealm, a WampProcedure or a WampService.
@@ -27,10 +27,10 @@ func ProcedureObjectKey(name types.NamespacedName) ObjectKey {
 }
 
 // ProcedureKey is what tells one procedure of a cluster from another.
-type ProcedureKey = merged.ProcedureKey
+type ProcedureKey = view.ProcedureKey
 
 // ProcedureKeyOf returns the key of a declared procedure.
-func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey { return merged.ProcedureKeyOf(p) }
+func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey { return view.ProcedureKeyOf(p) }
 
 // compareAge orders objects by their creation; those of the same second by namespace and name, so
 // that everybody sees the same one as the older.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Kind is the kind of a change.
@@ -46,7 +46,7 @@ type Change struct {
 	At   time.Time `json:"at"`
 	Kind Kind      `json:"kind"`
 	// Subject is empty for a change of a router.
-	problems.Subject
+	view.Subject
 	// Router is the router that has changed, or that of Instance.
 	Router string `json:"router,omitempty"`
 	// Instance is the one that joined, left or became active, and From the one that was active before.
@@ -71,7 +71,7 @@ type Impact struct {
 	// At and Subject are those of the change. An empty Subject stands for the calls of everything that has not
 	// changed itself, after a change of a router.
 	At time.Time `json:"at"`
-	problems.Subject
+	view.Subject
 	Effect
 }
 
@@ -162,4 +162,4 @@ func (l *Log) Entries() ([]Change, []Impact) {
 }
 
 // NameOf returns the name of a service, or the URI of a procedure.
-func NameOf(s problems.Subject) string { return cmp.Or(s.Service, s.URI, "(all URIs)") }
+func NameOf(s view.Subject) string { return cmp.Or(s.Service, s.URI, "(all URIs)") }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -42,7 +42,7 @@ type Incident struct {
 	// Summary is one line: "router-0 lost; orders moved from orders-1 to orders-2; calls waited up to 1.2 s".
 	Summary string `json:"summary"`
 	// Subjects are the services and procedures that have changed.
-	Subjects []problems.Subject `json:"subjects,omitempty"`
+	Subjects []view.Subject `json:"subjects,omitempty"`
 	// Callers is what the callers at the routers that still run noticed.
 	Callers Effect `json:"callers"`
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
@@ -111,7 +111,7 @@ func distinct(histories []*History) []*Event {
 
 	type identity struct {
 		kind    Kind
-		subject problems.Subject
+		subject view.Subject
 		id      string
 	}
 	recent := map[identity][]*Event{}
@@ -174,7 +174,7 @@ type eventGroup struct {
 	departed   bool
 	routerLeft time.Time
 	hasRouter  bool
-	subjects   map[problems.Subject]bool
+	subjects   map[view.Subject]bool
 	instances  map[string]bool
 	callers    Effect
 }
@@ -201,7 +201,7 @@ func group(events []*Event) []*eventGroup {
 
 	type absent struct {
 		router  string
-		subject problems.Subject
+		subject view.Subject
 	}
 	awaiting := map[absent]*eventGroup{}
 	groupOf := map[*Event]*eventGroup{}
@@ -222,7 +222,7 @@ func group(events []*Event) []*eventGroup {
 			}
 		}
 		if chosen == nil {
-			chosen = &eventGroup{first: e.At, subjects: map[problems.Subject]bool{}, instances: map[string]bool{}}
+			chosen = &eventGroup{first: e.At, subjects: map[view.Subject]bool{}, instances: map[string]bool{}}
 			all = append(all, chosen)
 		}
 		if !slices.Contains(recent, chosen) {
@@ -314,7 +314,7 @@ func (g *eventGroup) incident() Incident {
 	slices.SortStableFunc(g.events, func(a, b *Event) int { return a.At.Compare(b.At) })
 	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers}
 	agreed := withoutIsolated(g.events)
-	listed := map[problems.Subject]bool{{}: true}
+	listed := map[view.Subject]bool{{}: true}
 	for _, e := range agreed {
 		if e.isFailure() {
 			out.Severity = Failure

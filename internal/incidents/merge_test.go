@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var (
 	start   = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	orders  = problems.Subject{Realm: "shop", Service: "orders"}
-	billing = problems.Subject{Realm: "shop", Service: "billing"}
+	orders  = view.Subject{Realm: "shop", Service: "orders"}
+	billing = view.Subject{Realm: "shop", Service: "billing"}
 )
 
 func at(seconds float64) time.Time { return start.Add(time.Duration(seconds * float64(time.Second))) }
@@ -23,11 +23,11 @@ func router(seconds float64, kind Kind, name string) Change {
 	return Change{At: at(seconds), Kind: kind, Router: name, ID: name}
 }
 
-func instance(seconds float64, kind Kind, subject problems.Subject, name string) Change {
+func instance(seconds float64, kind Kind, subject view.Subject, name string) Change {
 	return Change{At: at(seconds), Kind: kind, Subject: subject, Instance: name, ID: name}
 }
 
-func move(seconds float64, subject problems.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
+func move(seconds float64, subject view.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
 	return Change{At: at(seconds), Kind: Moved, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
 }
 

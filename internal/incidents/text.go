@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -133,8 +133,8 @@ func routerPredicate(events []*Event) string {
 }
 
 // subjectClauses states what has happened to services and procedures, the worst first.
-func subjectClauses(events []*Event, subjects []problems.Subject) []string {
-	bySubject := map[problems.Subject][]*Event{}
+func subjectClauses(events []*Event, subjects []view.Subject) []string {
+	bySubject := map[view.Subject][]*Event{}
 	for _, e := range events {
 		bySubject[e.Subject] = append(bySubject[e.Subject], e)
 	}

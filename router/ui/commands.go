@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/internal/shellwords"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // commandSource is a Source that knows how its user reaches the cluster from a shell.
@@ -59,9 +59,9 @@ func resourceOf(id string) []string {
 }
 
 // remedies returns the commands that help with a problem of a procedure or service.
-func (h *hub) remedies(problem *problems.Problem) []command {
+func (h *hub) remedies(problem *view.Problem) []command {
 	// Figures of callees do not help if no calls have reached them.
-	noFigures := problem.Calls == nil || problem.Reason == problems.CallsUnserved
+	noFigures := problem.Calls == nil || problem.Reason == view.CallsUnserved
 	switch {
 	case noFigures && problem.Service != "":
 		return h.command("Find out why", "explain", resourceOf(problem.Service)...)
@@ -75,7 +75,7 @@ func (h *hub) remedies(problem *problems.Problem) []command {
 	if declared := h.served.services[problem.Service]; declared != nil {
 		state := h.liveServices()[problem.Service]
 		isStandby := func(instance v1alpha1.RouterInstanceState) bool {
-			return problems.RoleOf(&instance, declared.Spec.Invoke, state.Active) == problems.RoleStandby
+			return view.RoleOf(&instance, declared.Spec.Invoke, state.Active) == view.RoleStandby
 		}
 		if slices.ContainsFunc(state.Instances, isStandby) {
 			out = append(out, h.switchover(declared)...)
@@ -103,7 +103,7 @@ const maxUndrains = 3
 // serviceCommands returns what can be done with a service as it is now.
 func (h *hub) serviceCommands(service *v1alpha1.WampService, instances []instanceView) []command {
 	var out []command
-	if slices.ContainsFunc(instances, func(i instanceView) bool { return i.Role == problems.RoleStandby }) {
+	if slices.ContainsFunc(instances, func(i instanceView) bool { return i.Role == view.RoleStandby }) {
 		out = h.switchover(service)
 	}
 	resource := resourceOf(service.ID())

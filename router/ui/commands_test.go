@@ -6,8 +6,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 func TestCommandsKeepNamesAsText(t *testing.T) {
@@ -28,7 +27,7 @@ func TestCommandsOfAService(t *testing.T) {
 	service := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Realm: "shop", Traffic: v1alpha1.Traffic{{Instances: "old-*"}}}}
 	service.Namespace = "apps"
 	service.Name = "orders"
-	instances := []instanceView{{Role: problems.RoleActive, Holder: true}, {Role: problems.RoleStandby}}
+	instances := []instanceView{{Role: view.RoleActive, Holder: true}, {Role: view.RoleStandby}}
 	instances[0].Instance = "--all"
 	var got []string
 	for _, c := range newHub(withKubectl{}).serviceCommands(service, instances) {
@@ -46,12 +45,12 @@ func TestCommandsOfAService(t *testing.T) {
 }
 
 func TestRemedyDependsOnWhetherCallsReachACallee(t *testing.T) {
-	for reason, want := range map[problems.Reason]string{
-		problems.CallsFail:     "kubectl wamp top --realm shop com.mail.send",
-		problems.CallsUnserved: "kubectl wamp explain -n apps wampservice/mail",
+	for reason, want := range map[view.Reason]string{
+		view.CallsFail:     "kubectl wamp top --realm shop com.mail.send",
+		view.CallsUnserved: "kubectl wamp explain -n apps wampservice/mail",
 	} {
-		subject := problems.Subject{Realm: "shop", Service: "apps/mail", URI: "com.mail.send", Match: v1alpha1.MatchExact}
-		problem := &problems.Problem{Reason: reason, Subject: subject, Calls: &problems.Calls{}}
+		subject := view.Subject{Realm: "shop", Service: "apps/mail", URI: "com.mail.send", Match: v1alpha1.MatchExact}
+		problem := &view.Problem{Reason: reason, Subject: subject, Calls: &view.CallCounts{}}
 		if got := newHub(withKubectl{}).remedies(problem); len(got) != 1 || got[0].Line != want {
 			t.Errorf("%s: got %v, want %q", reason, got, want)
 		}
@@ -59,12 +58,12 @@ func TestRemedyDependsOnWhetherCallsReachACallee(t *testing.T) {
 }
 
 func TestSumOfSeriesEndsWhereAllRoutersDo(t *testing.T) {
-	got := sumSeries(map[string]*inspection.Series{
-		"a":        {First: 100, Latest: 115, Points: []inspection.Point{{At: 100, Calls: 1}, {At: 110, Calls: 2, P99: 3}, {At: 115, Calls: 4}}},
-		"b":        {First: 110, Latest: 110, Points: []inspection.Point{{At: 110, Calls: 10, P99: 1}}},
+	got := sumSeries(map[string]*view.Series{
+		"a":        {First: 100, Latest: 115, Points: []view.Point{{At: 100, Calls: 1}, {At: 110, Calls: 2, P99: 3}, {At: 115, Calls: 4}}},
+		"b":        {First: 110, Latest: 110, Points: []view.Point{{At: 110, Calls: 10, P99: 1}}},
 		"starting": {},
 	}).Points
-	if want := []inspection.Point{{At: 100, Calls: 1}, {At: 105}, {At: 110, Calls: 12, P99: 3}}; !slices.Equal(got, want) {
+	if want := []view.Point{{At: 100, Calls: 1}, {At: 105}, {At: 110, Calls: 12, P99: 3}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -47,7 +47,7 @@ type hub struct {
 	listed       chan struct{}  // closed with complete
 	callees      map[string]int // by replica
 	rotations    map[uint64]*rotation
-	reported     problems.List // the problems of procedures and services, from all routers
+	reported     view.Problems // the problems of procedures and services, from all routers
 	notes        map[Key]note
 	serviceNotes map[string]note // by WampService.ID
 	served       served
@@ -70,7 +70,7 @@ func (h *hub) reset() {
 	h.speaker, h.complete, h.listed = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
 	h.registered = map[Key]v1alpha1.RouterProcedureState{}
-	h.reported = problems.List{}
+	h.reported = view.Problems{}
 	h.notes = nil
 	h.serviceNotes = nil
 	h.served = served{}

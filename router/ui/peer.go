@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -41,7 +41,7 @@ type peer struct {
 	procedures map[Key]v1alpha1.RouterProcedureState
 	services   map[string]v1alpha1.RouterServiceState // by WampService.ID
 	links      []v1alpha1.RouterLinkState
-	reported   *problems.List // nil until the router has answered
+	reported   *view.Problems // nil until the router has answered
 	activity   activity
 	load       map[Key]load // without those that have none
 	figures    map[Key]readings

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // readProblems asks a router for the problems of procedures and services. Routers before 0.4.0 report none.
 func (p *peer) readProblems(ctx context.Context) {
-	got, err := ask[problems.List](ctx, p, "/v1/problems")
+	got, err := ask[view.Problems](ctx, p, "/v1/problems")
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -28,13 +28,13 @@ func (p *peer) readProblems(ctx context.Context) {
 
 // mergeProblems combines what the routers have reported, and notifies the pages.
 func (h *hub) mergeProblems() {
-	answers := map[string]*problems.List{}
+	answers := map[string]*view.Problems{}
 	for name, p := range h.peers {
 		if p.connected && p.reported != nil {
 			answers[name] = p.reported
 		}
 	}
-	h.reported = *problems.Merge(answers)
+	h.reported = *view.MergeProblems(answers)
 	notes := map[Key]note{}
 	serviceNotes := map[string]note{}
 	for _, problem := range h.reported.Problems {
@@ -82,11 +82,11 @@ const (
 	failing severity = "error"
 	// degraded means that calls are served, and something needs attention.
 	degraded severity = "warning"
-	// atRisk is a result of problems.Concentrations.
+	// atRisk is a result of view.Concentrations.
 	atRisk severity = "risk"
 )
 
-func severityOf(reason problems.Reason) severity {
+func severityOf(reason view.Reason) severity {
 	if reason.AffectsCalls() {
 		return failing
 	}
@@ -126,7 +126,7 @@ func (h *hub) problems() []problemView {
 	for _, p := range h.sorted() {
 		switch {
 		case p.connected:
-			for _, problem := range problems.OfRouter(p.Name, p.links, states) {
+			for _, problem := range view.JudgeRouter(p.Name, p.links, states) {
 				out = append(out, shown(&problem))
 			}
 		case p.State == "" && p.trouble != "":
@@ -137,9 +137,9 @@ func (h *hub) problems() []problemView {
 		}
 	}
 	for i := range h.reported.Problems {
-		view := shown(&h.reported.Problems[i])
-		view.Commands = h.remedies(&h.reported.Problems[i])
-		out = append(out, view)
+		card := shown(&h.reported.Problems[i])
+		card.Commands = h.remedies(&h.reported.Problems[i])
+		out = append(out, card)
 	}
 	if h.reported.Omitted > 0 {
 		more := Problem{Title: fmt.Sprintf("%d more problems", h.reported.Omitted), Text: "The metric wamp_router_problem has all of them."}
@@ -153,18 +153,18 @@ func (h *hub) problems() []problemView {
 func (h *hub) risks() []problemView {
 	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
 	out := []problemView{}
-	for _, problem := range problems.NewList(problems.Concentrations(live, h.routerStates())).Problems {
-		view := shown(&problem)
-		view.Severity = atRisk
+	for _, problem := range view.NewProblems(view.Concentrations(live, h.routerStates())).Problems {
+		card := shown(&problem)
+		card.Severity = atRisk
 		if problem.Service == "" {
-			view.Commands = h.rebalance()
+			card.Commands = h.rebalance()
 		}
-		out = append(out, view)
+		out = append(out, card)
 	}
 	return out
 }
 
-func shown(p *problems.Problem) problemView {
+func shown(p *view.Problem) problemView {
 	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
 	// The pattern of a service is no registered procedure, so its problem is shown with the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // slowRouter is how long a request to all routers waits for one of them.
@@ -23,12 +22,12 @@ type seriesView struct {
 	Step   int64 `json:"step"`
 	Length int64 `json:"length"`
 	// Points has one for each step that a router knows, the oldest first.
-	Points []inspection.Point `json:"points"`
+	Points []view.Point `json:"points"`
 	// Routers has the series of each router without Recent. It is empty for a subject.
-	Routers map[string]*inspection.Series `json:"routers"`
+	Routers map[string]*view.Series `json:"routers"`
 	// Recent has the calls of each subject in the last RecentSeconds.
-	Recent        []inspection.RecentCalls `json:"recent"`
-	RecentSeconds int64                    `json:"recentSeconds"`
+	Recent        []view.RecentCalls `json:"recent"`
+	RecentSeconds int64              `json:"recentSeconds"`
 }
 
 // series serves the sum of the series of all routers. The query is that of GET /v1/series.
@@ -39,19 +38,19 @@ func (s *Server) series(w http.ResponseWriter, r *http.Request) {
 			query.Set(name, value)
 		}
 	}
-	answers := askAll[inspection.Series](r.Context(), s.hub, "/v1/series?"+query.Encode(), func(*peer) bool { return true })
-	view := sumSeries(answers)
+	answers := askAll[view.Series](r.Context(), s.hub, "/v1/series?"+query.Encode(), func(*peer) bool { return true })
+	sum := sumSeries(answers)
 	if len(query) > 0 {
-		clear(view.Routers)
+		clear(sum.Routers)
 	}
-	reply(w, view)
+	reply(w, sum)
 }
 
-func sumSeries(answers map[string]*inspection.Series) *seriesView {
-	step := int64(inspection.SeriesStep.Seconds())
-	length := int64(inspection.SeriesLength.Seconds())
-	out := &seriesView{Step: step, Length: length, Points: []inspection.Point{}, Routers: answers, Recent: []inspection.RecentCalls{}}
-	maps.DeleteFunc(answers, func(_ string, series *inspection.Series) bool { return series.Latest == 0 })
+func sumSeries(answers map[string]*view.Series) *seriesView {
+	step := int64(view.SeriesStep.Seconds())
+	length := int64(view.SeriesLength.Seconds())
+	out := &seriesView{Step: step, Length: length, Points: []view.Point{}, Routers: answers, Recent: []view.RecentCalls{}}
+	maps.DeleteFunc(answers, func(_ string, series *view.Series) bool { return series.Latest == 0 })
 	if len(answers) == 0 {
 		return out
 	}
@@ -61,8 +60,8 @@ func sumSeries(answers map[string]*inspection.Series) *seriesView {
 	}
 	first := newest
 	last := newest
-	sums := map[int64]inspection.Point{}
-	recent := map[problems.Subject]inspection.RecentCalls{}
+	sums := map[int64]view.Point{}
+	recent := map[view.Subject]view.RecentCalls{}
 	for _, series := range answers {
 		first = min(first, series.First)
 		if series.Latest == newest-step { // it has not ended the newest step yet, which would look like a drop
@@ -87,7 +86,7 @@ func sumSeries(answers map[string]*inspection.Series) *seriesView {
 		out.Points = append(out.Points, point)
 	}
 	out.Recent = slices.AppendSeq(out.Recent, maps.Values(recent))
-	out.RecentSeconds = min(inspection.RecentSteps*step, newest-first+step)
+	out.RecentSeconds = min(view.RecentSteps*step, newest-first+step)
 	return out
 }
 

@@ -7,9 +7,8 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // served is what the speaker has loaded, as far as its state stream does not report it.
@@ -52,7 +51,7 @@ type serviceDetail struct {
 
 type instanceView struct {
 	v1alpha1.RouterInstanceState
-	// Role is the result of problems.RoleOf.
+	// Role is the result of view.RoleOf.
 	Role   string `json:"role"`
 	Holder bool   `json:"holder,omitempty"`
 }
@@ -99,9 +98,9 @@ func (p *peer) readServed(ctx context.Context) {
 	if !stale {
 		return
 	}
-	got, err := ask[inspection.Declarations](ctx, p, "/v1/declarations")
+	got, err := ask[view.Declarations](ctx, p, "/v1/declarations")
 	if isUnknownPath(err) {
-		got = &inspection.Declarations{} // routers before 0.4.0 have no services
+		got = &view.Declarations{} // routers before 0.4.0 have no services
 	} else if err != nil {
 		return
 	}
@@ -147,7 +146,7 @@ func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 
 // services returns the declared services, sorted by name. The one with the id detailed has its details.
 func (h *hub) services(detailed string) []serviceView {
-	ofCalls := map[string][]problems.Problem{}
+	ofCalls := map[string][]view.Problem{}
 	for _, problem := range h.reported.Problems {
 		if problem.Calls != nil {
 			ofCalls[problem.Service] = append(ofCalls[problem.Service], problem)
@@ -157,28 +156,28 @@ func (h *hub) services(detailed string) []serviceView {
 	for _, id := range slices.Sorted(maps.Keys(h.served.services)) {
 		declared := h.served.services[id]
 		state := h.liveServices()[id]
-		view := serviceView{
+		row := serviceView{
 			Service: id, Realm: declared.Spec.Realm, Invoke: declared.Spec.Invoke, State: "healthy",
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
 		}
 		// The stream is ahead of the problems that routers report, so the instances are judged here.
-		found := problems.NewList(append(problems.OfService(declared, &state), ofCalls[id]...)).Problems
+		found := view.NewProblems(append(view.JudgeService(declared, &state), ofCalls[id]...)).Problems
 		switch {
 		case len(found) > 0:
-			view.Severity = severityOf(found[0].Reason)
-			view.State = found[0].Summary
-		case view.Instances == 0:
-			view.State = "scaled to zero"
+			row.Severity = severityOf(found[0].Reason)
+			row.State = found[0].Summary
+		case row.Instances == 0:
+			row.State = "scaled to zero"
 		}
 		for i := range state.Instances {
 			if state.Instances[i].Stamp == state.Active {
-				view.Holder = state.Instances[i].Name()
+				row.Holder = state.Instances[i].Name()
 			}
 		}
 		if id == detailed {
-			view.Detail = h.serviceDetail(declared, &state)
+			row.Detail = h.serviceDetail(declared, &state)
 		}
-		out = append(out, view)
+		out = append(out, row)
 	}
 	return out
 }
@@ -192,7 +191,7 @@ func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.Rout
 		instance := &state.Instances[i]
 		out.Instances = append(out.Instances, instanceView{
 			RouterInstanceState: *instance,
-			Role:                problems.RoleOf(instance, declared.Spec.Invoke, state.Active),
+			Role:                view.RoleOf(instance, declared.Spec.Invoke, state.Active),
 			Holder:              instance.Stamp == state.Active,
 		})
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // CalleesHelp describes the command callees.
@@ -64,7 +64,7 @@ func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, r
 	return instances, err
 }
 
-func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key merged.ProcedureKey, now time.Time) *render.Callees {
+func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key view.ProcedureKey, now time.Time) *render.Callees {
 	callees := render.NewCallees(c, key, readers.Callees(ctx, c, key), now)
 	if shares := render.TrafficOf(c, key); len(shares) > 0 {
 		figures, trouble := readers.Figures(ctx, &key)

@@ -10,8 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Callees is the list of one procedure or, without URI and Match, of the instances of a service.
@@ -59,13 +58,13 @@ type Callee struct {
 
 // Choose finds the procedure that is meant: of a realm and a match that may be left empty where only one
 // fits.
-func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (merged.ProcedureKey, error) {
+func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (view.ProcedureKey, error) {
 	var fit, alike []string
-	var key merged.ProcedureKey
+	var key view.ProcedureKey
 	for _, p := range NewProcedures(c, Filter{}).Items {
 		if p.URI == uri && (realm == "" || p.Realm == realm) && (match == "" || p.Match == match) {
 			fit = append(fit, fmt.Sprintf("--realm %s --pattern %s", clean(p.Realm), p.Match))
-			key = merged.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+			key = view.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		}
 		if strings.Contains(p.URI, uri) || p.Match == v1alpha1.MatchPrefix && strings.HasPrefix(uri, p.URI) {
 			alike = append(alike, fmt.Sprintf("%s (%s, %s)", clean(p.URI), clean(p.Realm), p.Match))
@@ -92,7 +91,7 @@ func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (
 }
 
 // NewCallees puts together what the routers say of a procedure; details are their answers, by replica.
-func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]*v1alpha1.RouterCallees, now time.Time) *Callees {
+func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v1alpha1.RouterCallees, now time.Time) *Callees {
 	live, declared := c.Registered()[key], declarations(c)[key]
 	p := newProcedure(key, live, declared)
 	out := &Callees{
@@ -105,7 +104,7 @@ func NewCallees(c *routers.Cluster, key merged.ProcedureKey, details map[string]
 		}
 	}
 	out.Service = p.Service
-	for _, problem := range problems.Merge(c.Problems).Problems {
+	for _, problem := range view.MergeProblems(c.Problems).Problems {
 		ofProcedure := problem.Realm == key.Realm && problem.URI == key.URI && problem.Match == key.Match
 		ofService := !problem.IsProcedure() && p.Service != "" && problem.Service == p.Declared
 		if ofProcedure || ofService {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Events is what has happened in a cluster.
@@ -38,11 +38,11 @@ func (f *EventFilter) selects(incident *incidents.Incident, now time.Time) bool 
 	if f.Within > 0 && now.Sub(incident.Ended) > f.Within {
 		return false
 	}
-	inRealm := func(s problems.Subject) bool { return s.Realm == f.Realm }
+	inRealm := func(s view.Subject) bool { return s.Realm == f.Realm }
 	if f.Realm != "" && len(incident.Subjects) > 0 && !slices.ContainsFunc(incident.Subjects, inRealm) {
 		return false
 	}
-	named := func(s problems.Subject) bool { return s.URI == f.Name || namesService(s.Service, f.Name) }
+	named := func(s view.Subject) bool { return s.URI == f.Name || namesService(s.Service, f.Name) }
 	involved := func(e incidents.Event) bool { return e.Router == f.Name || e.Instance == f.Name || e.From == f.Name }
 	return f.Name == "" || slices.ContainsFunc(incident.Subjects, named) || slices.ContainsFunc(incident.Events, involved)
 }

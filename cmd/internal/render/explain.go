@@ -12,7 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Explanation walks from the WampCluster to the callees of one WampProcedure or WampService.
@@ -141,7 +141,7 @@ func (e *Explanation) callees(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 		e.condition("it has a callee", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
 		return
 	}
-	live := c.Registered()[merged.ProcedureKeyOf(p)]
+	live := c.Registered()[view.ProcedureKeyOf(p)]
 	if len(live.Callees) == 0 {
 		says := fmt.Sprintf("No callee has registered %s in realm %s: start the callee, and check in its log that it joins this realm and that its REGISTER succeeds.", p.Spec.URI, p.Spec.Realm)
 		if near := elsewhere(c, p); near != "" {

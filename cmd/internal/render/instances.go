@@ -7,8 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // namesService reports whether name is the WampService.ID of a service, or its name without the namespace.
@@ -32,7 +31,7 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 	if declared == nil {
 		return nil, nil
 	}
-	live := merged.AllServices(c.States)[declared.ID()]
+	live := view.AllServices(c.States)[declared.ID()]
 	out := &Callees{
 		Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke, Declared: declared.ID(), Service: declared.Name,
 		Term: live.Term, Items: []Callee{}, now: now,
@@ -42,10 +41,10 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 		out.Items = append(out.Items, Callee{
 			Place: i + 1, Replica: instance.Replica, Session: instance.Session, AuthID: instance.AuthID, Instance: instance.Instance,
 			Address: instance.Address, Registered: time.UnixMicro(int64(instance.Stamp)),
-			Calls: problems.RoleOf(instance, live.Invoke, live.ActiveStamp),
+			Calls: view.RoleOf(instance, live.Invoke, live.ActiveStamp),
 		})
 	}
-	for _, problem := range problems.Merge(c.Problems).Problems {
+	for _, problem := range view.MergeProblems(c.Problems).Problems {
 		if problem.Service == declared.ID() {
 			out.Notes = append(out.Notes, "Problem: "+problem.Summary+". "+problem.Text)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Filter chooses procedures; what is empty chooses all.
@@ -67,7 +67,7 @@ type Host struct {
 // NewProcedures lists them by realm, URI and match.
 func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 	registered, declared := c.Registered(), declarations(c)
-	keys := map[merged.ProcedureKey]struct{}{}
+	keys := map[view.ProcedureKey]struct{}{}
 	for key := range registered {
 		keys[key] = struct{}{}
 	}
@@ -100,11 +100,11 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 
 // declarations returns the WampProcedure that counts for each key: the one that was accepted, else the oldest.
 // For the procedures of a WampService, see serviceDeclarations.
-func declarations(c *routers.Cluster) map[merged.ProcedureKey]*v1alpha1.WampProcedure {
-	out := map[merged.ProcedureKey]*v1alpha1.WampProcedure{}
+func declarations(c *routers.Cluster) map[view.ProcedureKey]*v1alpha1.WampProcedure {
+	out := map[view.ProcedureKey]*v1alpha1.WampProcedure{}
 	for i := range c.Procedures {
 		p := &c.Procedures[i]
-		key := merged.ProcedureKeyOf(p)
+		key := view.ProcedureKeyOf(p)
 		if old := out[key]; old == nil || !accepted(old) && (accepted(p) || p.CreationTimestamp.Before(&old.CreationTimestamp)) {
 			out[key] = p
 		}
@@ -117,7 +117,7 @@ func accepted(p *v1alpha1.WampProcedure) bool {
 	return meta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.ConditionAccepted)
 }
 
-func newProcedure(key merged.ProcedureKey, live merged.Procedure, declared *v1alpha1.WampProcedure) Procedure {
+func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1.WampProcedure) Procedure {
 	p := Procedure{Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: live.Invoke, Callees: len(live.Callees), Ejected: live.Ejected(), Active: active(live)}
 	for _, callee := range live.Callees {
 		at := slices.IndexFunc(p.Hosts, func(h Host) bool { return h.Replica == callee.Replica })
@@ -181,7 +181,7 @@ func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 }
 
 // active is the callee that gets the calls, in the words of the status of a WampProcedure.
-func active(p merged.Procedure) string {
+func active(p view.Procedure) string {
 	if len(p.Callees) == 0 {
 		return "none"
 	}

@@ -5,16 +5,16 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
 	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // serviceDeclarations returns a WampProcedure in place of the accepted WampService for each of its procedures that is
 // registered, declared or named exactly. It has the settings of the procedure and the conditions of the service, and
 // its Status.Service is the name of the service.
-func serviceDeclarations(c *routers.Cluster, declared map[merged.ProcedureKey]*v1alpha1.WampProcedure) map[merged.ProcedureKey]*v1alpha1.WampProcedure {
+func serviceDeclarations(c *routers.Cluster, declared map[view.ProcedureKey]*v1alpha1.WampProcedure) map[view.ProcedureKey]*v1alpha1.WampProcedure {
 	var served []*v1alpha1.WampService
-	keys := map[merged.ProcedureKey]bool{}
+	keys := map[view.ProcedureKey]bool{}
 	for i := range c.Services {
 		if !meta.IsStatusConditionTrue(c.Services[i].Status.Conditions, v1alpha1.ConditionAccepted) {
 			continue
@@ -24,7 +24,7 @@ func serviceDeclarations(c *routers.Cluster, declared map[merged.ProcedureKey]*v
 		served = append(served, service)
 		for _, entry := range service.Spec.Procedures {
 			if entry.Match == v1alpha1.MatchExact {
-				keys[merged.ProcedureKey{Realm: service.Spec.Realm, URI: entry.URI, Match: entry.Match}] = true
+				keys[view.ProcedureKey{Realm: service.Spec.Realm, URI: entry.URI, Match: entry.Match}] = true
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func serviceDeclarations(c *routers.Cluster, declared map[merged.ProcedureKey]*v
 		}
 	}
 	index := services.NewIndex(served, refinements, c.Object.Spec.PartitionPolicy)
-	out := map[merged.ProcedureKey]*v1alpha1.WampProcedure{}
+	out := map[view.ProcedureKey]*v1alpha1.WampProcedure{}
 	for key := range keys {
 		service, spec := index.Lookup(key.Realm, key.Match, key.URI)
 		if service != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // What people see does not change by accident.
@@ -27,8 +27,8 @@ func TestWhatIsPrinted(t *testing.T) {
 	unattended.States["demo-1"].Router.Ready = false
 	empty := &routers.Cluster{Object: healthy().Object}
 	empty.Object.Spec.Replicas = new(int32)
-	first := merged.ProcedureKey{Realm: "realm1", URI: "com.example.primary", Match: "exact"}
-	rotation := merged.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
+	first := view.ProcedureKey{Realm: "realm1", URI: "com.example.primary", Match: "exact"}
+	rotation := view.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
 	billing := &broken().Procedures[1]
 	failedOver := healthy()
 	primary := &failedOver.States["demo-0"].Procedures[0]
@@ -54,7 +54,7 @@ func TestWhatIsPrinted(t *testing.T) {
 		"status-failover":     NewStatus(failedOver, now),
 		"procedures-failover": NewProcedures(failedOver, Filter{}),
 		"callees-failover":    NewCallees(failedOver, first, details(failedOver, first, 0), now),
-		"callees-none":        NewCallees(broken(), merged.ProcedureKey{Realm: "realm1", URI: "com.example.billing", Match: "exact"}, nil, now),
+		"callees-none":        NewCallees(broken(), view.ProcedureKey{Realm: "realm1", URI: "com.example.billing", Match: "exact"}, nil, now),
 		"explain-ready":       NewExplanation(&healthy().Procedures[0], healthy(), nil),
 		"explain-nocallee":    NewExplanation(billing, broken(), nil),
 		"explain-nocluster":   NewExplanation(billing, nil, errors.New("WampCluster demo not found, and namespace shop has no others")),
@@ -85,7 +85,7 @@ func TestWhatIsPrinted(t *testing.T) {
 }
 
 // details is what the routers answer about a procedure, the first of them as the one that deals.
-func details(c *routers.Cluster, key merged.ProcedureKey, last uint64) map[string]*v1alpha1.RouterCallees {
+func details(c *routers.Cluster, key view.ProcedureKey, last uint64) map[string]*v1alpha1.RouterCallees {
 	out := map[string]*v1alpha1.RouterCallees{}
 	for name, state := range c.States {
 		for _, p := range state.Procedures {
@@ -128,7 +128,7 @@ func TestWhoGetsTheCalls(t *testing.T) {
 		for _, s := range c.States {
 			s.Procedures[0].Invoke = policy
 		}
-		key := merged.ProcedureKey{Realm: "realm1", URI: "com.example.primary", Match: "exact"}
+		key := view.ProcedureKey{Realm: "realm1", URI: "com.example.primary", Match: "exact"}
 		p := newProcedure(key, c.Registered()[key], nil)
 		items := NewCallees(c, key, nil, now).Items
 		if p.Active != want.active || items[0].Calls != want.first || items[1].Calls != want.last {
@@ -143,7 +143,7 @@ func TestNobodyIsNextInRotationsOfTheirOwn(t *testing.T) {
 	d := declared("rotate", "com.example.rotate", v1alpha1.InvokeRoundRobin)
 	d.Spec.Rotation = v1alpha1.RotationReplica
 	c.Procedures = append(c.Procedures, d)
-	key := merged.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
+	key := view.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
 	for _, item := range NewCallees(c, key, details(c, key, 1), now).Items {
 		if item.Calls != "in turn" {
 			t.Errorf("%+v", item)
@@ -264,7 +264,7 @@ func TestNothingMovesTheCursor(t *testing.T) {
 		Realm: "realm1", URI: "com.\x1b[2Jexample\u009b", Match: "exact", Invoke: "single", Callees: []v1alpha1.RouterCalleeState{callee("demo-0", 1, 0)},
 	}}
 	c.States["demo-0"].Router.Documents.Error = "\x1b[31mred"
-	key := merged.ProcedureKey{Realm: "realm1", URI: "com.\x1b[2Jexample\u009b", Match: "exact"}
+	key := view.ProcedureKey{Realm: "realm1", URI: "com.\x1b[2Jexample\u009b", Match: "exact"}
 	who := map[string]*v1alpha1.RouterCallees{"demo-0": {RouterProcedureState: c.States["demo-0"].Procedures[0],
 		Sessions: []v1alpha1.RouterSessionState{{AuthID: "a\rb\x07"}}}}
 	var out bytes.Buffer

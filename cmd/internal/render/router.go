@@ -12,7 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // routerContainer is the name of the router's container in its pod.
@@ -187,7 +187,7 @@ func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 		if answer := c.Links[r.Pod]; answer != nil {
 			links = answer.Links
 		}
-		for _, p := range problems.OfRouter(r.Pod, links, states) {
+		for _, p := range view.JudgeRouter(r.Pod, links, states) {
 			title := p.Title()
 			if !p.Since.IsZero() {
 				title += " (for " + ago(now, p.Since) + ")"

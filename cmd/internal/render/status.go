@@ -12,8 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Status is a WampCluster on one screen.
@@ -33,11 +32,11 @@ type Status struct {
 	// Findings are what was seen beside them.
 	Findings []string `json:"findings,omitempty"`
 	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
-	Problems     []problems.Problem `json:"problems,omitempty"`
-	MoreProblems int                `json:"moreProblems,omitempty"`
+	Problems     []view.Problem `json:"problems,omitempty"`
+	MoreProblems int            `json:"moreProblems,omitempty"`
 	// Risks are the services and clients that depend on one router. They need no attention by themselves.
-	Risks   []problems.Problem `json:"risks,omitempty"`
-	Routers []Router           `json:"routers,omitempty"`
+	Risks   []view.Problem `json:"risks,omitempty"`
+	Routers []Router       `json:"routers,omitempty"`
 	// Lists is same, differ, or unknown when no router was heard.
 	Lists      string `json:"lists"`
 	Realms     Count  `json:"realms"`
@@ -85,7 +84,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	if c.Partial != "" {
 		s.Findings = append(s.Findings, c.Partial+".")
 	}
-	reported := problems.Merge(c.Problems)
+	reported := view.MergeProblems(c.Problems)
 	s.Problems = reported.Problems
 	s.MoreProblems = reported.Omitted
 	s.Services = newServices(c)
@@ -128,17 +127,17 @@ func (s *Status) needsAttention(c *routers.Cluster) bool {
 	return !s.Ready || finding || len(s.Conditions) > 0 || len(s.Problems) > 0 || len(s.Realms.NotReady) > 0 || len(s.Procedures.NotReady) > 0
 }
 
-func risks(c *routers.Cluster) []problems.Problem {
+func risks(c *routers.Cluster) []view.Problem {
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, state := range c.States {
 		states[name] = state.Router
 	}
-	live := merged.AllServices(c.States)
+	live := view.AllServices(c.States)
 	var services []v1alpha1.RouterServiceState
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		services = append(services, v1alpha1.RouterServiceState{Service: id, Realm: live[id].Realm, Instances: live[id].Instances, Omitted: live[id].Omitted})
 	}
-	return problems.Concentrations(services, states)
+	return view.Concentrations(services, states)
 }
 
 func (s *Status) countReady(c *routers.Cluster) {
@@ -279,7 +278,7 @@ func (s *Status) Write(w io.Writer) error {
 // shownProblems is how many problems fit on the screen beside the routers.
 const shownProblems = 10
 
-func writeProblems(w io.Writer, heading string, all []problems.Problem, omitted int) {
+func writeProblems(w io.Writer, heading string, all []view.Problem, omitted int) {
 	if len(all) == 0 {
 		return
 	}
@@ -289,7 +288,7 @@ func writeProblems(w io.Writer, heading string, all []problems.Problem, omitted 
 		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", shown[i].Text))
 	}
 	if more := len(all) - len(shown) + omitted; more > 0 {
-		fmt.Fprintf(w, "  and %d more; -o json lists up to %d.\n", more, problems.MaxListed)
+		fmt.Fprintf(w, "  and %d more; -o json lists up to %d.\n", more, view.MaxProblems)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
@@ -78,7 +78,7 @@ const topWindow = 30 * time.Second
 type TopWindow struct{ samples []*TopSample }
 
 // Add adds a sample, and returns the calls since the oldest one. It returns nil for the first sample.
-func (w *TopWindow) Add(now *TopSample, of *merged.ProcedureKey) *Top {
+func (w *TopWindow) Add(now *TopSample, of *view.ProcedureKey) *Top {
 	for len(w.samples) > 1 && now.At.Sub(w.samples[1].At) >= topWindow {
 		w.samples = w.samples[1:]
 	}
@@ -93,11 +93,11 @@ func (w *TopWindow) Add(now *TopSample, of *merged.ProcedureKey) *Top {
 const slowFactor = 3
 
 // NewTop compares two samples. Of is the procedure whose callees are in them, or nil.
-func NewTop(before, now *TopSample, of *merged.ProcedureKey) *Top {
+func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, named: of != nil}
-	all := map[merged.ProcedureKey]*TopProcedure{}
+	all := map[view.ProcedureKey]*TopProcedure{}
 	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
-		last := map[merged.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
+		last := map[view.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
 		old := before.Figures[pod]
 		if before.Trouble[pod] != "" { // its totals would count as the calls of these seconds
 			old = now.Figures[pod]
@@ -132,8 +132,8 @@ func NewTop(before, now *TopSample, of *merged.ProcedureKey) *Top {
 	return t
 }
 
-func keyOf(p *v1alpha1.RouterProcedureFigures) merged.ProcedureKey {
-	return merged.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+func keyOf(p *v1alpha1.RouterProcedureFigures) view.ProcedureKey {
+	return view.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
 // add adds what one router had since the last sample, which is nil if there was none.
@@ -192,7 +192,7 @@ func (t *Top) Only(realm string) {
 }
 
 // Declared reports whether a WampProcedure declares a procedure.
-func Declared(c *routers.Cluster, key merged.ProcedureKey) bool { return declarations(c)[key] != nil }
+func Declared(c *routers.Cluster, key view.ProcedureKey) bool { return declarations(c)[key] != nil }
 
 // judge sorts the callees and marks those that are slow.
 func (t *Top) judge() {

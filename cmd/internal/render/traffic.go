@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/instances"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
@@ -26,7 +26,7 @@ type TrafficEntry struct {
 }
 
 // TrafficOf returns spec.traffic of a declared procedure.
-func TrafficOf(c *routers.Cluster, key merged.ProcedureKey) []v1alpha1.TrafficShare {
+func TrafficOf(c *routers.Cluster, key view.ProcedureKey) []v1alpha1.TrafficShare {
 	if declared := declarations(c)[key]; declared != nil {
 		return declared.Spec.Traffic.Shares()
 	}

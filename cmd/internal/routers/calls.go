@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // OpenCall is a call that runs or waits.
@@ -24,15 +24,15 @@ type OpenCall struct {
 	Instance     string `json:"instance,omitempty"`
 	CalleeRouter string `json:"calleeRouter,omitempty"`
 
-	at inspection.Call
+	at view.OpenCall
 }
 
 // OpenCalls returns at most limit calls whose procedure contains text, the oldest first, the number of further
 // ones, and the routers that did not answer. An empty realm selects all.
 func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int) (calls []OpenCall, omitted int, trouble map[string]string) {
-	list := func() (map[string]*inspection.Calls, map[string]string) {
-		return ask(all, func(r *Reader) (*inspection.Calls, error) {
-			answer := &inspection.Calls{}
+	list := func() (map[string]*view.OpenCalls, map[string]string) {
+		return ask(all, func(r *Reader) (*view.OpenCalls, error) {
+			answer := &view.OpenCalls{}
 			return answer, r.get(ctx, "/v1/calls", url.Values{"realm": {realm}, "procedure": {text}}, answer)
 		})
 	}
@@ -44,8 +44,8 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 		}
 	}
 	slices.SortFunc(calls, func(a, b OpenCall) int { return cmp.Compare(b.AgeSeconds, a.AgeSeconds) })
-	omitted += max(0, len(calls)-inspection.MaxCalls)
-	calls = calls[:min(len(calls), inspection.MaxCalls)]
+	omitted += max(0, len(calls)-view.MaxOpenCalls)
+	calls = calls[:min(len(calls), view.MaxOpenCalls)]
 	all.findCallees(ctx, calls)
 
 	// No callee has a call that has ended meanwhile either, so only those that are still open count as waiting.
@@ -70,15 +70,15 @@ func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
 	for i := range calls {
 		query["call"] = append(query["call"], calls[i].at.Here, calls[i].at.Elsewhere)
 	}
-	answers, _ := ask(all, func(r *Reader) (*inspection.Deliveries, error) {
-		answer := &inspection.Deliveries{}
+	answers, _ := ask(all, func(r *Reader) (*view.Deliveries, error) {
+		answer := &view.Deliveries{}
 		return answer, r.get(ctx, "/v1/deliveries", query, answer)
 	})
 	for router, deliveries := range answers {
 		for i := range calls {
 			call := &calls[i]
 			delivery := cmp.Or((*deliveries)[call.at.Here], (*deliveries)[call.at.Elsewhere])
-			if delivery != (inspection.Delivery{}) {
+			if delivery != (view.Delivery{}) {
 				call.Procedure = delivery.Procedure
 				call.Running = delivery.Running
 				call.Instance = delivery.Instance

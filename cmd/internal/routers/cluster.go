@@ -10,8 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Cluster is a WampCluster as it was seen once.
@@ -28,7 +27,7 @@ type Cluster struct {
 	Links   map[string]*v1alpha1.RouterLinks
 	Trouble map[string]string
 	// Problems are those of procedures and services, by router. Routers before 0.4.0 are not in it.
-	Problems map[string]*problems.List
+	Problems map[string]*view.Problems
 	// Silence is why no router could be asked at all; empty when they were.
 	Silence string
 	// Realms, Procedures and Services refer to the cluster.
@@ -66,8 +65,8 @@ func (c *Cluster) Agree() bool {
 }
 
 // Registered are the procedures that have callees, as the routers know them.
-func (c *Cluster) Registered() map[merged.ProcedureKey]merged.Procedure {
-	return merged.All(c.States)
+func (c *Cluster) Registered() map[view.ProcedureKey]view.Procedure {
+	return view.AllProcedures(c.States)
 }
 
 // CompareNames orders demo-2 before demo-10.

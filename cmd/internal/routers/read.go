@@ -14,8 +14,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -94,17 +93,17 @@ func (r *Reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
 	return out, r.get(ctx, "/v1/links", nil, out)
 }
 
-func (r *Reader) problems(ctx context.Context) (*problems.List, error) {
-	out := &problems.List{}
+func (r *Reader) problems(ctx context.Context) (*view.Problems, error) {
+	out := &view.Problems{}
 	return out, r.get(ctx, "/v1/problems", nil, out)
 }
 
-func (r *Reader) callees(ctx context.Context, key merged.ProcedureKey) (*v1alpha1.RouterCallees, error) {
+func (r *Reader) callees(ctx context.Context, key view.ProcedureKey) (*v1alpha1.RouterCallees, error) {
 	out := &v1alpha1.RouterCallees{}
 	return out, r.get(ctx, "/v1/callees", url.Values{"realm": {key.Realm}, "uri": {key.URI}, "match": {string(key.Match)}}, out)
 }
 
-func (r *Reader) figures(ctx context.Context, of *merged.ProcedureKey) (*v1alpha1.RouterFigures, error) {
+func (r *Reader) figures(ctx context.Context, of *view.ProcedureKey) (*v1alpha1.RouterFigures, error) {
 	out, query := &v1alpha1.RouterFigures{}, url.Values{}
 	if of != nil {
 		query = url.Values{"realm": {of.Realm}, "uri": {of.URI}, "match": {string(of.Match)}}

@@ -8,8 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/merged"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -40,7 +39,7 @@ func (all Readers) Look(ctx context.Context, c *Cluster) {
 		}
 	}
 	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
-	c.Problems = askHeard(all, c, func(r *Reader) (*problems.List, error) { return r.problems(ctx) })
+	c.Problems = askHeard(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
 }
 
 // pause waits, and reports false if ctx ends first.
@@ -54,14 +53,14 @@ func pause(ctx context.Context, d time.Duration) bool {
 }
 
 // Callees asks the routers of c that responded about one procedure.
-func (all Readers) Callees(ctx context.Context, c *Cluster, key merged.ProcedureKey) map[string]*v1alpha1.RouterCallees {
+func (all Readers) Callees(ctx context.Context, c *Cluster, key view.ProcedureKey) map[string]*v1alpha1.RouterCallees {
 	answers, _ := ask(all.heard(c), func(r *Reader) (*v1alpha1.RouterCallees, error) { return r.callees(ctx, key) })
 	return answers
 }
 
 // Figures returns the figures of all declared procedures, or of one with its callees, by router. The second
 // result has the routers that did not answer, with the reason.
-func (all Readers) Figures(ctx context.Context, of *merged.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
+func (all Readers) Figures(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
 	return ask(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
 }
 

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Standalone are routers that are known by their administration addresses. It is safe for concurrent use.
@@ -105,7 +105,7 @@ func (s *Standalone) Look(ctx context.Context) (*Cluster, Readers, error) {
 func (all Readers) Attach(ctx context.Context, c *Cluster) {
 	accepted := []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionTrue}}
 	for _, name := range slices.SortedFunc(maps.Keys(all), CompareNames) {
-		var served inspection.Declarations
+		var served view.Declarations
 		if all[name].get(ctx, "/v1/declarations", nil, &served) != nil {
 			continue
 		}

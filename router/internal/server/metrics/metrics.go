@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -36,7 +36,7 @@ type Collector struct {
 	Realms      *realms.Set
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
-	Problems    func() []problems.Problem
+	Problems    func() []view.Problem
 }
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

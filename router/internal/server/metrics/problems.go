@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var (
@@ -20,7 +20,7 @@ var descProblems = []*prometheus.Desc{descProblem, descProblemCount}
 
 func (r *Collector) collectProblems(out *sink) {
 	found := slices.Clone(r.Problems())
-	slices.SortFunc(found, func(a, b problems.Problem) int {
+	slices.SortFunc(found, func(a, b view.Problem) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	})
 	out.gauge(descProblemCount, float64(len(found)))

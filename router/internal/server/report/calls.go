@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -19,8 +19,8 @@ func callName(ref dealer.CallRef) string {
 	return fmt.Sprintf("%d.%d", ref.Caller, ref.Request)
 }
 
-// Calls returns the oldest open calls; see inspection.Calls.
-func Calls(in *realms.Set, ofRealm, text string) *inspection.Calls {
+// Calls returns the oldest open calls; see view.OpenCalls.
+func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 	type found struct {
 		dealer.OpenCall
 		realm  string
@@ -30,7 +30,7 @@ func Calls(in *realms.Set, ofRealm, text string) *inspection.Calls {
 	total := 0
 	trim := func() {
 		slices.SortFunc(oldest, func(a, b found) int { return cmp.Compare(b.Age, a.Age) })
-		oldest = oldest[:min(len(oldest), inspection.MaxCalls)]
+		oldest = oldest[:min(len(oldest), view.MaxOpenCalls)]
 	}
 	in.EachSession(func(realm string, s *session.Session, client *dealer.Client) {
 		if ofRealm != "" && realm != ofRealm {
@@ -42,15 +42,15 @@ func Calls(in *realms.Set, ofRealm, text string) *inspection.Calls {
 			}
 			total++
 			oldest = append(oldest, found{call, realm, s})
-			if len(oldest) >= 8*inspection.MaxCalls {
+			if len(oldest) >= 8*view.MaxOpenCalls {
 				trim()
 			}
 		})
 	})
 	trim()
-	out := &inspection.Calls{Omitted: total - len(oldest)}
+	out := &view.OpenCalls{Omitted: total - len(oldest)}
 	for _, call := range oldest {
-		one := inspection.Call{
+		one := view.OpenCall{
 			Realm: call.realm, Declared: call.Declared, AgeSeconds: call.Age.Seconds(),
 			Session: uint64(call.caller.ID), Caller: cmp.Or(call.caller.Identity.Instance, call.caller.Identity.AuthID),
 			Here: callName(dealer.CallRef{Caller: call.caller.ID, Request: call.Request}),
@@ -64,16 +64,16 @@ func Calls(in *realms.Set, ofRealm, text string) *inspection.Calls {
 }
 
 // Deliveries returns those of the named calls that callees here have.
-func Deliveries(in *realms.Set, names []string) inspection.Deliveries {
+func Deliveries(in *realms.Set, names []string) view.Deliveries {
 	wanted := map[string]bool{}
 	for _, name := range names {
 		wanted[name] = true
 	}
-	out := inspection.Deliveries{}
+	out := view.Deliveries{}
 	in.EachSession(func(_ string, s *session.Session, client *dealer.Client) {
 		client.EachDelivery(func(call dealer.CallRef, procedure string, running bool) {
 			if name := callName(call); wanted[name] {
-				out[name] = inspection.Delivery{Procedure: procedure, Instance: cmp.Or(s.Identity.Instance, s.Identity.AuthID), Running: running}
+				out[name] = view.Delivery{Procedure: procedure, Instance: cmp.Or(s.Identity.Instance, s.Identity.AuthID), Running: running}
 			}
 		})
 	})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -103,8 +103,8 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 
 // changedSubjects returns the subjects of the pending changes. If that is all of them, it forgets those that
 // are not declared any more.
-func (r *Recorder) changedSubjects(pending pendingChanges) []problems.Subject {
-	found := map[problems.Subject]bool{}
+func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
+	found := map[view.Subject]bool{}
 	add := func(key cluster.ProcedureKey) {
 		subject, declared := r.subjectOf(key)
 		if declared {
@@ -123,16 +123,16 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []problems.Subject {
 				add(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			}
 		}
-		maps.DeleteFunc(r.subjects, func(subject problems.Subject, _ *subjectState) bool { return !found[subject] })
+		maps.DeleteFunc(r.subjects, func(subject view.Subject, _ *subjectState) bool { return !found[subject] })
 	}
 	return slices.Collect(maps.Keys(found))
 }
 
-func orderSubjects(a, b problems.Subject) int {
+func orderSubjects(a, b view.Subject) int {
 	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }
 
-func keyOf(subject problems.Subject) cluster.ProcedureKey {
+func keyOf(subject view.Subject) cluster.ProcedureKey {
 	if subject.Service != "" {
 		return registry.ServiceKey(subject.Realm, subject.Service)
 	}
@@ -140,9 +140,9 @@ func keyOf(subject problems.Subject) cluster.ProcedureKey {
 }
 
 // calleesOf returns the registrations of each subject. A session may be listed several times.
-func (r *Recorder) calleesOf(subjects []problems.Subject) map[problems.Subject][]registry.CalleeInfo {
+func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registry.CalleeInfo {
 	node := r.reporter.realms.Node
-	callees := make(map[problems.Subject][]registry.CalleeInfo, len(subjects))
+	callees := make(map[view.Subject][]registry.CalleeInfo, len(subjects))
 	var unelected []cluster.ProcedureKey
 	for _, subject := range subjects {
 		key := keyOf(subject)
@@ -154,7 +154,7 @@ func (r *Recorder) calleesOf(subjects []problems.Subject) map[problems.Subject][
 		}
 	}
 	for key, procedures := range node.ProceduresOfServices(unelected) {
-		subject := problems.Subject{Realm: key.Realm, Service: key.ServiceID()}
+		subject := view.Subject{Realm: key.Realm, Service: key.ServiceID()}
 		for i := range procedures {
 			callees[subject] = append(callees[subject], procedures[i].Callees...)
 		}
@@ -163,7 +163,7 @@ func (r *Recorder) calleesOf(subjects []problems.Subject) map[problems.Subject][
 }
 
 // compareInstances returns the instances that have left and joined, and the beginning or the end of an outage.
-func (r *Recorder) compareInstances(subject problems.Subject, state *subjectState, callees []registry.CalleeInfo, at time.Time) []incidents.Change {
+func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, callees []registry.CalleeInfo, at time.Time) []incidents.Change {
 	present := map[wamp.ID]instanceName{}
 	expected := false // an instance was sent away, and calls wait for its return
 	for i := range callees {
@@ -215,7 +215,7 @@ func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 }
 
 // compareActive returns the take-overs since the last comparison.
-func (r *Recorder) compareActive(subject problems.Subject, state *subjectState) []incidents.Change {
+func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []incidents.Change {
 	key := keyOf(subject)
 	kind := incidents.Moved
 	d := r.reporter.realms.Node.Declaration(key)

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
 	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
@@ -30,7 +30,7 @@ type ProblemFinder struct {
 	// index is that of the services in indexed.
 	index   *services.Index
 	indexed *config.Documents
-	found   []problems.Problem
+	found   []view.Problem
 	foundAt time.Time
 }
 
@@ -68,7 +68,7 @@ func (f *ProblemFinder) window(figures *dealer.Figures) *callWindow {
 }
 
 // Find returns all problems, in no order. The caller must not change them.
-func (f *ProblemFinder) Find() []problems.Problem {
+func (f *ProblemFinder) Find() []view.Problem {
 	docs := f.documents()
 	if docs == nil {
 		return nil
@@ -86,15 +86,15 @@ func (f *ProblemFinder) Find() []problems.Problem {
 	return f.found
 }
 
-func (f *ProblemFinder) ofCallees(docs *config.Documents) []problems.Problem {
-	var found []problems.Problem
+func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
+	var found []view.Problem
 	for _, p := range docs.Procedures {
 		service, _ := f.index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
 			continue // the service is judged as a whole
 		}
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
-		found = append(found, problems.OfProcedure(&p.Spec, &state)...)
+		found = append(found, view.JudgeProcedure(&p.Spec, &state)...)
 	}
 	keys := make([]admin.ServiceKey, len(docs.Services))
 	for i, service := range docs.Services {
@@ -102,27 +102,27 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []problems.Problem {
 	}
 	if len(keys) > 0 {
 		for i, state := range f.reporter.Services(keys) {
-			found = append(found, problems.OfService(docs.Services[i], &state)...)
+			found = append(found, view.JudgeService(docs.Services[i], &state)...)
 		}
 	}
 	return found
 }
 
-func (f *ProblemFinder) ofCalls() []problems.Problem {
-	var found []problems.Problem
+func (f *ProblemFinder) ofCalls() []view.Problem {
+	var found []view.Problem
 	for realm := range f.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
 			current := totalsOf(figures)
 			if current.all == 0 {
 				continue
 			}
-			subject := problems.Subject{Realm: realm.Name, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
+			subject := view.Subject{Realm: realm.Name, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
 			service, _ := f.index.Lookup(subject.Realm, subject.Match, subject.URI)
 			if service != nil {
 				subject.Service = service.ID()
 			}
 			recent := f.window(figures).recent(f.reporter.realms.Replica, current)
-			found = append(found, problems.OfCalls(subject, recent)...)
+			found = append(found, view.JudgeCalls(subject, recent)...)
 		}
 	}
 	return found

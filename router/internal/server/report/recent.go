@@ -3,7 +3,7 @@ package report
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 )
 
@@ -68,8 +68,8 @@ func (w *callWindow) add(now time.Time, current totals) {
 }
 
 // recent returns the calls from the beginning of the window to the current totals.
-func (w *callWindow) recent(router string, current totals) *problems.Calls {
-	return &problems.Calls{
+func (w *callWindow) recent(router string, current totals) *view.CallCounts {
+	return &view.CallCounts{
 		Routers:  []string{router},
 		All:      current.all - w.before.all,
 		Errors:   current.errors - w.before.errors,

@@ -9,8 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
@@ -40,7 +39,7 @@ type Recorder struct {
 	// Only the goroutine of Run uses the fields from here to mu.
 	reporter *Reporter
 	members  map[cluster.MemberID]*memberState
-	subjects map[problems.Subject]*subjectState
+	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop.
 	routerLeft time.Time
 	counted    map[*dealer.Figures]*countedCalls
@@ -51,9 +50,9 @@ type Recorder struct {
 	since time.Time
 	log   incidents.Log
 	// router is the series of all calls, without Recent.
-	router inspection.Series
-	// series has an entry for each subject with calls within inspection.SeriesLength.
-	series map[problems.Subject]*subjectSeries
+	router view.Series
+	// series has an entry for each subject with calls within view.SeriesLength.
+	series map[view.Subject]*subjectSeries
 }
 
 // pendingChanges are the changes that have not been compared yet.
@@ -70,8 +69,8 @@ func NewRecorder() *Recorder {
 	return &Recorder{
 		wake:     make(chan struct{}, 1),
 		members:  map[cluster.MemberID]*memberState{},
-		subjects: map[problems.Subject]*subjectState{},
-		series:   map[problems.Subject]*subjectSeries{},
+		subjects: map[view.Subject]*subjectState{},
+		series:   map[view.Subject]*subjectSeries{},
 	}
 }
 
@@ -145,14 +144,14 @@ func (r *Recorder) Run(ctx context.Context, reporter *Reporter, serving func() b
 			}
 			began := time.Now()
 			r.compare()
-			pause = min(max(settleTime, idleFactor*time.Since(began)), inspection.SeriesStep/2)
+			pause = min(max(settleTime, idleFactor*time.Since(began)), view.SeriesStep/2)
 		}
 	}
 }
 
 func untilNextStep() time.Duration {
 	now := time.Now()
-	return now.Truncate(inspection.SeriesStep).Add(inspection.SeriesStep).Sub(now)
+	return now.Truncate(view.SeriesStep).Add(view.SeriesStep).Sub(now)
 }
 
 // sleep waits, and reports false if ctx ends first.
@@ -200,15 +199,15 @@ func (r *Recorder) History(router, member string, query url.Values) *incidents.H
 }
 
 // subjectOf returns the subject that a procedure or the election of a service belongs to, and reports whether there is one.
-func (r *Recorder) subjectOf(key cluster.ProcedureKey) (problems.Subject, bool) {
+func (r *Recorder) subjectOf(key cluster.ProcedureKey) (view.Subject, bool) {
 	d := r.reporter.realms.Node.Declaration(key)
 	switch {
 	case d == nil:
-		return problems.Subject{}, false
+		return view.Subject{}, false
 	case key.IsService():
-		return problems.Subject{Realm: key.Realm, Service: key.ServiceID()}, true
+		return view.Subject{Realm: key.Realm, Service: key.ServiceID()}, true
 	case d.Service != "":
-		return problems.Subject{Realm: key.Realm, Service: d.Service}, true
+		return view.Subject{Realm: key.Realm, Service: d.Service}, true
 	}
-	return problems.Subject{Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}, true
+	return view.Subject{Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}, true
 }

@@ -10,8 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	durations "github.com/wamp-operator/wamp-operator/router/admin/times"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
@@ -46,16 +45,16 @@ type stepCalls struct {
 
 // subjectSeries is the past of one subject.
 type subjectSeries struct {
-	points []inspection.Point
+	points []view.Point
 	// unattributed are the steps within prelude that have not counted for a change. They have no subject.
 	unattributed []incidents.Impact
 }
 
 // sample ends a step.
 func (r *Recorder) sample(now time.Time) {
-	end := now.Add(inspection.SeriesStep / 10).Truncate(inspection.SeriesStep).Unix() // a timer may fire early by the wall clock
-	oldest := end - int64(inspection.SeriesLength.Seconds())
-	expired := func(p inspection.Point) bool { return p.At <= oldest }
+	end := now.Add(view.SeriesStep / 10).Truncate(view.SeriesStep).Unix() // a timer may fire early by the wall clock
+	oldest := end - int64(view.SeriesLength.Seconds())
+	expired := func(p view.Point) bool { return p.At <= oldest }
 	steps := r.readCalls()
 	before := r.totals
 	r.totals = r.readTotals(now)
@@ -63,7 +62,7 @@ func (r *Recorder) sample(now time.Time) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), inspection.Point{
+	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), view.Point{
 		At: end, Calls: uint32(r.totals.calls - min(before.calls, r.totals.calls)), Errors: uint32(r.totals.errors - min(before.errors, r.totals.errors)),
 	})
 	r.router.First = r.router.Points[0].At
@@ -78,7 +77,7 @@ func (r *Recorder) sample(now time.Time) {
 			series = &subjectSeries{}
 			r.series[subject] = series
 		}
-		series.points = append(series.points, inspection.Point{
+		series.points = append(series.points, view.Point{
 			At: end, Calls: uint32(step.effect.Calls), Errors: uint32(step.errors), P99: float32(durations.Quantile(step.answered, 0.99)),
 		})
 		series.unattributed = append(series.unattributed, incidents.Impact{At: now, Effect: step.effect})
@@ -87,11 +86,11 @@ func (r *Recorder) sample(now time.Time) {
 		r.attribute(subject, series, now)
 		series.points = slices.DeleteFunc(series.points, expired)
 	}
-	maps.DeleteFunc(r.series, func(_ problems.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
+	maps.DeleteFunc(r.series, func(_ view.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
 }
 
 // attribute counts the latest calls of a subject for its last change, or else for the last router that left.
-func (r *Recorder) attribute(subject problems.Subject, series *subjectSeries, now time.Time) {
+func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
 	var impact incidents.Impact
 	state := r.subjects[subject]
 	switch {
@@ -114,8 +113,8 @@ func (r *Recorder) attribute(subject problems.Subject, series *subjectSeries, no
 }
 
 // readCalls returns the calls that have ended since the last step.
-func (r *Recorder) readCalls() map[problems.Subject]*stepCalls {
-	steps := map[problems.Subject]*stepCalls{}
+func (r *Recorder) readCalls() map[view.Subject]*stepCalls {
+	steps := map[view.Subject]*stepCalls{}
 	counted := make(map[*dealer.Figures]*countedCalls, len(r.counted))
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
@@ -173,14 +172,14 @@ func memoryInUse() uint64 {
 }
 
 // Series answers GET /v1/series.
-func (r *Recorder) Series(query url.Values) *inspection.Series {
-	subject := problems.Subject{
+func (r *Recorder) Series(query url.Values) *view.Series {
+	subject := view.Subject{
 		Realm: query.Get("realm"), Service: query.Get("service"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match")),
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if subject != (problems.Subject{}) {
-		out := &inspection.Series{First: r.router.First, Latest: r.router.Latest}
+	if subject != (view.Subject{}) {
+		out := &view.Series{First: r.router.First, Latest: r.router.Latest}
 		if series := r.series[subject]; series != nil {
 			out.Points = slices.Clone(series.points)
 		}
@@ -188,9 +187,9 @@ func (r *Recorder) Series(query url.Values) *inspection.Series {
 	}
 	out := r.router
 	out.Points = slices.Clone(out.Points)
-	after := out.Latest - inspection.RecentSteps*int64(inspection.SeriesStep.Seconds())
+	after := out.Latest - view.RecentSteps*int64(view.SeriesStep.Seconds())
 	for subject, series := range r.series {
-		recent := inspection.RecentCalls{Subject: subject, Point: inspection.Point{At: out.Latest}}
+		recent := view.RecentCalls{Subject: subject, Point: view.Point{At: out.Latest}}
 		for _, point := range slices.Backward(series.points) {
 			if point.At <= after {
 				break

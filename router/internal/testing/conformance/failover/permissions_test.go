@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/problems"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -180,8 +180,8 @@ func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
 		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
 		time.Sleep(time.Second)
 		state := f.state(2)
-		found := problems.OfService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
-		if len(found) != 1 || found[0].Reason != problems.NoUsableCallee || !strings.Contains(found[0].Text, `the role "plugin"`) {
+		found := view.JudgeService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
+		if len(found) != 1 || found[0].Reason != view.NoUsableCallee || !strings.Contains(found[0].Text, `the role "plugin"`) {
 			t.Errorf("the problems are %+v", found)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
-	"github.com/wamp-operator/wamp-operator/internal/inspection"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -155,7 +155,7 @@ func TestSeriesCoversFifteenMinutes(t *testing.T) {
 		startInstance(t, c, 0, "one", "orders.place")
 		time.Sleep(time.Second) // the router begins to record shortly after it serves
 		callFor(c.Join(0), "orders.place", 20*time.Second)
-		if recent := decodeAdmin[inspection.Series](t, c, 0, "/v1/series").Recent; len(recent) != 1 || recent[0].Service != "orders" || recent[0].Calls != 100 {
+		if recent := decodeAdmin[view.Series](t, c, 0, "/v1/series").Recent; len(recent) != 1 || recent[0].Service != "orders" || recent[0].Calls != 100 {
 			t.Errorf("recent calls: %+v, want 100 of orders", recent)
 		}
 		for _, after := range []struct {
@@ -164,8 +164,8 @@ func TestSeriesCoversFifteenMinutes(t *testing.T) {
 		}{{14 * time.Minute, 200}, {2 * time.Minute, 0}} {
 			time.Sleep(after.sleep)
 			for _, path := range []string{"/v1/series", "/v1/series?realm=realm1&service=orders"} {
-				var sum inspection.Point
-				for _, point := range decodeAdmin[inspection.Series](t, c, 0, path).Points {
+				var sum view.Point
+				for _, point := range decodeAdmin[view.Series](t, c, 0, path).Points {
 					sum.Add(point)
 				}
 				if sum.Calls != after.calls {

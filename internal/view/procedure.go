@@ -1,6 +1,4 @@
-// Package merged combines what the routers of a cluster report about its procedures. The operator and
-// both command lines use it, so it imports no Kubernetes client.
-package merged
+package view
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package problems
+package view
 
 import (
 	"fmt"
@@ -9,9 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// OfRouter returns the problems that the state and the links of a router show. States has the routers
+// JudgeRouter returns the problems that the state and the links of a router show. States has the routers
 // that responded, by name.
-func OfRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
+func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	self := states[name]
 	var found []Problem
 	add := func(summary, text string, since time.Time) {

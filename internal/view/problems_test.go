@@ -1,4 +1,4 @@
-package problems
+package view
 
 import (
 	"slices"
@@ -40,7 +40,7 @@ func TestOfProcedure(t *testing.T) {
 		"single has no standby":    {v1alpha1.WampProcedureSpec{Invoke: v1alpha1.InvokeSingle}, "single", callees{{}}, nil},
 		"another policy":           {first, "last", callees{{}, {}}, []Reason{PolicyDiffers}},
 	} {
-		got := reasons(OfProcedure(&c.spec, &v1alpha1.RouterProcedureState{Invoke: c.invoke, Callees: c.callees}))
+		got := reasons(JudgeProcedure(&c.spec, &v1alpha1.RouterProcedureState{Invoke: c.invoke, Callees: c.callees}))
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
@@ -61,7 +61,7 @@ func TestOfService(t *testing.T) {
 		"the active one lacks one":      {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
 		"beside an older router":        {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Old."}}, []Reason{GuaranteeLimited}},
 	} {
-		if got := reasons(OfService(service, &c.state)); !slices.Equal(got, c.want) {
+		if got := reasons(JudgeService(service, &c.state)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -69,16 +69,16 @@ func TestOfService(t *testing.T) {
 
 func TestOfCalls(t *testing.T) {
 	for _, c := range []struct {
-		calls Calls
+		calls CallCounts
 		want  []Reason
 	}{
-		{Calls{All: 24, Timeouts: 24}, []Reason{CallsFail}},
-		{Calls{All: 4, Errors: 4}, nil},
-		{Calls{All: 1000, Errors: 30, Lost: 20, Late: 10}, nil},
-		{Calls{All: 1000, Errors: 30, Lost: 21, Late: 11}, []Reason{CallsFail, CallsSlow}},
-		{Calls{All: 1000, Unserved: 5}, []Reason{CallsUnserved}},
+		{CallCounts{All: 24, Timeouts: 24}, []Reason{CallsFail}},
+		{CallCounts{All: 4, Errors: 4}, nil},
+		{CallCounts{All: 1000, Errors: 30, Lost: 20, Late: 10}, nil},
+		{CallCounts{All: 1000, Errors: 30, Lost: 21, Late: 11}, []Reason{CallsFail, CallsSlow}},
+		{CallCounts{All: 1000, Unserved: 5}, []Reason{CallsUnserved}},
 	} {
-		if got := reasons(OfCalls(Subject{}, &c.calls)); !slices.Equal(got, c.want) {
+		if got := reasons(JudgeCalls(Subject{}, &c.calls)); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v, want %v", c.calls, got, c.want)
 		}
 	}
@@ -86,21 +86,21 @@ func TestOfCalls(t *testing.T) {
 
 func TestMergeListsEachProblemOnce(t *testing.T) {
 	subject := Subject{Realm: "shop", URI: "com.shop.pay", Match: v1alpha1.MatchExact}
-	answers := map[string]*List{}
+	answers := map[string]*Problems{}
 	for _, router := range []string{"a", "b"} {
 		found := []Problem{{Reason: StandbyMissing, Subject: subject}}
-		answers[router] = NewList(append(found, OfCalls(subject, &Calls{Routers: []string{router}, All: 10, Timeouts: 6})...))
+		answers[router] = NewProblems(append(found, JudgeCalls(subject, &CallCounts{Routers: []string{router}, All: 10, Timeouts: 6})...))
 	}
-	got := Merge(answers).Problems
+	got := MergeProblems(answers).Problems
 	if !slices.Equal(reasons(got), []Reason{CallsFail, StandbyMissing}) || !strings.HasPrefix(got[0].Text, "12 of the last 20 calls at a, b failed: 12 timed out.") {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestListKeepsTheMostSevere(t *testing.T) {
-	all := slices.Repeat([]Problem{{Reason: StandbyMissing}}, MaxListed)
-	list := NewList(append(all, Problem{Reason: NoCallee}))
-	if list.Problems[0].Reason != NoCallee || len(list.Problems) != MaxListed || list.Omitted != 1 {
+	all := slices.Repeat([]Problem{{Reason: StandbyMissing}}, MaxProblems)
+	list := NewProblems(append(all, Problem{Reason: NoCallee}))
+	if list.Problems[0].Reason != NoCallee || len(list.Problems) != MaxProblems || list.Omitted != 1 {
 		t.Errorf("got %d problems, the first %v, and %d omitted", len(list.Problems), list.Problems[0], list.Omitted)
 	}
 }

@@ -1,9 +1,7 @@
-package inspection
+package view
 
 import (
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/internal/problems"
 )
 
 const (
@@ -56,6 +54,6 @@ func (p *Point) Add(other Point) {
 
 // RecentCalls is the sum of the latest points of a subject.
 type RecentCalls struct {
-	problems.Subject
+	Subject
 	Point
 }

@@ -1,4 +1,4 @@
-package problems
+package view
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// OfProcedure returns the problems in the callee list of a declared procedure that belongs to no service.
-func OfProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
+// JudgeProcedure returns the problems in the callee list of a declared procedure that belongs to no service.
+func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
 	found := ofCallees(subject, spec, state.Callees)
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
@@ -22,8 +22,8 @@ func OfProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedu
 	return found
 }
 
-// OfService returns the problems of a service as a whole. The state is the zero value without instances.
-func OfService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
+// JudgeService returns the problems of a service as a whole. The state is the zero value without instances.
+func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
 	spec := service.Spec.ProcedureSpec("")
 	if spec.Invoke.HasActiveCallee() && len(state.Instances) > 0 && state.Active == 0 && len(state.Limitations) > 0 {

@@ -1,19 +1,19 @@
-package inspection
+package view
 
-// MaxCalls is how many calls an answer has at most.
-const MaxCalls = 200
+// MaxOpenCalls is how many calls an answer has at most.
+const MaxOpenCalls = 200
 
-// Calls is what GET /v1/calls answers: the open calls of this router's callers, the oldest first. The parameters
+// OpenCalls is what GET /v1/calls answers: the open calls of this router's callers, the oldest first. The parameters
 // realm and procedure select those of a realm, and those whose declared URI contains a text or that have no
 // declaration.
-type Calls struct {
-	Calls []Call `json:"calls"`
-	// Omitted is the number of younger calls beyond MaxCalls.
+type OpenCalls struct {
+	Calls []OpenCall `json:"calls"`
+	// Omitted is the number of younger calls beyond MaxOpenCalls.
 	Omitted int `json:"omitted,omitempty"`
 }
 
-// Call is an open call, without its payload.
-type Call struct {
+// OpenCall is an open call, without its payload.
+type OpenCall struct {
 	Realm string `json:"realm"`
 	// Declared is the URI or pattern of the declaration that counts the call; empty without one.
 	Declared string `json:"declared,omitempty"`

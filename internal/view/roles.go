@@ -1,4 +1,4 @@
-package problems
+package view
 
 import "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 

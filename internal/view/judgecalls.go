@@ -1,4 +1,4 @@
-package problems
+package view
 
 import (
 	"fmt"
@@ -14,8 +14,8 @@ const (
 	lateShare    = 0.01
 )
 
-// Calls counts the recent calls of a procedure, by how they ended.
-type Calls struct {
+// CallCounts counts the recent calls of a procedure, by how they ended.
+type CallCounts struct {
 	// Routers are those whose callers made the calls.
 	Routers []string `json:"routers"`
 	All     uint64   `json:"all"`
@@ -29,10 +29,10 @@ type Calls struct {
 	Late uint64 `json:"late,omitempty"`
 }
 
-func (c *Calls) failed() uint64 { return c.Errors + c.Timeouts + c.Lost }
+func (c *CallCounts) failed() uint64 { return c.Errors + c.Timeouts + c.Lost }
 
-func (c *Calls) plus(other *Calls) *Calls {
-	return &Calls{
+func (c *CallCounts) plus(other *CallCounts) *CallCounts {
+	return &CallCounts{
 		Routers:  slices.Concat(c.Routers, other.Routers),
 		All:      c.All + other.All,
 		Errors:   c.Errors + other.Errors,
@@ -43,8 +43,8 @@ func (c *Calls) plus(other *Calls) *Calls {
 	}
 }
 
-// OfCalls returns the problems that the recent calls of a procedure show.
-func OfCalls(subject Subject, recent *Calls) []Problem {
+// JudgeCalls returns the problems that the recent calls of a procedure show.
+func JudgeCalls(subject Subject, recent *CallCounts) []Problem {
 	exceeds := func(n uint64, share float64) bool { return n >= leastCalls && float64(n) > share*float64(recent.All) }
 	var found []Problem
 	if exceeds(recent.Unserved, 0) {
@@ -59,7 +59,7 @@ func OfCalls(subject Subject, recent *Calls) []Problem {
 	return found
 }
 
-func callProblem(reason Reason, subject Subject, c *Calls) Problem {
+func callProblem(reason Reason, subject Subject, c *CallCounts) Problem {
 	p := Problem{Reason: reason, Subject: subject, Calls: c}
 	of := fmt.Sprintf("of the last %d calls at %s", c.All, some(c.Routers))
 	switch reason {
@@ -80,7 +80,7 @@ func callProblem(reason Reason, subject Subject, c *Calls) Problem {
 }
 
 // causes lists how the calls failed.
-func (c *Calls) causes() string {
+func (c *CallCounts) causes() string {
 	var causes []string
 	add := func(n uint64, how string) {
 		if n > 0 {

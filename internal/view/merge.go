@@ -1,4 +1,4 @@
-package merged
+package view
 
 import (
 	"cmp"
@@ -28,8 +28,8 @@ func (r *Report) side() int {
 	return len(r.Router.Members)
 }
 
-// All returns the procedures of a cluster, from one complete state of each router by its name.
-func All(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
+// AllProcedures returns the procedures of a cluster, from one complete state of each router by its name.
+func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
 	var reports []Report
 	keys := map[ProcedureKey]struct{}{}
 	for _, name := range slices.Sorted(maps.Keys(states)) {
@@ -54,7 +54,7 @@ func All(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
 	}
 	out := make(map[ProcedureKey]Procedure, len(keys))
 	for key := range keys {
-		p, found := One(key, reports)
+		p, found := OneProcedure(key, reports)
 		if found {
 			out[key] = p
 		}
@@ -62,10 +62,10 @@ func All(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
 	return out
 }
 
-// One returns a procedure from the reports of the routers, which are sorted by name, and reports whether
+// OneProcedure returns a procedure from the reports of the routers, which are sorted by name, and reports whether
 // the procedure has callees. The callees of a router with a report are those in that report, and those of
 // other routers are in any report.
-func One(key ProcedureKey, reports []Report) (Procedure, bool) {
+func OneProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
 	var out Procedure
 	type id struct {
 		replica string

@@ -1,4 +1,4 @@
-package merged
+package view
 
 import (
 	"cmp"
@@ -81,7 +81,7 @@ func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 }
 
 // OneService returns a service from the reports of the routers, which are sorted by name, and reports whether the
-// service has instances. It merges them by the rules of One. A router that does not support services has no say.
+// service has instances. It merges them by the rules of OneProcedure. A router that does not support services has no say.
 func OneService(id string, reports []Report) (Service, bool) {
 	type session struct {
 		router string
@@ -113,7 +113,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 			}
 		}
 	}
-	procedure, found := One(key, asProcedures)
+	procedure, found := OneProcedure(key, asProcedures)
 	if !found {
 		return Service{}, false
 	}

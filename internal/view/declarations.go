@@ -1,5 +1,4 @@
-// Package inspection has the answers of the administration port that only this project's command lines read.
-package inspection
+package view
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

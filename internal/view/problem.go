@@ -1,10 +1,4 @@
-// Package problems decides what needs attention in a cluster of routers. It is the one source for the page,
-// for status and for the alerts.
-//
-// Each router judges the declared procedures and services, because it has the declarations, the callee lists
-// and the outcomes of its own callers' calls. It serves the result at GET /v1/problems and as the metric
-// wamp_router_problem. Readers [Merge] the answers, and judge the routers themselves with [OfRouter].
-package problems
+package view
 
 import (
 	"cmp"
@@ -65,7 +59,7 @@ type Problem struct {
 	// Since is zero if the beginning is not known.
 	Since time.Time `json:"since,omitzero"`
 	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow.
-	Calls *Calls `json:"calls,omitempty"`
+	Calls *CallCounts `json:"calls,omitempty"`
 }
 
 // Title returns the subject and the summary.
@@ -79,19 +73,19 @@ func (p *Problem) Title() string {
 	return p.Summary
 }
 
-// MaxListed is how many problems a List has at most.
-const MaxListed = 200
+// MaxProblems is how many problems a Problems has at most.
+const MaxProblems = 200
 
-// List is what GET /v1/problems answers.
-type List struct {
+// Problems is what GET /v1/problems answers.
+type Problems struct {
 	// Problems are sorted, the most severe first.
 	Problems []Problem `json:"problems"`
-	// Omitted is the number of less severe problems beyond MaxListed.
+	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
 }
 
-// NewList sorts problems and returns the most severe ones.
-func NewList(all []Problem) *List {
+// NewProblems sorts problems and returns the most severe ones.
+func NewProblems(all []Problem) *Problems {
 	sorted := slices.SortedStableFunc(slices.Values(all), func(a, b Problem) int {
 		return cmp.Or(
 			slices.Index(bySeverity, a.Reason)-slices.Index(bySeverity, b.Reason),
@@ -99,13 +93,13 @@ func NewList(all []Problem) *List {
 			strings.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match),
 		)
 	})
-	listed := min(len(sorted), MaxListed)
-	return &List{Problems: append([]Problem{}, sorted[:listed]...), Omitted: len(sorted) - listed}
+	listed := min(len(sorted), MaxProblems)
+	return &Problems{Problems: append([]Problem{}, sorted[:listed]...), Omitted: len(sorted) - listed}
 }
 
-// Merge returns the problems of a cluster from the answers of its routers, by their names. A problem
+// MergeProblems returns the problems of a cluster from the answers of its routers, by their names. A problem
 // that several routers report is listed once, with the sum of their calls.
-func Merge(answers map[string]*List) *List {
+func MergeProblems(answers map[string]*Problems) *Problems {
 	type identity struct {
 		reason  Reason
 		subject Subject
@@ -127,7 +121,7 @@ func Merge(answers map[string]*List) *List {
 			}
 		}
 	}
-	list := NewList(all)
+	list := NewProblems(all)
 	list.Omitted += omitted
 	return list
 }

@@ -212,6 +212,7 @@ func (n *Node) startNetwork(c *Config) error {
 	if err != nil {
 		return err
 	}
+	n.m.SetNamePrefix(c.Network.Peers.NamePrefix)
 	n.keys, err = link.NewKeyring(c.Network.Keys, c.Cluster)
 	if err != nil {
 		_ = ln.Close()

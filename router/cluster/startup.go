@@ -17,6 +17,10 @@ func (n *Node) SetPeers(p founding.Peers) {
 	if n.gossip != nil && !n.table.Flaw.Is(registry.FlawFoundAlone) {
 		n.gossip.Search.SetPeers(p)
 	}
+	n.step(func(m *control.Machine) {
+		m.SetNamePrefix(p.NamePrefix)
+		m.EndStep()
+	})
 }
 
 // Lookup returns the result of the last lookup of the other replicas' names.

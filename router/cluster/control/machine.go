@@ -100,7 +100,8 @@ type Machine struct {
 	lastMajority   time.Time       // in Majority mode, when it last had a majority
 	unreachedSince time.Time       // since when others have links to a member that this one has none to
 	minoritySince  time.Time       // since when there has been no majority; zero if there is one
-	rivals         rivals          // by procedure
+	size           clusterSize
+	rivals         rivals // by procedure
 	election       *election.Machine
 	failover       failoverState
 	// savedRotations are the rotations of procedures without callees.
@@ -207,6 +208,9 @@ func (m *Machine) EndStep() {
 	m.resolveOwnership()
 	m.FlushOwn()
 	m.checkGone()
+	if m.viewChanged {
+		m.updateQuorum()
+	}
 	m.becomeReady()
 	m.checkComplete()
 	if m.viewChanged {

@@ -18,7 +18,8 @@ const (
 // SetQuorum sets the number of replicas of which more than half are needed in Majority mode. 0
 // means Available mode.
 func (m *Machine) SetQuorum(replicas int) {
-	m.Table.Quorum.Store(int64(replicas))
+	m.size.configured = replicas
+	m.updateQuorum()
 	m.checkMajority()
 	m.EndStep()
 }

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// withUncounted plays a cluster of a configured size in Majority mode, to which one more replica has been added.
+func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newBubbleKube(t, 1, registry.FlawNone)
+		defer k.stop()
+		k.dns = dnsFresh
+		k.prompt = true
+		k.tell(size, "")
+		for number := range size {
+			k.create(number)
+			k.pods[number].SetQuorum(size)
+		}
+		k.settled(time.Minute)
+		k.create(size)
+		k.pods[size].SetQuorum(size)
+		keepsMandate(t, k.pods[0], 20*time.Second)
+		if !k.pods[size].Joined() {
+			t.Fatalf("the added replica has not joined: %s", k.pods[size].Waiting())
+		}
+		play(t, k)
+	})
+}
+
+func keepsMandate(t *testing.T, pod *bubblePod, d time.Duration) {
+	t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if !pod.table.HasLease(time.Now()) {
+			t.Fatalf("demo-%d has lost its mandate", pod.number)
+		}
+	}
+}
+
+// Each half has more than half of the configured size. Only the one whose replicas are all counted may decide.
+func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 3, 5} {
+		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {
+			half := (size + 1) / 2
+			sides := make([][]string, 2)
+			for number, pod := range k.pods {
+				sides[number/half] = append(sides[number/half], pod.ip)
+			}
+			k.net.Split(sides...)
+			time.Sleep(registry.LeaseDuration)
+			for range 1000 {
+				time.Sleep(10 * time.Millisecond)
+				for number := half; number <= size; number++ {
+					if k.pods[number].table.HasLease(time.Now()) {
+						t.Fatalf("size %d: demo-%d has a mandate on the side of the uncounted replica", size, number)
+					}
+				}
+			}
+			keepsMandate(t, k.pods[0], time.Second)
+		})
+	}
+}
+
+func TestUncountedReplicaMayVanish(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 2, 3} {
+		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {
+			k.remove(false, size)
+			keepsMandate(t, k.pods[0], 5*time.Second)
+			if quorum := k.pods[0].table.Quorum.Load(); quorum != int64(size) {
+				t.Errorf("the quorum is %d, want %d", quorum, size)
+			}
+		})
+	}
+}

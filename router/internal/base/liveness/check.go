@@ -23,6 +23,12 @@ const (
 	probesPerLimit = 10
 	// firstProbeAfter is the earliest keep-alive probe, counted from the check that has noticed the last input.
 	firstProbeAfter = time.Second - interval
+	// A callee that has only Limits.Probed is probed every idleProbeEvery, and sampled every idleSampleEvery. While its
+	// host is unreachable it is probed every lostProbeEvery, so that the kernel ends the connection no sooner than with
+	// the default keep-alive.
+	idleProbeEvery  = time.Second
+	idleSampleEvery = 500 * time.Millisecond
+	lostProbeEvery  = 2 * time.Second
 )
 
 // check is the state of a Watch that is not resting. It belongs to the goroutine of the Monitor.
@@ -39,6 +45,8 @@ type check struct {
 	quiet     time.Duration // since the ping, or else since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
+	// sinceSample is the time since the last sample of the TCP state.
+	sinceSample time.Duration
 	// settled reports that the callee has limits, and that the last sample showed no output, open call, ping or probe that
 	// awaits an answer.
 	settled bool
@@ -52,6 +60,7 @@ func (c *check) run(elapsed time.Duration) bool {
 		return false
 	}
 	c.sinceInput += elapsed
+	c.sinceSample += elapsed
 	input := c.input.Swap(false)
 	if input {
 		c.sinceInput = 0
@@ -61,6 +70,7 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.limitsAge += elapsed
 		return true
 	}
+	c.sinceSample = 0
 	// The order matters: output that the next lines miss wakes the Watch again.
 	wasWoken := c.state.Swap(checked) == woken
 	queued := c.conn.Queued()
@@ -97,19 +107,25 @@ func (c *check) run(elapsed time.Duration) bool {
 }
 
 // needsNoSample reports whether the kernel has sent nothing since the last sample, and no ping is due. That saves most system
-// calls for a callee that only renews its lease.
+// calls for a callee that only renews its lease. Without a limit, an unanswered probe may also be noticed a little later.
 func (c *check) needsNoSample() bool {
+	if !c.settled || c.state.Load() != checked {
+		return false
+	}
+	if c.limits == (Limits{Probed: true}) && c.sinceSample < idleSampleEvery {
+		return true
+	}
 	until := firstProbeAfter
 	if c.limits.Unresponsive != 0 {
 		until = min(until, c.idlePingAfter())
 	}
-	return c.settled && c.state.Load() == checked && c.sinceInput > 0 && c.sinceInput < until
+	return c.sinceInput > 0 && c.sinceInput < until
 }
 
 // elicit gives the host something to acknowledge. Otherwise it could fail unnoticed while the callee is idle
 // or works on a long call.
 func (c *check) elicit(replaceable bool, elapsed time.Duration) {
-	probes := c.limits.Unreachable / probesPerLimit
+	probes := c.idleProbes()
 	switch c.idle += elapsed; {
 	case !replaceable:
 		c.idle = 0
@@ -122,6 +138,17 @@ func (c *check) elicit(replaceable bool, elapsed time.Duration) {
 		probes = elicitAfter
 	}
 	c.probeEvery(probes)
+}
+
+// idleProbes returns the interval of keep-alive probes that the limits ask for, or 0.
+func (c *check) idleProbes() time.Duration {
+	switch {
+	case c.limits.Unreachable != 0 || !c.limits.Probed:
+		return c.limits.Unreachable / probesPerLimit
+	case c.acks.unreachable:
+		return lostProbeEvery
+	}
+	return idleProbeEvery
 }
 
 func (c *check) probeEvery(interval time.Duration) {

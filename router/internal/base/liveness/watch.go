@@ -52,11 +52,16 @@ type Callee interface {
 }
 
 // Limits are the silences after which a session ends. 0 is no limit.
-type Limits struct{ Unreachable, Unresponsive time.Duration }
+type Limits struct {
+	Unreachable, Unresponsive time.Duration
+	// Probed has the host of an idle callee probed even without a limit. Its failure is then known before the next
+	// call, which can go to a standby. No session ends because of it.
+	Probed bool
+}
 
 // Min returns the stricter value of each limit.
 func (l Limits) Min(o Limits) Limits {
-	return Limits{stricter(l.Unreachable, o.Unreachable), stricter(l.Unresponsive, o.Unresponsive)}
+	return Limits{stricter(l.Unreachable, o.Unreachable), stricter(l.Unresponsive, o.Unresponsive), l.Probed || o.Probed}
 }
 
 func stricter(a, b time.Duration) time.Duration {

@@ -14,7 +14,7 @@ import (
 // silentCallees detects the callees of a replica that have gone silent.
 type silentCallees struct {
 	monitor *liveness.Monitor
-	// limits are those of spec.failover, by registration id.
+	// limits are those of spec.failover and spec.invoke, by registration id.
 	limits atomic.Pointer[map[wamp.ID]liveness.Limits]
 	// unreachable counts how often a callee became unreachable.
 	unreachable atomic.Uint64
@@ -25,8 +25,13 @@ type silentCallees struct {
 func (r *Set) declareSilences(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
+		limit := liveness.Limits{Probed: d.Invoke == cluster.First || d.Invoke == cluster.Last}
 		if f := d.Failover; f != nil {
-			limits[r.Node.ProcedureID(key)] = liveness.Limits{Unreachable: f.UnreachableAfter, Unresponsive: f.UnresponsiveAfter}
+			limit.Unreachable = f.UnreachableAfter
+			limit.Unresponsive = f.UnresponsiveAfter
+		}
+		if limit != (liveness.Limits{}) {
+			limits[r.Node.ProcedureID(key)] = limit
 		}
 	}
 	r.silent.limits.Store(&limits)

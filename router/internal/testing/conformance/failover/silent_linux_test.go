@@ -99,6 +99,22 @@ func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 	}
 }
 
+// The host fails while the callee is idle, so the first call afterwards already goes to the standby.
+func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
+	t.Parallel()
+	dev := startDeclaring(t, "invoke: first")
+	primary, cut := joinOverLine(t, dev.Routers[0], "ws")
+	registerBlocking(t, primary, "primary", 0)
+	registerBlocking(t, suite.Join(t, dev, 1), "standby", 0)
+	caller := suite.Join(t, dev, 1)
+	cut(true)
+	awaitUnreachable(t, dev, true)
+	wantAnswerOf(t, caller, caller.StartCall(suite.URI), "standby")
+	cut(false)
+	awaitUnreachable(t, dev, false)
+	wantAnswerOf(t, caller, caller.StartCall(suite.URI), "primary")
+}
+
 // No further call reaches the callee, so only pings or probes can show that its host is gone.
 func TestUnreachableDuringALongCall(t *testing.T) {
 	t.Parallel()

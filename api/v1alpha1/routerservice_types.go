@@ -68,6 +68,19 @@ type RouterServiceState struct {
 	// Limitations has a sentence for each guarantee of the service that does not hold at present, with its cause,
 	// such as a router of an earlier release. At most 8.
 	Limitations []string `json:"limitations,omitempty"`
+	// Comparisons has an entry for each ordered pair of different values of ProcedureSet, among the first 8 values in
+	// Instances.
+	Comparisons []RouterSetComparison `json:"comparisons,omitempty"`
+}
+
+// RouterSetComparison is what the instances with one ProcedureSet lack of the instances with another.
+type RouterSetComparison struct {
+	Set   string `json:"set"`
+	Other string `json:"other"`
+	// Lacks is the number of procedures that Other has and Set has not. Optional procedures do not count. Lacked are
+	// the first of their URIs, sorted, at most MaxLackedProcedures.
+	Lacks  int     `json:"lacks,omitempty"`
+	Lacked URIList `json:"lacked,omitempty"`
 }
 
 // RouterInstanceState is one instance of a service: a session with its registrations. Its Stamp is the same on all
@@ -76,6 +89,9 @@ type RouterInstanceState struct {
 	RouterCalleeState `json:",inline"`
 	// Procedures is the number of procedures of the service that the instance has registered.
 	Procedures int `json:"procedures,omitempty"`
+	// ProcedureSet is a fingerprint of these procedures, the same on all routers. Two instances with the same value
+	// lack nothing of each other. Routers before 0.6.0 leave it empty.
+	ProcedureSet string `json:"procedureSet,omitempty"`
 	// Lacks is the number of procedures that are served and that this instance has not registered. Served are those of
 	// the active instance; with roundrobin and random, those of all instances that are not drained. Optional procedures
 	// do not count. Lacked are the first of their URIs, sorted, at most MaxLackedProcedures.

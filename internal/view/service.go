@@ -21,6 +21,7 @@ type Service struct {
 	Missing      []string
 	MissingCount int
 	Limitations  []string
+	Comparisons  []v1alpha1.RouterSetComparison
 }
 
 // Active returns the active instance, or nil if there is none or the policy has none.
@@ -134,6 +135,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 		Missing:      from.Missing,
 		MissingCount: from.MissingCount,
 		Limitations:  from.Limitations,
+		Comparisons:  from.Comparisons,
 	}
 	for i := range procedure.Callees {
 		callee := &procedure.Callees[i]

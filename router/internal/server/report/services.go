@@ -144,6 +144,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	}
 	serving := r.serving(key, state.Invoke, instances, active)
 	covered := r.coverageOf(key, procedures, serving)
+	sets := newProcedureSets(covered, procedures)
 	for _, i := range instances {
 		room := v1alpha1.MaxRouterCallees - len(state.Instances)
 		if i != active && (room == 0 || room == 1 && active != nil && active.callee.Stamp > i.callee.Stamp) {
@@ -152,8 +153,10 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 		}
 		described := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(key, &i.callee), Procedures: len(i.procedures)}
 		covered.describeLacks(&described, i)
+		described.ProcedureSet = sets.add(i)
 		state.Instances = append(state.Instances, described)
 	}
+	state.Comparisons = sets.comparisons()
 	missing := covered.missing(procedures, len(serving) == 0 || !node.ElectsServices())
 	state.MissingCount = len(missing)
 	state.Missing = missing[:min(len(missing), v1alpha1.MaxMissingProcedures)]

@@ -2,8 +2,11 @@ package failover_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
 // listing declares a service for all procedures below svc, with further entries and fields.
@@ -46,4 +49,29 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The readiness gate needs what an instance lacks of each other one, whichever of them is active.
+func TestStateComparesInstances(t *testing.T) {
+	documents := majorityOfThree + listing("first", "{uri: svc.extra, optional: true}", "")
+	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
+		s.must(s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
+		s.must(s.register(s.join(1, "twin"), "twin", "svc.b", "svc.a", "svc.extra"))
+		s.must(s.register(s.join(2, "new"), "new", "svc.a", "svc.c", "svc.d"))
+		time.Sleep(time.Second)
+		sets := map[string]string{}
+		for _, instance := range s.state(0).Instances {
+			sets[instance.Instance] = instance.ProcedureSet
+		}
+		if sets["old"] != sets["twin"] {
+			t.Errorf("an optional procedure makes another set: %v", sets)
+		}
+		want := []v1alpha1.RouterSetComparison{
+			{Set: sets["old"], Other: sets["new"], Lacks: 2, Lacked: "svc.c svc.d"},
+			{Set: sets["new"], Other: sets["old"], Lacks: 1, Lacked: "svc.b"},
+		}
+		if got := s.state(2).Comparisons; !slices.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	})
 }

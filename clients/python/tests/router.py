@@ -83,8 +83,9 @@ class RouterTest(unittest.IsolatedAsyncioTestCase):
         self.factory.setProtocolOptions(openHandshakeTimeout=0)
         self.factory.peers = asyncio.Queue()
         self.server = await asyncio.get_running_loop().create_server(self.factory, "127.0.0.1", 0)
+        self.address = f"ws://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
         with mock.patch.dict(os.environ, clear=True):
-            self.service = Service(f"ws://127.0.0.1:{self.server.sockets[0].getsockname()[1]}", redial_after=60)
+            self.service = Service(self.address, redial_after=60)
         self.peer: Peer
         self.log: list[str] = []
         handler = logging.Handler()
@@ -102,6 +103,9 @@ class RouterTest(unittest.IsolatedAsyncioTestCase):
         """Starts the service unless it has joined before, and welcomes its next connection."""
         if not hasattr(self, "peer"):
             await self.service.start()
+        return await self.welcome(**abilities)
+
+    async def welcome(self, **abilities: Any) -> Peer:
         self.peer = await soon(self.factory.peers.get())
         await self.peer.expect(HELLO)
         self.peer.send(WELCOME, 1, {"roles": {"dealer": {}, "broker": {}}, "x_marks_refusals": True, **abilities})

@@ -1,5 +1,13 @@
 """WAMP services that fail over: reconnects, leases, terms and safe repeats on top of Autobahn."""
 
+try:
+    import autobahn.asyncio.wamp  # noqa: F401
+except RuntimeError as error:  # txaio, the layer below Autobahn, serves one framework in a process
+    raise ImportError(
+        "wamp_service needs Autobahn on asyncio, but this process already runs Autobahn on Twisted, as daphne does. "
+        "Serve the application with uvicorn or gunicorn, and remove 'daphne' from INSTALLED_APPS."
+    ) from error
+
 from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 

@@ -1,22 +1,22 @@
-"""Makes calls and publications, and repeats them where that is safe."""
+"""Makes calls, and repeats them where that is safe."""
 
 import asyncio
 import math
 import random
 import secrets
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from autobahn.wamp import message
 from autobahn.wamp.types import CallResult
 
+from . import _json, _traces
 from ._connection import Connection
-from ._errors import CANCELED, NOT_CONNECTED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, SessionLostError
+from ._errors import CANCELED, NOT_CONNECTED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
+from ._json import Message
 from ._local import LocalSession
-from ._session import REFUSALS, Session
-from ._tasks import wait_any
+from ._session import REFUSALS, Request, Session
+from ._threads import waiting_for
 from ._uris import check_uri
 
 DEFAULT_TIMEOUT = 10.0
@@ -24,130 +24,139 @@ _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
 _MIN_ATTEMPT = 0.1
+# The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of
+# the timeout, but at most by this time.
+_MAX_GRACE = 1.0
 
 
-@dataclass
 class Call:
-    uri: str
-    args: Sequence[Any]
-    kwargs: dict[str, Any]
-    idempotent: bool
-    timeout: float | None
-    transaction_hash: str | None
-    on_progress: Callable[[Any], None] | None = None
-    # A call that has delivered a partial result is never repeated: the caller would get that result twice.
-    progressed: bool = False
+    """One call with all its attempts."""
 
-    def __post_init__(self) -> None:
-        check_uri(self.uri)
-        if self.timeout is not None and not 0 < self.timeout < math.inf:
-            raise ValueError(f"timeout: {self.timeout!r} is not a positive number of seconds")
-        if not isinstance(self.transaction_hash, str | None):
-            raise TypeError(f"transaction_hash: {self.transaction_hash!r} is not a string")
-        self.transaction_hash = self.transaction_hash or secrets.token_hex(16)
-
-
-async def perform(connection: Connection, call: Call, local: Callable[[str], LocalSession | None]) -> Any:
-    """Returns the result of a call. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
-
-    An attempt goes to the routers unless local returns a session for its URI.
-    """
-    deadline = None if call.timeout is None else time.monotonic() + call.timeout
-    repeat_until = deadline
-    backoff = _FIRST_BACKOFF
-    failure = None
-    while True:
-        patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
-        session = local(call.uri) or await connection.wait(patience)
-        if not session:
-            raise failure or CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
+    def __init__(
+        self,
+        uri: str,
+        args: Sequence[Any],
+        kwargs: Mapping[str, Any],
+        idempotent: bool,
+        timeout: float | None,
+        transaction_hash: str | None,
+    ) -> None:
+        check_uri(uri)
+        if timeout is not None and not 0 < timeout < math.inf:
+            raise ValueError(f"timeout: {timeout!r} is not a positive number of seconds")
+        if transaction_hash is not None and not isinstance(transaction_hash, str):
+            raise TypeError(f"transaction_hash: {transaction_hash!r} is not a string")
         try:
-            return await _attempt(session, call, deadline)
-        except CallError as error:
-            repeat = may_repeat(call, error, bool(session.abilities.get("x_marks_refusals")))
-            if failure and not failure.not_executed:  # an earlier attempt may have been executed
-                error.not_executed = False
-            failure = error
-            repeat_until = repeat_until or time.monotonic() + DEFAULT_TIMEOUT
-            if not repeat or time.monotonic() + _MIN_ATTEMPT >= repeat_until:
+            self._payload = _json.payload(args, kwargs)
+        except PayloadError as error:
+            raise error.for_caller() from None
+        self.uri = uri
+        self.on_progress: Callable[[Any, int], None] | None = None  # gets a partial result and its size in bytes
+        self._idempotent = idempotent
+        self._timeout = timeout
+        self._transaction_hash = transaction_hash or secrets.token_hex(16)
+        # A call that has delivered a partial result is never repeated: the caller would get that result twice.
+        self._progressed = False
+        self._deadline: float | None = None
+        self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
+        self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
+
+    async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
+        """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
+        with _traces.sending(self.uri, "CLIENT") as trace, waiting_for(self._transaction_hash):
+            options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **trace}
+            if self.on_progress:
+                options["receive_progress"] = True
+            return await self._repeat(connection, local, options)
+
+    def abort(self, error: CallError) -> None:
+        """Cancels the open attempt, and fails it with an error."""
+        if self._open and not self._open[1].answer.done():
+            session, request = self._open
+            request.answer.set_exception(error)
+            session.cancel(request)
+
+    def set_behind(self, behind: bool) -> None:
+        if self._open:
+            session, request = self._open
+            session.set_behind(request, behind)
+
+    async def _repeat(
+        self, connection: Connection, local: Callable[[str], LocalSession | None], options: dict[str, Any]
+    ) -> Any:
+        """Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure."""
+        self._deadline = None if self._timeout is None else time.monotonic() + self._timeout
+        repeat_until = self._deadline
+        backoff = _FIRST_BACKOFF
+        failure = None
+        while True:
+            patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
+            session = local(self.uri) or connection.session or await connection.wait(patience)
+            if not session:
+                raise failure or CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
+            try:
+                return await self._attempt(session, options)
+            except CallError as error:
+                repeat = self._may_repeat(error, bool(session.abilities.get("x_marks_refusals")))
+                if failure and not failure.not_executed:  # an earlier attempt may have been executed
+                    error.not_executed = False
+                failure = error
+                repeat_until = repeat_until or time.monotonic() + DEFAULT_TIMEOUT
+                if not repeat or time.monotonic() + _MIN_ATTEMPT >= repeat_until:
+                    raise
+            pause = random.uniform(backoff / 2, backoff)
+            await asyncio.sleep(min(pause, repeat_until - time.monotonic() - _MIN_ATTEMPT))
+            backoff = min(2 * backoff, _MAX_BACKOFF)
+
+    def _may_repeat(self, error: CallError, marks_refusals: bool) -> bool:
+        if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
+            return False
+        if error.not_executed:
+            return True
+        perhaps_refused = error.error in REFUSALS and not marks_refusals
+        return self._idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
+
+    async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
+        if self._deadline is not None:
+            options["timeout"], patience = self._timeouts(self._deadline - time.monotonic(), session.abilities)
+            self._timer = asyncio.get_running_loop().call_later(patience, self._time_out)
+        try:
+            request = session.request(_json.CALL, _json.fields(options, self.uri) + self._payload, self._on_answer)
+            self._open = (session, request)
+            try:
+                return _value(await request.answer)
+            except asyncio.CancelledError:
+                session.cancel(request)
                 raise
-        await asyncio.sleep(min(random.uniform(backoff / 2, backoff), repeat_until - time.monotonic() - _MIN_ATTEMPT))
-        backoff = min(2 * backoff, _MAX_BACKOFF)
+        finally:
+            self._open = None
+            if self._timer:
+                self._timer.cancel()
 
+    def _timeouts(self, remaining: float, abilities: Mapping[str, Any]) -> tuple[int, float]:
+        """Returns the option timeout in the router's unit, and the seconds after which the package gives up itself."""
+        option = math.ceil(remaining if abilities.get("x_timeout_unit") == "s" else remaining * 1000)
+        grace = min(_MAX_GRACE, self._timeout / 4) if self._timeout and abilities.get("x_marks_timeouts") else 0
+        return max(1, option), remaining + grace  # an option of 0 would mean no timeout
 
-async def publish(connection: Connection, topic: str, args: Sequence[Any], kwargs: dict[str, Any]) -> None:
-    """Publishes an event. If the session closes before the event is sent, it waits for the next session."""
+    def _time_out(self) -> None:
+        self.abort(CallError(TIMEOUT, [f"no result from {self.uri} within {self._timeout:g} s"]))
 
-    def build(request: int) -> Any:
-        return message.Publish(request, topic, args=list(args), kwargs=kwargs, acknowledge=True)
-
-    deadline = time.monotonic() + DEFAULT_TIMEOUT
-    while time.monotonic() < deadline:
-        session = await connection.wait(deadline - time.monotonic())
-        if not session:
-            break
-        try:
-            await session.request(build)
+    def _on_answer(self, result: Message, size: int) -> None:
+        if not self.on_progress or not result[2].get("progress"):
             return
-        except SessionLostError as error:
-            if not error.not_executed:
-                raise
-        await wait_any(session.ended, timeout=deadline - time.monotonic())
-    raise CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
+        if not self._progressed and self._timer and self._deadline:  # the router has nothing to add to a timeout now
+            self._timer.cancel()
+            self._timer = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._time_out)
+        self._progressed = True
+        self.on_progress(_value(result), size)
 
 
-def may_repeat(call: Call, error: CallError, marks_refusals: bool) -> bool:
-    if call.progressed or error.error == PAYLOAD_SIZE_EXCEEDED:
-        return False
-    if error.not_executed:
-        return True
-    perhaps_refused = error.error in REFUSALS and not marks_refusals
-    return call.idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
-
-
-async def _attempt(session: Session | LocalSession, call: Call, deadline: float | None) -> Any:
-    remaining = None if deadline is None else deadline - time.monotonic()
-    request = 0
-
-    def build(request_id: int) -> Any:
-        nonlocal request
-        request = request_id
-        return message.Call(
-            request_id,
-            call.uri,
-            args=list(call.args),
-            kwargs=call.kwargs,
-            timeout=None if remaining is None else wire_timeout(remaining, session.abilities.get("x_timeout_unit")),
-            receive_progress=True if call.on_progress else None,
-            transaction_hash=call.transaction_hash,
-        )
-
-    def on_answer(result: Any) -> None:
-        if result.progress and call.on_progress:
-            call.progressed = True
-            call.on_progress(_value(result))
-
-    answer = session.request(build, on_answer)
-    try:
-        await asyncio.wait([answer], timeout=remaining)
-    finally:
-        if answer.cancel():
-            session.send(message.Cancel(request))
-    if answer.cancelled():
-        raise CallError(TIMEOUT, [f"no result from {call.uri} within {call.timeout:g} s"])
-    return _value(answer.result())
-
-
-def wire_timeout(seconds: float, unit: str | None) -> int:
-    """Returns the option timeout in the router's unit. It is never 0, which means no timeout."""
-    return max(1, math.ceil(seconds if unit == "s" else seconds * 1000))
-
-
-def _value(result: Any) -> Any:
+def _value(result: Message) -> Any:
     """Returns the only value of a RESULT, or a CallResult if it has several, as Autobahn does."""
-    args = result.args or []
-    if len(args) <= 1 and not result.kwargs:
+    args, kwargs = _json.arguments(result, 3)
+    if len(args) <= 1 and not kwargs:
         return args[0] if args else None
     several = CallResult(*args)
-    several.kwresults = result.kwargs or {}
+    several.kwresults = kwargs
     return several

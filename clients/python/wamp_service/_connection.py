@@ -48,8 +48,15 @@ class Connection:
         """The open session, if there is one."""
         return self._session if self._session and not self._session.ended.is_set() else None
 
+    @property
+    def max_message_size(self) -> int:
+        """The limit in the latest session."""
+        return (self._session or self._settings).max_message_size
+
     async def wait(self, timeout: float) -> Session | None:
         """Returns the open session, or None if there is none within the timeout."""
+        if self.session:
+            return self.session
         deadline = time.monotonic() + timeout
         await self._wait_until(deadline, self._finishing)
         await self._wait_until(min(deadline, time.monotonic() + _FINISHING_TIMEOUT))

@@ -9,6 +9,7 @@ CANCELED = "wamp.error.canceled"
 TIMEOUT = "wamp.error.timeout"
 NOT_CONNECTED = "wamp.error.not_connected"
 SESSION_LOST = "wamp.error.session_lost"
+INVALID_ARGUMENT = "wamp.error.invalid_argument"
 INVALID_PAYLOAD = "wamp.error.invalid_payload"
 PAYLOAD_SIZE_EXCEEDED = "wamp.error.payload_size_exceeded"
 
@@ -36,6 +37,16 @@ class CallError(ApplicationError):
 
     def __str__(self) -> str:
         return ": ".join([self.error, *map(str, self.args)])
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Lets pickle and copy restore the error. By default they would pass args to the constructor."""
+        return _restore, (type(self), self.args), self.__dict__
+
+
+def _restore(kind: type[CallError], args: tuple[Any, ...]) -> CallError:
+    error: CallError = kind.__new__(kind)
+    error.args = args
+    return error
 
 
 class SessionLostError(CallError):

@@ -7,19 +7,19 @@ the last one has returned. No request follows the release, because it would take
 import asyncio
 import contextlib
 import math
+import threading
 import time
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Coroutine, Generator
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
 
-from autobahn.wamp import message
-
-from ._errors import CallError, SessionLostError
+from . import _json
+from ._errors import INVALID_ARGUMENT, CallError, SessionLostError
 from ._procedures import Procedure
 from ._session import Session
-from ._tasks import cancel, invoke, log, wait_any
+from ._tasks import cancel, log, on_loop, running_loop, wait_any
+from ._threads import Threads, Worker
 
 # The share of the lease's duration that a job may use. The rest is left for it to stop.
 _USABLE = 0.9
@@ -28,6 +28,8 @@ _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
 _REFUSED_PAUSE = 0.5  # after a request for the lease has failed
 _RECALLED_PAUSE = 0.05  # after a grant that had to be released at once
+# The answers to a request for the lease of a procedure that belongs to no WampService.
+_NO_LEASE = (INVALID_ARGUMENT, "wamp.error.no_such_registration")
 
 
 class Lease:
@@ -38,7 +40,9 @@ class Lease:
         """The fencing token: pass it to the database with each write."""
         self._until = until
         self._finishing = asyncio.Event()
+        self._finishing_in_threads = threading.Event()
         self._lost = asyncio.Event()
+        self._loop = running_loop()
 
     @property
     def finishing(self) -> bool:
@@ -50,14 +54,40 @@ class Lease:
         """Whether the job has to stop at once. It reads the clock, so it is right after a pause of the process too."""
         return self._lost.is_set() or time.monotonic() >= self._until
 
-    async def sleep(self, seconds: float | None = None) -> None:
-        """Sleeps for a time, but only until the job has to return."""
+    def sleep(self, seconds: float | None = None) -> Any:
+        """Sleeps for a time, but only until the job has to return. Await it, except in a synchronous job."""
+        if running_loop():
+            return on_loop(self._loop, self._sleep(seconds))
+        self._finishing_in_threads.wait(None if seconds is None else min(seconds, threading.TIMEOUT_MAX))
+        return _Slept()
+
+    async def _sleep(self, seconds: float | None) -> None:
         await wait_any(self._finishing, timeout=seconds)
         await asyncio.sleep(0)  # wait_any does not suspend once the event is set
 
+    def _finish(self) -> None:
+        self._finishing.set()
+        self._finishing_in_threads.set()
+
     def _lose(self) -> None:
         self._lost.set()
-        self._finishing.set()
+        self._finish()
+
+
+class _Slept(Coroutine[Any, Any, None]):
+    """A coroutine that returns at once and need not be awaited, so that from_thread(lease.sleep(1)) works too."""
+
+    def send(self, _: Any) -> Any:
+        raise StopIteration
+
+    def throw(self, error: Any, *_: Any) -> Any:
+        raise error
+
+    def close(self) -> None:
+        pass
+
+    def __await__(self) -> Generator[Any, Any, None]:
+        yield from ()
 
 
 @dataclass
@@ -82,19 +112,24 @@ class _Grant:
 class Jobs:
     """Runs jobs whenever this instance is active. It outlives sessions, so that no job runs twice in this process."""
 
-    def __init__(self, jobs: list[Job], anchor: Procedure, current: ContextVar[Any], stopping: asyncio.Event) -> None:
+    def __init__(self, jobs: list[Job], current: ContextVar[Any], stopping: asyncio.Event) -> None:
         self._jobs = jobs
-        self._anchor = anchor  # names the service in requests for the lease
+        # The procedures that may have a lease. The first one names the service in requests for the lease.
+        self._anchors: list[Procedure] = []
         self._current = current
         self._stopping = stopping
-        self._threads = ThreadPoolExecutor(len(jobs), "wamp-job")  # busy handlers do not delay a job
+        self._threads = Threads(len(jobs), "wamp-job")  # busy handlers do not delay a job
         self._session: Session | None = None
         self._offered = asyncio.Event()
+        self._leaseless: dict[Procedure, CallError] = {}  # the anchors that the router has refused in this round
+        self._failed = False  # a job has failed since the last request, which the next one reports for the status
         self._refusal = ""  # the last one that was logged
 
-    def offer(self, session: Session | None) -> None:
-        """Sets the session in which all procedures are registered."""
-        self._session = session
+    def offer(self, session: Session | None, registered: list[Procedure]) -> None:
+        """Sets the session, and the procedures that it has registered in the order of their declaration."""
+        self._session = session if registered else None
+        self._anchors = registered
+        self._leaseless.clear()
         self._offered.set()
 
     async def run(self) -> None:
@@ -108,33 +143,46 @@ class Jobs:
             elif pause > 0:
                 await wait_any(self._stopping, timeout=pause)
             else:
-                await self._turn(session)
-        self._threads.shutdown(wait=False)
+                await self._turn(session, self._anchors[0])
+        self._threads.close()
 
-    async def _turn(self, session: Session) -> None:
+    async def _turn(self, session: Session, anchor: Procedure) -> None:
         """Asks for the lease once, and runs the jobs if it is granted."""
         answered = asyncio.Event()
-        asking = asyncio.create_task(self._request(session))
+        asking = asyncio.create_task(self._request(session, anchor))
         asking.add_done_callback(lambda _: answered.set())
         await wait_any(answered, self._stopping)
         if not asking.done():
             await cancel(asking)
-            await self._release(session)  # the grant may be under way
+            await self._release(session, anchor)  # the grant may be under way
             return
         grant = asking.result()
         if not grant:
-            await wait_any(self._stopping, session.ended, timeout=_REFUSED_PAUSE)
+            if not self._try_next(anchor):
+                await wait_any(self._stopping, session.ended, timeout=_REFUSED_PAUSE)
         elif grant.held:
             usable = not grant.recalled and time.monotonic() < grant.until
             if usable:
-                await self._hold(session, Lease(grant.term, grant.until))
-            await self._release(session)
+                await self._hold(session, anchor, Lease(grant.term, grant.until))
+            await self._release(session, anchor)
             if not usable:
                 await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
 
-    async def _hold(self, session: Session, lease: Lease) -> None:
+    def _try_next(self, anchor: Procedure) -> bool:
+        """Moves a procedure without a lease to the end, and reports whether another one is yet to be tried."""
+        if anchor not in self._leaseless or anchor not in self._anchors:
+            return False
+        self._anchors.remove(anchor)
+        self._anchors.append(anchor)
+        if self._anchors[0] not in self._leaseless:
+            return True
+        self._log_refusal(self._leaseless[self._anchors[0]])
+        self._leaseless.clear()
+        return False
+
+    async def _hold(self, session: Session, anchor: Procedure, lease: Lease) -> None:
         log.info("lease acquired in term %d", lease.term)
-        renewing = asyncio.create_task(self._renew(session, lease))
+        renewing = asyncio.create_task(self._renew(session, anchor, lease))
         changed = asyncio.Event()
         running: dict[int, asyncio.Task[None]] = {}
         try:
@@ -153,7 +201,7 @@ class Jobs:
                 changed.clear()
                 timeout = None if next_due == math.inf else next_due - time.monotonic()
                 await wait_any(changed, lease._finishing, self._stopping, timeout=timeout)
-            lease._finishing.set()
+            lease._finish()
             while not lease.lost and not all(task.done() for task in running.values()):
                 changed.clear()
                 await wait_any(changed, lease._lost)
@@ -167,12 +215,14 @@ class Jobs:
         self._current.set(lease)
         began = time.monotonic()
         try:
-            await invoke(self._threads, job.function, [lease], {})
+            with contextlib.closing(Worker(self._threads, self)) as worker:
+                await worker.invoke(job.function, [lease], {})
         except (Exception, asyncio.CancelledError) as error:
             if isinstance(error, asyncio.CancelledError) and lease.lost:
                 raise
             if time.monotonic() - began > _MAX_BACKOFF:
                 job.backoff = _FIRST_BACKOFF
+            self._failed = True
             log.exception("job %s failed; next attempt in %g s", job.name, job.backoff)
             job.due = time.monotonic() + job.backoff
             job.backoff = min(2 * job.backoff, _MAX_BACKOFF)
@@ -181,43 +231,53 @@ class Jobs:
             if not lease.finishing:
                 job.due = time.monotonic() + _RESTART_PAUSE
 
-    async def _renew(self, session: Session, lease: Lease) -> None:
+    async def _renew(self, session: Session, anchor: Procedure, lease: Lease) -> None:
         """Renews the lease until it is lost."""
         try:
             while not lease.lost:
                 expiry = asyncio.get_running_loop().call_later(lease._until - time.monotonic(), lease._lose)
                 try:
-                    grant = await self._request(session)
+                    grant = await self._request(session, anchor)
                 finally:
                     expiry.cancel()
                 if not grant or not grant.held or grant.term != lease.term or lease.lost:
                     return
                 lease._until = grant.until
                 if grant.recalled:
-                    lease._finishing.set()
+                    lease._finish()
         finally:
             lease._lose()
 
-    async def _request(self, session: Session) -> _Grant | None:
+    async def _request(self, session: Session, anchor: Procedure) -> _Grant | None:
         """Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration."""
         sent = time.monotonic()
         try:
-            result = await self._call(session, "wamp.service.lease", wait=True)
+            result = await self._call(session, anchor, "wamp.service.lease", wait=True)
         except SessionLostError:
             return None
         except CallError as error:
-            if error.error != self._refusal:
-                log.warning("no lease: %s", error)
-            self._refusal = error.error
+            if error.error in _NO_LEASE:
+                self._leaseless[anchor] = error
+            else:
+                self._log_refusal(error)
             return None
         self._refusal = ""
-        answer = result.args[0]
+        self._leaseless.clear()
+        answer = result[3][0]
         return _Grant(answer["held"], answer["term"], answer["release"], sent + _USABLE * answer["duration"] / 1000)
 
-    async def _release(self, session: Session) -> None:
-        with contextlib.suppress(CallError):  # a lease that is not released expires
-            await self._call(session, "wamp.service.release")
+    def _log_refusal(self, error: CallError) -> None:
+        if error.error != self._refusal:
+            log.warning("no lease: %s", error)
+        self._refusal = error.error
 
-    def _call(self, session: Session, uri: str, **kwargs: Any) -> Any:
-        kwargs["match"] = self._anchor.match
-        return session.request(lambda request: message.Call(request, uri, args=[self._anchor.uri], kwargs=kwargs))
+    async def _release(self, session: Session, anchor: Procedure) -> None:
+        with contextlib.suppress(CallError):  # a lease that is not released expires
+            await self._call(session, anchor, "wamp.service.release")
+
+    def _call(self, session: Session, anchor: Procedure, uri: str, **kwargs: Any) -> Any:
+        kwargs["match"] = anchor.match
+        if self._failed:
+            kwargs["failed"] = True
+            self._failed = False
+        return session.request(_json.CALL, _json.fields({}, uri, [anchor.uri], kwargs)).answer

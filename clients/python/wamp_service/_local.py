@@ -9,10 +9,10 @@ import asyncio
 from collections.abc import Callable
 from typing import Any
 
-from autobahn.wamp import message
-
+from . import _json
 from ._errors import CallError, PayloadError
-from ._transport import decode, encode
+from ._json import Message
+from ._session import Receiver, Request
 
 _REQUEST = 1
 
@@ -20,45 +20,51 @@ _REQUEST = 1
 class LocalSession:
     """Takes the place of Session for both sides of one call. Messages are converted as if they had passed a router."""
 
-    def __init__(
-        self, begin: Callable[["LocalSession", Any, dict[str, Any]], None], term: int, max_message_size: int
-    ) -> None:
+    def __init__(self, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int) -> None:
         self.abilities: dict[str, Any] = {"x_marks_refusals": True}  # no error of the handler is a refusal
-        self.ended = asyncio.Event()
         self.interrupts: dict[int, Callable[[], object]] = {}
         self._begin = begin
         self._term = term
         self._max_message_size = max_message_size
-        self._answer: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        self._on_answer: Callable[[Any], None]  # set by request
+        self._request = Request(_json.CALL, _REQUEST, asyncio.get_running_loop().create_future(), None)
+        self._writable = asyncio.Event()
+        self._writable.set()
 
-    def request(self, build: Callable[[int], Any], on_answer: Callable[[Any], None]) -> Any:
-        """Starts the handler with the CALL that build returns, and returns a future for the final answer."""
+    def request(self, kind: int, rest: bytes, on_answer: Receiver | None = None) -> Request:
+        """Starts the handler for a CALL."""
+        self._request.on_answer = on_answer
         try:
-            call = self._convert(build(_REQUEST))
+            call = _json.decode(_json.encode(kind, _REQUEST, rest, self._max_message_size))
         except PayloadError as error:
-            raise error.for_caller() from None
-        self._on_answer = on_answer
-        self._begin(self, call, {"_term": self._term, "transaction_hash": call.transaction_hash})
-        return self._answer
-
-    def send(self, msg: Any) -> bool:
-        """Delivers the caller's CANCEL, or the handler's YIELD or ERROR. It raises PayloadError."""
-        if isinstance(msg, message.Cancel) and _REQUEST in self.interrupts:
-            self.interrupts[_REQUEST]()
-        if self._answer.done():
-            return False
-        msg = self._convert(msg)
-        if isinstance(msg, message.Error):
-            self._answer.set_exception(CallError(msg.error, msg.args or (), msg.kwargs))
-        elif msg.progress:
-            self._on_answer(msg)
+            self._request.answer.set_exception(error.for_caller())
         else:
-            self._answer.set_result(msg)
+            self._begin(self, [_json.INVOCATION, _REQUEST, 0, {**call[2], "_term": self._term}, *call[4:]])
+        return self._request
+
+    def cancel(self, request: Request) -> None:
+        if request.id in self.interrupts:
+            self.interrupts[request.id]()
+
+    def send(self, kind: int, request: int, rest: bytes) -> bool:
+        """Delivers the handler's YIELD or ERROR. It raises PayloadError."""
+        answer = self._request.answer
+        if answer.done():
+            return False
+        data = _json.encode(kind, request, rest, self._max_message_size)
+        msg = _json.decode(data)
+        if kind == _json.ERROR:
+            answer.set_exception(CallError(msg[4], *_json.arguments(msg, 5)))
+        elif not msg[2].get("progress"):
+            answer.set_result(msg)  # YIELD has the fields of RESULT
+        elif self._request.on_answer:
+            self._request.on_answer(msg, len(data))
         return True
 
-    async def wait_until_writable(self) -> None:
-        """Returns at once, because there is no connection."""
+    def set_behind(self, _: Request, behind: bool) -> None:
+        if behind:
+            self._writable.clear()
+        else:
+            self._writable.set()
 
-    def _convert(self, msg: Any) -> Any:
-        return decode(encode(msg, self._max_message_size))
+    async def wait_until_writable(self) -> None:
+        await self._writable.wait()

@@ -1,28 +1,31 @@
 """The class Service."""
 
 import asyncio
-import contextlib
+import atexit
+import dataclasses
 import functools
-import logging
-import signal
+import os
 import ssl
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+import threading
+import weakref
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar, overload
 
 from autobahn.asyncio.wamp import ApplicationSession
 
 from . import _settings
-from ._calls import DEFAULT_TIMEOUT, Call, perform, publish
-from ._connection import Connection
-from ._errors import NOT_CONNECTED, CallError, SessionLostError
-from ._events import Event, Subscription
-from ._jobs import Job, Jobs, Lease
-from ._local import LocalSession
-from ._procedures import Invocation, Procedure
-from ._session import Session
-from ._tasks import cancel, log, wait_any
+from ._calls import DEFAULT_TIMEOUT, Call
+from ._events import Event, SubscriptionDeclaration
+from ._jobs import Lease
+from ._main import run_until_signal
+from ._procedures import Invocation, ProcedureDeclaration
+from ._publications import Publication
+from ._run import Declarations, Run
+from ._streams import END, Stream
+from ._sync import Sync, start_in_thread
+from ._tasks import block_on, on_loop, running_loop, wait_any
+from ._types import require_pydantic, take_converter
 from ._uris import check_uri
 
 Match = Literal["exact", "prefix", "wildcard"]
@@ -31,10 +34,9 @@ Handler = TypeVar("Handler", bound=Callable[..., Any])
 JobFunction = TypeVar("JobFunction", bound=Callable[[Lease], Any])
 Result = TypeVar("Result")
 
-_FIRST_BACKOFF = 0.1
-_MAX_BACKOFF = 2.0
-# A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
-_STOPPED_PAUSE = 0.1
+_services: "weakref.WeakSet[Service]" = weakref.WeakSet()
+# The runs of a parent process. They are kept, because their finalizers would use the parent's event loop.
+_inherited: list[Run] = []
 
 
 class Service:
@@ -43,7 +45,8 @@ class Service:
     An argument that is left out is read from the environment: WAMP_ADDRESS, WAMP_REALM, INSTANCE, WAMP_AUTHID and so
     on. A bad setting raises ValueError. Times are in seconds. With spread=False, addresses are tried in their order.
     `tls` replaces the three files of TLS. `threads` is the number of synchronous handlers that can run at once.
-    `max_message_size` is the size in bytes of the largest message that is sent; it should be the routers' limit.
+    `max_message_size` is the size in bytes of the largest message that is sent, unless the router announces less.
+    With `validate`, arguments are converted and checked by their handler's annotations, which needs pydantic.
 
     The jobs of a Service share one lease, so create a Service for each WampService that has jobs.
     """
@@ -68,6 +71,7 @@ class Service:
         spread: bool = True,
         threads: int = 32,
         max_message_size: int = 16 << 20,
+        validate: bool = False,
     ) -> None:
         settings = _settings.Settings(
             addresses=_settings.addresses(address),
@@ -85,21 +89,18 @@ class Service:
             settings.tls()  # reports bad files now
         self.instance = settings.instance
         """The name of this instance in the status of its WampService."""
-        self._max_message_size = settings.max_message_size
-        self._connection = Connection(settings, self._serve)
-        # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
-        self._threads = ThreadPoolExecutor(threads, "wamp-handler")
+        self.sync = Sync(self, self._block)
+        """Blocking forms of call and publish."""
+        if validate:
+            require_pydantic("validate")
+        self._settings = settings
+        self._given_instance = instance
+        self._declared = Declarations(validate, _settings.positive_integer(threads, "threads"))
         self._current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
-        self._procedures: dict[tuple[str, str], Procedure] = {}
-        self._subscriptions: dict[tuple[str, str], Subscription] = {}
-        self._declared_jobs: list[Job] = []
-        self._jobs: Jobs | None = None
-        self._requests: set[asyncio.Future[Any]] = set()  # one for each open call, stream and publication
-        self._running: asyncio.Task[None] | None = None
-        self._ready = asyncio.Event()
-        self._stopping = asyncio.Event()
-        self._unregistered = False  # from the moment at which a stopping service begins to unregister
-        self._closed = False  # jobs and handlers have finished, and new calls are refused
+        self._run = Run(settings, self._declared, self._current)  # the latest one, which may be yet to start
+        self._starting = threading.Lock()
+        self._in_thread = False  # sync has started _run
+        _services.add(self)
 
     def procedure(
         self, uri: str, *, match: Match = "exact", invoke: Policy | None = None, concurrency: int | None = None
@@ -117,8 +118,9 @@ class Service:
             _settings.positive_integer(concurrency, "concurrency")
 
         def declare(handler: Handler) -> Handler:
-            options = {"match": match, "invoke": invoke, "concurrency": concurrency}
-            self._declare(self._procedures, Procedure(uri, handler, options, self._threads, self._current))
+            options = {"match": None if match == "exact" else match, "invoke": invoke, "concurrency": concurrency}
+            given = {name: value for name, value in options.items() if value is not None}
+            self._declare(self._declared.procedures, ProcedureDeclaration(uri, match, handler, given))
             return handler
 
         return declare
@@ -142,21 +144,50 @@ class Service:
             raise ValueError("on_gap needs resume")
 
         def declare(handler: Handler) -> Handler:
-            subscription = Subscription(topic, match, handler, position, on_gap, self._threads, self._current)
-            self._declare(self._subscriptions, subscription)
+            self._declare(
+                self._declared.subscriptions, SubscriptionDeclaration(topic, match, handler, on_gap, position)
+            )
             return handler
 
         return declare
 
     def job(self, function: JobFunction) -> JobFunction:
-        """Runs function(lease) while this instance is active in the WampService of its first procedure.
+        """Runs function(lease) while this instance is active in the WampService of its procedures.
 
         The job has to return when lease.finishing is true. It is canceled if the lease is lost. A job that is not
         async runs in a thread. A job that fails or returns by itself is started again after a pause.
         """
         self._check_not_started()
-        self._declared_jobs.append(Job(function))
+        self._declared.jobs.append(function)
         return function
+
+    @overload
+    async def call(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: type[Result],
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> Result: ...
+
+    @overload
+    async def call(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: Any = ...,
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> Any: ...
 
     async def call(
         self,
@@ -172,11 +203,40 @@ class Service:
         """Calls a procedure and returns its result, or raises CallError.
 
         A call that was not executed is repeated until the timeout. With idempotent, so is a call whose callee or router
-        was lost. Keyword arguments that have the name of an option go into kwargs.
+        was lost. With returns, the result is converted to that type, which needs pydantic. Keyword arguments that have
+        the name of an option go into kwargs.
         """
+        convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        async with self._open_request():
-            return await perform(self._connection, call, self._local_session)
+        return convert(await on_loop(self._run.loop, self._run.call(call)))
+
+    @overload
+    def stream(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: type[Result],
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> AsyncGenerator[Result, None]: ...
+
+    @overload
+    def stream(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: Any = ...,
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> AsyncGenerator[Any, None]: ...
 
     async def stream(
         self,
@@ -193,39 +253,38 @@ class Service:
 
         The call is not repeated once it has yielded. Closing the generator cancels the call.
         """
-        items: asyncio.Queue[Any] = asyncio.Queue()
-        call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash, items.put_nowait)
-        await self._check_running()
-        calling = asyncio.create_task(perform(self._connection, call, self._local_session))
-        self._requests.add(calling)
-        calling.add_done_callback(self._requests.discard)
-        calling.add_done_callback(items.put_nowait)
+        convert = take_converter(uri, more)
+        call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
+        loop = self._run.loop
+        stream = Stream(call, self._run.call)
         try:
             while True:
-                item = await items.get()
-                if item is calling:
-                    break
-                yield item
-            if calling.result() is not None:
-                yield calling.result()
+                item = await on_loop(loop, stream.next())
+                if item is END:
+                    return
+                yield convert(item)
         finally:
-            await cancel(calling)
+            await on_loop(loop, stream.close())
 
     async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
-        """Publishes an event and waits until a router has accepted it, or raises CallError. It is not repeated."""
-        check_uri(topic)
-        async with self._open_request():
-            await publish(self._connection, topic, args, kwargs)
+        """Publishes an event and waits until a router has accepted it, or raises CallError.
+
+        It is repeated only if it has certainly reached nobody.
+        """
+        publication = Publication(topic, args, kwargs)
+        await on_loop(self._run.loop, self._run.publish(publication))
 
     def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a coroutine, such as call or publish, for a synchronous handler or job, and returns its result."""
-        try:
-            asyncio.get_running_loop()
-        except RuntimeError:
-            if self._running:
-                return asyncio.run_coroutine_threadsafe(coroutine, self._running.get_loop()).result()
+        loop = self._run.loop
+        if loop and not loop.is_closed() and loop is not running_loop():
+            return block_on(loop, coroutine)
+        if loop and not running_loop():
+            return asyncio.run(coroutine)  # it fails as each request of a stopped service does
         coroutine.close()
-        raise RuntimeError("from_thread needs a running service and a thread without an event loop; use await")
+        raise RuntimeError(
+            "a blocking call needs a running Service, and a thread other than its event loop's; use await"
+        )
 
     @property
     def term(self) -> int:
@@ -254,37 +313,36 @@ class Service:
     @property
     def session(self) -> ApplicationSession | None:
         """Autobahn's session, or None while there is none. What you register with it ends with it."""
-        return self._connection.session
+        return self._run.connection.session
 
     @property
     def stopping(self) -> bool:
         """Whether the service has begun to stop."""
-        return self._stopping.is_set()
+        return self._run.stopping.is_set()
 
     async def ready(self) -> None:
         """Waits until the service is connected, and has registered and subscribed everything, or is stopping."""
-        await wait_any(self._ready, self._stopping)
+        await on_loop(self._run.loop, wait_any(self._run.ready, self._run.stopping))
 
     def run(self, main: Callable[[], Awaitable[Any]] | None = None) -> None:
         """Runs the service until SIGTERM or Ctrl-C, or until main has returned."""
         run(self, main=main)
 
     async def start(self) -> None:
-        """Starts the service in the running event loop. It does not wait for a router, and handles no signals."""
-        if self._running or self.stopping:
-            raise RuntimeError("a Service can be started only once")
-        if self._declared_jobs:
-            if not self._procedures:
-                raise ValueError("a job needs a procedure, which names the WampService whose lease it takes")
-            anchor = next(iter(self._procedures.values()))
-            self._jobs = Jobs(self._declared_jobs, anchor, self._current, self._stopping)
-        self._running = asyncio.create_task(self._run())
+        """Starts the service in the running event loop, also after a stop. It does not wait for a router."""
+        if self._in_thread:
+            await self.stop()
+        with self._starting:
+            if self._run.active:
+                raise RuntimeError("the Service is already started")
+            if self._run.task or self.stopping:
+                self._run = Run(self._settings, self._declared, self._current)
+            self._in_thread = False
+            self._run.start(asyncio.get_running_loop())
 
     async def stop(self) -> None:
         """Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects."""
-        self._stopping.set()
-        if self._running:
-            await asyncio.shield(self._running)
+        await on_loop(self._run.loop, self._run.stop())
 
     async def __aenter__(self) -> "Service":
         await self.start()
@@ -293,86 +351,36 @@ class Service:
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
 
-    async def _run(self) -> None:
-        connecting = asyncio.create_task(self._connection.run())
+    def _block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
+        """Runs a request of sync."""
         try:
-            # Calls are served until the jobs have returned, because no standby takes over before then.
-            await (self._jobs.run() if self._jobs else self._stopping.wait())
-            await self._finish_handlers()
-            self._closed = True
-            self._connection.shorten_waits()
-            if self._requests:
-                await asyncio.wait(self._requests)
-            await self._connection.leave()
-        finally:
-            self._closed = True
-            await cancel(connecting)
-            self._threads.shutdown(wait=False)
+            with self._starting:
+                if not self._run.task:
+                    start_in_thread(self._run)
+                    self._in_thread = True
+        except BaseException:
+            coroutine.close()
+            raise
+        return self.from_thread(coroutine)
 
-    def _local_session(self, uri: str) -> LocalSession | None:
-        """Returns a session for a handler's call to a procedure that this service has unregistered, or None."""
-        outer = self._current.get()
-        procedure = self._procedures.get((uri, "exact"))
-        if not self._unregistered or not procedure or not isinstance(outer, Invocation):
-            return None
-        return LocalSession(procedure.begin, outer.term, self._max_message_size)
+    def _leave_parent(self) -> None:
+        """Makes the copy in a forked process a Service that has not started."""
+        parent = self._run
+        if parent.task:
+            _inherited.append(parent)
+            if parent.connection.session:
+                parent.connection.session.protocol.disown()
+            if not self._in_thread:  # a helper process of a running instance is no further instance
+                self._declared = Declarations(self._declared.validate, self._declared.threads)
+        self.instance = _settings.instance(self._given_instance)
+        self._settings = dataclasses.replace(self._settings, instance=self.instance)
+        self._run = Run(self._settings, self._declared, self._current)
+        self._starting = threading.Lock()
+        self._in_thread = False
 
-    async def _finish_handlers(self) -> None:
-        self._unregistered = True
-        for subscription in self._subscriptions.values():
-            subscription.close()
-        session = self._connection.session
-        if session:
-            await asyncio.gather(*(procedure.close(session) for procedure in self._procedures.values()))
-        while True:
-            running = [task for declaration in self._declarations() for task in declaration.running]
-            if not running:
-                return
-            await asyncio.wait(running)
-
-    async def _serve(self, session: Session) -> None:
-        """Registers and subscribes everything, and again what the router has refused or removed."""
-        backoff = _FIRST_BACKOFF
-        refusals: dict[str, str] = {}
-        try:
-            while not self.stopping:
-                session.revoked.clear()
-                missing = [declaration for declaration in self._declarations() if not declaration.is_open(session)]
-                await asyncio.gather(*(self._open(declaration, session, refusals) for declaration in missing))
-                if self._jobs and all(procedure.is_open(session) for procedure in self._procedures.values()):
-                    self._jobs.offer(session)
-                if all(declaration.is_open(session) for declaration in missing):
-                    if missing:
-                        log.info("ready (procedures: %d, topics: %d)", len(self._procedures), len(self._subscriptions))
-                    self._ready.set()
-                    await session.revoked.wait()
-                    log.warning("the router has removed a registration or subscription")
-                    self._withdraw()
-                await asyncio.sleep(backoff)
-                backoff = min(2 * backoff, _MAX_BACKOFF)
-        finally:
-            self._withdraw()
-
-    def _withdraw(self) -> None:
-        self._ready.clear()
-        if self._jobs:
-            self._jobs.offer(None)
-
-    @staticmethod
-    async def _open(declaration: Procedure | Subscription, session: Session, refusals: dict[str, str]) -> None:
-        try:
-            await declaration.open(session)
-        except SessionLostError:
-            pass
-        except CallError as error:
-            if refusals.get(str(declaration)) != error.error:
-                log.warning("cannot %s, and will try again: %s", declaration, error)
-            refusals[str(declaration)] = error.error
-
-    def _declarations(self) -> list[Procedure | Subscription]:
-        return [*self._subscriptions.values(), *self._procedures.values()]
-
-    def _declare(self, declared: dict[tuple[str, str], Any], declaration: Procedure | Subscription) -> None:
+    def _declare(
+        self, declared: dict[tuple[str, str], Any], declaration: ProcedureDeclaration | SubscriptionDeclaration
+    ) -> None:
         self._check_not_started()
         key = (declaration.uri, declaration.match)
         if key in declared:
@@ -380,27 +388,8 @@ class Service:
         declared[key] = declaration
 
     def _check_not_started(self) -> None:
-        if self._running:
+        if self._run.active:
             raise RuntimeError("declare procedures, subscriptions and jobs before the Service is started")
-
-    async def _check_running(self) -> None:
-        if not self._running:
-            raise RuntimeError("the Service is not started: use run(main), start() or async with")
-        if self._closed:
-            await asyncio.sleep(_STOPPED_PAUSE)
-            raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
-
-    @contextlib.asynccontextmanager
-    async def _open_request(self) -> AsyncIterator[None]:
-        """Keeps the connection open until the request has ended."""
-        await self._check_running()
-        ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._requests.add(ended)
-        try:
-            yield
-        finally:
-            self._requests.discard(ended)
-            ended.set_result(None)
 
 
 def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) -> None:
@@ -409,38 +398,20 @@ def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) ->
     main is canceled if it still runs when the services have stopped. If logging is not configured, the log is written
     to standard error.
     """
-    if not log.hasHandlers():
-        logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
-        log.setLevel(logging.INFO)
-    asyncio.run(_run_until_signal(services, main))
+    run_until_signal(services, lambda: [service._run.stopping for service in services], main)
 
 
-async def _run_until_signal(services: Sequence[Service], main: Callable[[], Awaitable[Any]] | None) -> None:
-    loop = asyncio.get_running_loop()
-    stop = asyncio.Event()
-    signals = (signal.SIGINT, signal.SIGTERM)
+@atexit.register
+def _stop_threads() -> None:
+    for service in list(_services):
+        if service._in_thread and service._run.active:
+            service.from_thread(service.stop())
 
-    def on_signal(*_: object) -> None:
-        for number in signals:
-            signal.signal(number, signal.SIG_DFL)
-        loop.call_soon_threadsafe(stop.set)
 
-    for number in signals:
-        try:
-            loop.add_signal_handler(number, on_signal)
-        except NotImplementedError:  # Windows
-            signal.signal(number, on_signal)
-    program = None
-    try:
-        for service in services:
-            await service.start()
-        if main:
-            program = asyncio.ensure_future(main())
-            program.add_done_callback(lambda _: stop.set())
-        await wait_any(stop, *(service._stopping for service in services))
-    finally:
-        await asyncio.gather(*(service.stop() for service in services))
-    if program:
-        await cancel(program)
-        if not program.cancelled():
-            program.result()
+def _after_fork() -> None:
+    for service in list(_services):
+        service._leave_parent()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

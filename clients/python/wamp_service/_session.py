@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -11,60 +12,65 @@ from autobahn.exception import Disconnected
 from autobahn.wamp import message
 from autobahn.wamp.types import ComponentConfig
 
-from ._errors import CallError, PayloadError, SessionLostError
+from . import _json
+from ._errors import TIMEOUT, CallError, PayloadError, SessionLostError
+from ._json import Message
 from ._settings import Settings
-from ._transport import Protocol, encode
+from ._transport import Protocol
 
 REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", "wamp.error.unavailable")
 DRAINED = "wamp.close.drained"
 
-_ANSWERS = (
-    message.Result,
-    message.Error,
-    message.Published,
-    message.Registered,
-    message.Unregistered,
-    message.Subscribed,
-)
+_ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED)
 
-# A Receiver gets an INVOCATION or EVENT with all its details.
-Receiver = Callable[[Any, dict[str, Any]], None]
+# A Receiver gets a message and its size in bytes.
+Receiver = Callable[[Message, int], None]
 
 
-@dataclass
-class _Request:
-    answer: "asyncio.Future[Any]"
+@dataclass(slots=True)
+class Request:
+    kind: int
+    id: int
+    answer: "asyncio.Future[Message]"
     # Called with each answer but an error, before the next message is dispatched.
-    on_answer: Callable[[Any], None] | None
-    is_call: bool
+    on_answer: Receiver | None
 
 
 class Session(ApplicationSession):
     """One session with one router.
 
-    The package exchanges Autobahn's message objects instead of using call, register and subscribe. Those hide the
-    details _term and _position, and reserve names of keyword arguments. They remain usable beside the package.
+    Autobahn logs in and leaves. The package writes and reads its other messages itself, because Autobahn's call,
+    register and subscribe hide details such as _term, and reserve names of keyword arguments. They remain usable.
     """
 
     def __init__(self, settings: Settings) -> None:
         super().__init__(ComponentConfig(settings.realm))
         self._settings = settings
         self._authenticator = settings.login.authenticator()
-        self._requests: dict[int, _Request] = {}
+        self._requests: dict[int, Request] = {}
+        self._behind: set[int] = set()  # the open streams whose readers are far behind
+        self._shared = False  # the program has used this session through Autobahn
+        # The router has executed no open call or publication with a higher id. It tells so in GOODBYE.
+        self._last_call = math.inf
+        self._last_publication = math.inf
+        self.max_message_size = settings.max_message_size  # WELCOME may lower it
         self.protocol: Protocol  # set when connected is
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
         self.ended = asyncio.Event()
         self.cause = ""  # why the session has ended
-        self.drained = False  # the router has executed none of the calls that were open at the end
-        self.abilities: dict[str, Any] = {}  # the details of WELCOME that begin with x_
+        self.abilities: dict[str, Any] = {}  # the details of WELCOME
         self.callees: dict[int, Receiver] = {}  # by registration
         self.subscribers: dict[int, Receiver] = {}  # by subscription
         self.interrupts: dict[int, Callable[[], object]] = {}  # by open invocation
         self.revoked = asyncio.Event()  # the router has removed an entry of callees or subscribers
 
+    def dealer_has(self, feature: str) -> bool:
+        return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
+
     def onConnect(self) -> None:
         self.protocol = self.transport
+        self.protocol.intercept = self._intercept
         self.connected.set()
         extra = {"instance": self._settings.instance, "repeats_calls": True}
         if self._authenticator:
@@ -78,14 +84,13 @@ class Session(ApplicationSession):
         return self._authenticator.on_challenge(self, challenge)
 
     def onWelcome(self, welcome: Any) -> Any:
-        self.abilities = welcome.custom or {}
         return self._authenticator.on_welcome(self, welcome.authextra) if self._authenticator else None
 
     def onJoin(self, details: Any) -> None:
+        self.protocol.on_send = self._share
         self.joined.set()
 
     def onLeave(self, details: Any) -> None:
-        self.drained = details.reason == DRAINED
         if details.reason == details.REASON_TRANSPORT_LOST:
             self.end("the connection was lost")
         else:
@@ -95,63 +100,8 @@ class Session(ApplicationSession):
         self.end("the connection was closed")
         super().onDisconnect()
 
-    def end(self, cause: str) -> None:
-        """Marks the session as ended, and fails the open requests."""
-        if self.ended.is_set():
-            return
-        self.cause = cause
-        self.ended.set()
-        for request in self._requests.values():
-            if not request.answer.done():
-                # A router that has drained states nothing about publications.
-                request.answer.set_exception(SessionLostError(cause, not_executed=self.drained and request.is_call))
-        self._requests.clear()
-
-    def send(self, msg: Any) -> bool:
-        """Sends a message, and reports false if the session has ended. It raises PayloadError."""
-        if self.ended.is_set() or not self.protocol.isOpen():
-            return False
-        try:
-            self.protocol.sendMessage(encode(msg, self._settings.max_message_size))
-        except Disconnected:
-            return False
-        return True
-
-    async def wait_until_writable(self) -> None:
-        await self.protocol.writable.wait()
-
-    def request(self, build: Callable[[int], Any], on_answer: Callable[[Any], None] | None = None) -> Any:
-        """Sends the message that build returns for a request id, and returns a future for the final answer."""
-        msg = build(self._request_id_gen.next())
-        try:
-            sent = self.send(msg)
-        except PayloadError as error:
-            raise error.for_caller() from None
-        answer = asyncio.get_running_loop().create_future()
-        if sent:
-            self._requests[msg.request] = _Request(answer, on_answer, isinstance(msg, message.Call))
-        else:
-            answer.set_exception(SessionLostError(self.cause or "the connection is closing", not_executed=True))
-        return answer
-
     def onMessage(self, msg: Any) -> None:
-        if isinstance(msg, _ANSWERS) and msg.request in self._requests:
-            self._answer(msg)
-        elif isinstance(msg, message.Invocation) and msg.registration in self.callees:
-            self.callees[msg.registration](msg, self.protocol.details)
-        elif isinstance(msg, message.Interrupt) and msg.request in self.interrupts:
-            self.interrupts[msg.request]()
-        elif isinstance(msg, message.Event) and msg.subscription in self.subscribers:
-            self.subscribers[msg.subscription](msg, self.protocol.details)
-            if msg.subscription in self._subscriptions:  # the user has subscribed through Autobahn too
-                super().onMessage(msg)
-        elif isinstance(msg, message.Unregistered) and msg.registration in self.callees:
-            del self.callees[msg.registration]
-            self.revoked.set()
-        elif isinstance(msg, message.Unsubscribed) and msg.subscription in self.subscribers:
-            del self.subscribers[msg.subscription]
-            self.revoked.set()
-        elif isinstance(msg, message.Goodbye) and self.session_id is None:
+        if isinstance(msg, message.Goodbye) and self.session_id is None:
             self.end(msg.reason)  # it has arrived together with WELCOME, which Autobahn handles later
         elif isinstance(msg, message.Abort):
             self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
@@ -159,24 +109,153 @@ class Session(ApplicationSession):
             with contextlib.suppress(Disconnected):
                 super().onMessage(msg)
 
-    def _answer(self, msg: Any) -> None:
-        request = self._requests[msg.request]
-        failed = isinstance(msg, message.Error)
-        if request.on_answer and not failed:
-            request.on_answer(msg)
-        if isinstance(msg, message.Result) and msg.progress:
+    def end(self, cause: str) -> None:
+        """Marks the session as ended, fails the open requests and interrupts the handlers."""
+        if self.ended.is_set():
             return
-        del self._requests[msg.request]
-        if request.answer.done():  # canceled
+        self.cause = cause
+        self.ended.set()
+        last_executed = {_json.CALL: self._last_call, _json.PUBLISH: self._last_publication}
+        for request in self._requests.values():
+            if not request.answer.done():
+                not_executed = request.id > last_executed.get(request.kind, math.inf)
+                request.answer.set_exception(SessionLostError(cause, not_executed))
+        self._requests.clear()
+        for interrupt in list(self.interrupts.values()):
+            interrupt()
+
+    def send(self, kind: int, request: int, rest: bytes) -> bool:
+        """Sends a message, and reports false if the session has ended. It raises PayloadError."""
+        if self.ended.is_set() or not self.protocol.isOpen():
+            return False
+        try:
+            self.protocol.sendMessage(_json.encode(kind, request, rest, self.max_message_size))
+        except Disconnected:
+            return False
+        return True
+
+    async def wait_until_writable(self) -> None:
+        await self.protocol.writable.wait()
+
+    def request(self, kind: int, rest: bytes, on_answer: Receiver | None = None) -> Request:
+        """Sends a request with the fields that follow its id."""
+        request = Request(kind, self._request_id_gen.next(), asyncio.get_running_loop().create_future(), on_answer)
+        try:
+            sent = self.send(kind, request.id, rest)
+        except PayloadError as error:
+            request.answer.set_exception(error.for_caller())
+            return request
+        if sent:
+            self._requests[request.id] = request
+            self._regulate()
+        else:
+            request.answer.set_exception(SessionLostError(self.cause or "the connection is closing", not_executed=True))
+        return request
+
+    def cancel(self, request: Request) -> None:
+        """Gives up a call, unless it has ended. What the router still sends for it is dropped."""
+        if request.id in self._requests:
+            request.on_answer = None
+            self.send(_json.CANCEL, request.id, b",{}")
+            self.set_behind(request, False)
+
+    def _share(self) -> None:
+        self._shared = True
+        self._regulate()
+
+    def set_behind(self, request: Request, behind: bool) -> None:
+        """Records whether the reader of a stream is far behind."""
+        if behind and request.id in self._requests:
+            self._behind.add(request.id)
+        else:
+            self._behind.discard(request.id)
+        self._regulate()
+
+    def _regulate(self) -> None:
+        """Stops reading while that delays nothing but streams whose readers are behind.
+
+        WAMP has no flow control for one call, and the answers that renew a lease arrive on the same socket.
+        """
+        other_work = self._shared or self.callees or self.subscribers or len(self._requests) > len(self._behind)
+        self.protocol.set_reading(not self._behind or bool(other_work))
+
+    def _intercept(self, data: bytes) -> bool:
+        try:
+            return self.ended.is_set() or self._receive(_json.decode(data), len(data))
+        except Exception as error:
+            self.end(f"invalid message from the router: {error!r}")
+            return True
+
+    def _receive(self, msg: Message, size: int) -> bool:
+        """Handles a message for the package, and reports false for one that Autobahn needs."""
+        kind = msg[0]
+        if kind in _ANSWERS and msg[1] in self._requests:
+            self._answer(self._requests[msg[1]], msg, size)
+        elif kind == _json.INVOCATION and msg[2] in self.callees:
+            self.callees[msg[2]](msg, size)
+        elif kind == _json.EVENT and msg[1] in self.subscribers:
+            self.subscribers[msg[1]](msg, size)
+            return msg[1] not in self._subscriptions  # the user may have subscribed through Autobahn too
+        elif kind == _json.ERROR and msg[2] in self._requests:
+            self._answer(self._requests[msg[2]], msg, size)
+        elif kind == _json.INTERRUPT and (msg[1] in self.interrupts or not self._shared):
+            self.interrupts.get(msg[1], lambda: None)()
+        elif kind == _json.UNREGISTERED and msg[1] == 0:
+            return self._revoke(self.callees, msg[2].get("registration"))
+        elif kind == _json.UNSUBSCRIBED and msg[1] == 0:
+            return self._revoke(self.subscribers, msg[2].get("subscription"))
+        else:
+            if kind == _json.WELCOME:
+                self._read_welcome(msg[2])
+            elif kind == _json.GOODBYE:
+                self._read_goodbye(msg[1], msg[2])
+            return False
+        return True
+
+    def _revoke(self, receivers: dict[int, Receiver], key: int) -> bool:
+        if key not in receivers:
+            return False
+        del receivers[key]
+        self.revoked.set()
+        return True
+
+    def _read_welcome(self, details: dict[str, Any]) -> None:
+        self.abilities = details
+        self.max_message_size = min(self.max_message_size, details.get("x_max_message_size") or self.max_message_size)
+
+    def _read_goodbye(self, details: dict[str, Any], reason: str) -> None:
+        if reason == DRAINED:
+            self._last_call = 0
+            if self.abilities.get("x_drains_publications") is True:
+                self._last_publication = 0
+        elif "x_last_request" in details:
+            self._last_call = details["x_last_request"]
+            self._last_publication = details["x_last_request"]
+
+    def _answer(self, request: Request, msg: Message, size: int) -> None:
+        failed = msg[0] == _json.ERROR
+        if request.on_answer and not failed:
+            request.on_answer(msg, size)
+        if msg[0] == _json.RESULT and msg[2].get("progress"):
+            return
+        del self._requests[request.id]
+        if self._behind:
+            self.set_behind(request, False)
+        if request.answer.done():  # given up
             return
         if failed:
-            request.answer.set_exception(CallError(msg.error, msg.args or (), msg.kwargs, self._is_refusal(msg)))
+            args, kwargs = _json.arguments(msg, 5)
+            request.answer.set_exception(CallError(msg[4], args, kwargs, self._is_refusal(msg[4], kwargs)))
         else:
             request.answer.set_result(msg)
 
-    def _is_refusal(self, error: Any) -> bool:
-        marked = (error.kwargs or {}).get("refused_by_router") is True
-        return marked and error.error in REFUSALS and self.abilities.get("x_marks_refusals") is True
+    def _is_refusal(self, uri: str, kwargs: dict[str, Any]) -> bool:
+        """Reports whether the router vouches that a call has reached no callee."""
+        if kwargs.get("refused_by_router") is not True:
+            return False
+        if uri == TIMEOUT:
+            return self.abilities.get("x_marks_timeouts") is True
+        return uri in REFUSALS and self.abilities.get("x_marks_refusals") is True
 
 
 def _cause(end: Any) -> str:

@@ -1,14 +1,12 @@
 """Helpers for tasks and threads."""
 
 import asyncio
-import contextlib
-import contextvars
-import functools
-import inspect
+import concurrent.futures
 import logging
-from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import Executor
-from typing import Any
+from collections.abc import Coroutine
+from typing import Any, TypeVar
+
+Result = TypeVar("Result")
 
 log = logging.getLogger("wamp_service")
 
@@ -32,34 +30,28 @@ async def cancel(*tasks: "asyncio.Future[Any]") -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def invoke(
-    threads: Executor, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]
-) -> Any:
-    """Calls a user's function: a coroutine function on the event loop, and any other in a thread."""
-    if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
-        result = function(*args, **kwargs)
-    else:
-        result = await in_thread(threads, functools.partial(function, *args, **kwargs))
-    return await result if inspect.isawaitable(result) else result
-
-
-async def in_thread(threads: Executor, function: Callable[[], Any]) -> Any:
-    """Runs a function in a thread. A thread cannot be interrupted, so a cancellation waits for its end."""
-    work = threads.submit(contextvars.copy_context().run, _with_ordinary_errors, function)
-    result = asyncio.wrap_future(work)
+def running_loop() -> asyncio.AbstractEventLoop | None:
     try:
-        return await asyncio.shield(result)
-    except asyncio.CancelledError:
-        work.cancel()
-        while not result.done():
-            with contextlib.suppress(asyncio.CancelledError):
-                await asyncio.wait([result])
-        raise
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
 
 
-def _with_ordinary_errors(function: Callable[[], Any]) -> Any:
-    """Converts StopIteration, which would leave the future pending, and SystemExit, which would end the event loop."""
+async def on_loop(loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[Any, Any, Result]) -> Result:
+    """Runs a coroutine on a loop, which may be that of another thread. If there is none to run it, it runs here."""
+    if not loop or loop is asyncio.get_running_loop() or loop.is_closed():
+        return await coroutine
+    return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
+
+
+def block_on(loop: asyncio.AbstractEventLoop, coroutine: Coroutine[Any, Any, Result]) -> Result:
+    """Runs a coroutine on the loop of another thread. An exception such as KeyboardInterrupt cancels it."""
+    result = asyncio.run_coroutine_threadsafe(coroutine, loop)
     try:
-        return function()
-    except (StopIteration, SystemExit) as error:
-        raise RuntimeError(f"function raised {error!r}") from error
+        while not concurrent.futures.wait([result], timeout=1).done and not result.cancelled():
+            if loop.is_closed() and not result.done():
+                raise RuntimeError("the event loop of the Service was closed")
+        return result.result()
+    finally:
+        if not loop.is_closed():
+            result.cancel()

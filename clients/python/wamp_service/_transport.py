@@ -1,62 +1,17 @@
 """Autobahn's WebSocket transport, with detection of a dead router."""
 
 import asyncio
-import json
+import os
+from collections.abc import Callable
 from typing import Any
 
 from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocketClientProtocol
-from autobahn.wamp import message
-from autobahn.wamp.serializer import JsonObjectSerializer, Serializer
+from autobahn.wamp.serializer import JsonSerializer
 
-from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
 from ._settings import Settings
 
 # The silence timeout is divided into this many checks.
 _CHECKS = 8
-# Where the details are in the messages whose details Autobahn drops in part.
-_DETAILS_INDEX = {message.Invocation.MESSAGE_TYPE: 3, message.Event.MESSAGE_TYPE: 3}
-
-
-class _Json(JsonObjectSerializer):
-    """Keeps the details of the latest INVOCATION or EVENT, such as _term and _position."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.details: dict[str, Any] = {}
-
-    def unserialize(self, payload: bytes) -> Any:
-        try:
-            messages = super().unserialize(payload)
-        except ValueError:  # a string begins with the mark for binary data, but is not base64
-            messages = [json.loads(payload)]
-        fields = messages[0]
-        if fields[0] in _DETAILS_INDEX:
-            self.details = fields[_DETAILS_INDEX[fields[0]]]
-        return messages
-
-
-class _Serializer(Serializer):
-    SERIALIZER_ID = "json"
-
-    def __init__(self) -> None:
-        self.json = _Json()
-        super().__init__(self.json)
-
-
-def encode(msg: Any, max_size: int) -> bytes:
-    """Returns a message as JSON, or raises PayloadError. A router ends the session for a message above its limit."""
-    try:
-        payload: bytes = _Json().serialize(msg.marshal())
-    except Exception as error:
-        raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
-    if len(payload) > max_size:
-        raise PayloadError(PAYLOAD_SIZE_EXCEEDED, f"the message has {len(payload)} bytes, and the limit is {max_size}")
-    return payload
-
-
-def decode(payload: bytes) -> Any:
-    """Returns the message that encode has written."""
-    return _Serializer().unserialize(payload)[0]
 
 
 class Protocol(WampWebSocketClientProtocol):
@@ -67,18 +22,33 @@ class Protocol(WampWebSocketClientProtocol):
         self.closed = asyncio.Event()
         self.writable = asyncio.Event()
         self.writable.set()
+        # Gets each message first, and reports whether Autobahn is to be spared it.
+        self.intercept: Callable[[bytes], bool] = lambda _: False
+        self.on_send: Callable[[], None] = lambda: None  # called for each message that Autobahn sends
         # Checks since the last byte. Unlike a clock, they stop while the event loop is blocked.
         self._quiet = 0
+        self._reading = True
 
-    @property
-    def details(self) -> dict[str, Any]:
-        """All details of the INVOCATION or EVENT that is being dispatched."""
-        serializer: _Serializer = self._serializer
-        return serializer.json.details
+    def onMessage(self, payload: bytes, binary: bool) -> None:
+        if not self.intercept(payload):
+            super().onMessage(payload, binary)
+
+    def send(self, msg: Any) -> None:
+        self.on_send()
+        super().send(msg)
 
     def data_received(self, data: bytes) -> None:
         self._quiet = 0
         super().data_received(data)
+
+    def set_reading(self, reading: bool) -> None:
+        if reading == self._reading or not self.transport:
+            return
+        self._reading = reading
+        if reading:
+            self.transport.resume_reading()
+        else:
+            self.transport.pause_reading()
 
     def pause_writing(self) -> None:
         self.writable.clear()
@@ -95,22 +65,33 @@ class Protocol(WampWebSocketClientProtocol):
         if self.transport:
             self.transport.abort()
 
+    def disown(self) -> None:
+        """Closes a forked process's copy of the socket, which would keep the connection open beyond the parent's end.
+
+        The descriptor stays allocated, because the socket object still owns its number.
+        """
+        socket = self.transport.get_extra_info("socket") if self.transport else None
+        if socket and socket.fileno() >= 0:
+            with open(os.devnull) as null:
+                os.dup2(null.fileno(), socket.fileno(), inheritable=False)
+
     async def wait_for_silence(self, timeout: float) -> None:
-        """Returns when the router has sent nothing for timeout seconds."""
+        """Returns when the router has sent nothing for timeout seconds, during which the socket was read."""
         self.sendPing()  # a busy router sends heartbeats only to clients that have pinged
         while self._quiet < _CHECKS:
             await asyncio.sleep(timeout / _CHECKS)
-            self._quiet += 1
-            if self._quiet == 2:
+            self._quiet = self._quiet + 1 if self._reading else 0
+            if self._quiet == 2 or not self._reading:  # without reading, only a write reveals a closed connection
                 self.sendPing()
 
 
 async def dial(address: str, settings: Settings, session: Any) -> Protocol:
     """Connects to a router. The WebSocket handshake follows, and then Autobahn opens the session."""
     loop = asyncio.get_running_loop()
-    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[_Serializer()], loop=loop)
+    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[JsonSerializer()], loop=loop)
     factory.protocol = Protocol
-    factory.setProtocolOptions(openHandshakeTimeout=0)  # the caller has a timeout
+    # The caller has a timeout. Decoding a message checks its UTF-8, much faster than Autobahn does.
+    factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
     protocol: Protocol
     _, protocol = await loop.create_connection(
         factory,

@@ -1,0 +1,59 @@
+import importlib.util
+import unittest
+from typing import Any
+from unittest import mock
+
+from .router import CALL, ERROR, INVOCATION, PUBLISH, PUBLISHED, RouterTest
+
+TRACE = "a" * 32
+PARENT = f"00-{TRACE}-{'b' * 16}-01"
+
+
+class TracesTest(RouterTest):
+    async def pass_through(self, details: dict[str, Any]) -> list[dict[str, Any]]:
+        """Returns the options of a publication and of a failing call that a synchronous handler makes."""
+
+        @self.service.procedure("com.outer")
+        def handler() -> None:
+            self.service.sync.publish("com.t")
+            self.service.sync.call("com.inner")
+
+        peer = await self.join()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, details)
+        publish = await peer.expect(PUBLISH)
+        peer.send(PUBLISHED, publish[1], 1)
+        call = await peer.expect(CALL)
+        peer.send(ERROR, CALL, call[1], {}, "com.sold_out")
+        await peer.expect(ERROR)
+        return [publish[2], call[2]]
+
+    async def test_trace_continues_without_a_tracer(self) -> None:
+        for options in await self.pass_through({"traceparent": PARENT, "_tracestate": "a=1"}):
+            self.assertEqual((options["_traceparent"], options["_tracestate"]), (PARENT, "a=1"))
+
+    @unittest.skipUnless(importlib.util.find_spec("opentelemetry"), "OpenTelemetry is not installed")
+    async def test_handlers_and_requests_are_spans(self) -> None:
+        from opentelemetry.sdk.trace import TracerProvider
+        from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+        from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+
+        exporter = InMemorySpanExporter()
+        provider = TracerProvider()
+        provider.add_span_processor(SimpleSpanProcessor(exporter))
+        with mock.patch("opentelemetry.trace.get_tracer_provider", lambda: provider):
+            sent = await self.pass_through({"_traceparent": PARENT, "_tracestate": "a=1"})
+        spans: Any = exporter.get_finished_spans()
+        self.assertEqual(
+            [(span.name, span.kind.name, span.attributes.get("error.type")) for span in spans],
+            [
+                ("com.t", "PRODUCER", None),
+                ("com.inner", "CLIENT", "com.sold_out"),
+                ("com.outer", "SERVER", "com.sold_out"),
+            ],
+        )
+        self.assertEqual(f"{spans[2].parent.span_id:x}", "b" * 16)
+        for span, options in zip(spans, sent, strict=False):
+            self.assertEqual(span.parent.span_id, spans[2].context.span_id)
+            self.assertEqual(options["_traceparent"], f"00-{TRACE}-{span.context.span_id:016x}-01")
+            self.assertEqual(options["_tracestate"], "a=1")

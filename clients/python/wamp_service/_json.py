@@ -1,0 +1,116 @@
+"""WAMP's JSON, in which binary data is a string: the character \\0 and base64.
+
+Arguments are encoded once, and each message that carries them is put together from bytes. So a repeated call sends the
+data that it was given, whatever the program has done with it since.
+"""
+
+import base64
+import dataclasses
+import datetime
+import decimal
+import enum
+import json
+import sys
+import uuid
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
+
+WELCOME = 2
+GOODBYE = 6
+ERROR = 8
+PUBLISH = 16
+PUBLISHED = 17
+SUBSCRIBE = 32
+SUBSCRIBED = 33
+UNSUBSCRIBED = 35
+EVENT = 36
+CALL = 48
+CANCEL = 49
+RESULT = 50
+REGISTER = 64
+REGISTERED = 65
+UNREGISTER = 66
+UNREGISTERED = 67
+INVOCATION = 68
+INTERRUPT = 69
+YIELD = 70
+
+# A Message is the list of its fields, beginning with its type.
+Message = list[Any]
+
+
+def _to_json(value: Any) -> Any:
+    """Returns what is sent for a value that JSON does not have."""
+    if isinstance(value, bytes | bytearray | memoryview):
+        return "\0" + base64.b64encode(value).decode()
+    if isinstance(value, enum.Enum):
+        return value.value
+    if isinstance(value, datetime.date | datetime.time):
+        return value.isoformat()
+    if isinstance(value, uuid.UUID | decimal.Decimal):
+        return str(value)
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    pydantic = sys.modules.get("pydantic")  # a program that has a model has imported it
+    if pydantic and isinstance(value, pydantic.BaseModel):
+        try:
+            return value.model_dump(mode="json", by_alias=True)
+        except ValueError:  # pydantic writes bytes as text, which fails unless they are UTF-8
+            return value.model_dump(by_alias=True)
+    raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
+
+
+_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_json)
+
+
+def fields(*values: Any) -> bytes:
+    """Returns values as the fields of a message, each behind a comma. It raises PayloadError."""
+    try:
+        return b"," + _encoder.encode(values)[1:-1].encode()
+    except Exception as error:
+        raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+
+
+def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:
+    """Returns the last fields of a message with arguments. It raises PayloadError."""
+    if kwargs:
+        return fields(args, kwargs)
+    return fields(args) if args else b""
+
+
+def encode(kind: int, request: int, rest: bytes, max_size: int) -> bytes:
+    """Returns a message, or raises PayloadError. A router ends the session for a message above its limit."""
+    if kind == ERROR:
+        data = b"[%d,%d,%d%b]" % (ERROR, INVOCATION, request, rest)
+    else:
+        data = b"[%d,%d%b]" % (kind, request, rest)
+    if len(data) > max_size:
+        raise PayloadError(PAYLOAD_SIZE_EXCEEDED, f"the message has {len(data)} bytes, and the limit is {max_size}")
+    return data
+
+
+def decode(data: bytes) -> Message:
+    message: Message = json.loads(data.decode())
+    return _with_bytes(message) if b'"\\u0000' in data else message
+
+
+def _with_bytes(value: Any) -> Any:
+    if isinstance(value, list):
+        return [_with_bytes(item) for item in value]
+    if isinstance(value, dict):
+        return {key: _with_bytes(item) for key, item in value.items()}
+    if isinstance(value, str) and value.startswith("\0"):
+        try:
+            return base64.b64decode(value[1:], validate=True)
+        except ValueError:
+            return value
+    return value
+
+
+def arguments(message: Message, index: int) -> tuple[list[Any], dict[str, Any]]:
+    """Returns the positional and keyword arguments of a message, which begin at an index."""
+    args = message[index] if len(message) > index else None
+    kwargs = message[index + 1] if len(message) > index + 1 else None
+    return args if isinstance(args, list) else [], kwargs if isinstance(kwargs, dict) else {}

@@ -1,0 +1,59 @@
+"""Reads the partial results of a call."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from ._backlog import LIMIT, Backlog
+from ._calls import Call
+from ._errors import CANCELED, CallError
+from ._tasks import cancel
+
+END = object()
+
+
+class Stream:
+    """The partial results that a reader has not taken yet. Its methods run on the service's event loop.
+
+    With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
+    """
+
+    def __init__(self, call: Call, perform: Callable[[Call], Coroutine[Any, Any, Any]]) -> None:
+        call.on_progress = self._receive
+        self._call = call
+        self._perform = perform
+        self._items: Backlog[Any] = Backlog()
+        self._changed = asyncio.Event()
+        self._calling: asyncio.Task[Any] | None = None
+        self._ended = False  # the reader has got the final result
+
+    async def next(self) -> Any:
+        """Returns the next partial result, then the result unless that is None, and then END."""
+        if not self._calling:
+            self._calling = asyncio.create_task(self._perform(self._call))
+            self._calling.add_done_callback(lambda _: self._changed.set())
+        while not self._items and not self._calling.done():
+            self._changed.clear()
+            await self._changed.wait()
+        if self._items:
+            item = self._items.pop()
+            self._call.set_behind(self._items.half_full)
+            return item
+        result = None if self._ended else self._calling.result()
+        self._ended = True
+        return END if result is None else result
+
+    async def close(self) -> None:
+        if self._calling and self._calling.done() and not self._calling.cancelled():
+            self._calling.exception()  # an error behind the reader's last item is of no interest
+        elif self._calling:
+            await cancel(self._calling)
+
+    def _receive(self, item: Any, size: int) -> None:
+        if self._items.full:
+            self._call.abort(CallError(CANCELED, [f"the reader of {self._call.uri} is {LIMIT >> 20} MiB behind"]))
+            return
+        self._items.push(item, size)
+        self._changed.set()
+        if self._items.half_full:
+            self._call.set_behind(True)

@@ -24,6 +24,8 @@ export interface ServiceOptions {
   authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
   /** WAMP_TICKET_FILE */
   ticketFile?: string;
+  /** Returns the ticket or token to log in with. It is called for each connection. */
+  token?: () => string | Promise<string>;
   /** WAMP_SECRET_FILE */
   secretFile?: string;
   /** WAMP_CA_FILE */
@@ -40,13 +42,31 @@ export interface ServiceOptions {
   redialAfter?: number;
   /** With false, addresses are tried in their order instead of a random one. */
   spread?: boolean;
-  /** The size in bytes of the largest message that is sent. It should be the routers' limit; the default is 16 MiB. */
+  /** The size in bytes of the largest message that is sent, unless the router announces less. The default is 16 MiB. */
   maxMessageSize?: number;
   /** The default writes to standard error. */
   logger?: Logger;
 }
 
-export interface ProcedureOptions {
+/** A schema of zod, valibot or another library that implements https://standardschema.dev. */
+export interface Schema<Output = any> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+  };
+}
+
+type SchemaResult<Output> = { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
+
+interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+export interface ProcedureOptions<Args = any, Keywords = any> {
+  /** Checks and converts the array of arguments. A mismatch fails the call with wamp.error.invalid_argument. */
+  args?: Schema<Args>;
+  /** Checks and converts the object of keyword arguments. */
+  kwargs?: Schema<Keywords>;
   match?: Match;
   invoke?: Policy;
   /** The most calls that the routers give this handler at once. */
@@ -69,6 +89,12 @@ export interface CallOptions {
   timeout?: number | null;
   /** Lets the callee recognize a repeat. The default is random. */
   transactionHash?: string;
+  /** Cancels the call, which then rejects with the signal's reason. In a handler, pass invocation.signal on. */
+  signal?: AbortSignal;
+}
+
+export interface PublishOptions {
+  kwargs?: Kwargs;
 }
 
 /** The call that a handler is answering. */
@@ -110,9 +136,23 @@ export interface Lease {
 }
 
 /** A generator function streams its items as partial results. */
-export type Handler<Args extends any[] = any> = (args: Args, kwargs: Kwargs, invocation: Invocation) => unknown;
-export type EventHandler<Args extends any[] = any> = (args: Args, kwargs: Kwargs, event: Event) => unknown;
+export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown> =
+  (args: Args, kwargs: Keywords, invocation: Invocation) => Answer;
+export type EventHandler<Args extends any[] = any, Keywords = Kwargs> = (args: Args, kwargs: Keywords, event: Event) => unknown;
 export type Job = (lease: Lease) => unknown;
+
+/** The URIs of an Api. Without one, this is never and AnyUri is string. */
+type Uri<Api> = string extends keyof Api ? never : keyof Api & string;
+type AnyUri<Api> = string extends keyof Api ? string : never;
+type ArgsOf<Signature> = Signature extends (...args: infer Args) => unknown ? Args : never;
+type ReturnOf<Signature> = Signature extends (...args: any) => infer Value ? Awaited<Value> : never;
+/** The arguments may be left out if the procedure needs none. */
+type Request<Signature> = [] extends ArgsOf<Signature>
+  ? [args?: Readonly<ArgsOf<Signature>>, options?: CallOptions]
+  : [args: Readonly<ArgsOf<Signature>>, options?: CallOptions];
+type AnswerOf<Value> = [Value] extends [AsyncIterable<infer Item>] ? AsyncGenerator<Item> | Generator<Item> : Value | PromiseLike<Value>;
+type ResultOf<Value> = Value extends AsyncIterable<infer Item> ? Item[] : Value;
+type ItemOf<Value> = Value extends AsyncIterable<infer Item> ? Item : Value;
 
 /** Autobahn's session. Cast it to the Session of `@types/autobahn` for all its members. */
 export interface AutobahnSession {
@@ -142,6 +182,7 @@ export class ApplicationError extends Error {
 
 /** A call or publication has failed. */
 export class CallError extends ApplicationError {
+  constructor(error: string, args?: any[], kwargs?: Kwargs, notExecuted?: boolean);
   /** True only if it is certain that no callee has received the call. */
   notExecuted: boolean;
 }
@@ -149,42 +190,60 @@ export class CallError extends ApplicationError {
 /**
  * One instance of a service, or a caller: a connection to the routers with its procedures, subscriptions and jobs.
  * The jobs of a Service share one lease, so create a Service for each WampService that has jobs.
+ *
+ * Api maps URIs to signatures, such as `{'com.example.greet': (name: string) => string}`, and then types procedure, call
+ * and stream. A procedure that streams returns an AsyncIterable there.
  */
-export class Service {
+export class Service<Api = any> {
   /** Throws if a setting is bad. */
   constructor(options?: ServiceOptions);
   /** The name of this instance in the status of its WampService. */
   readonly instance: string;
   /** The fencing token of the call or job that is asking, or 0 for a procedure without terms. It throws elsewhere. */
   readonly term: number;
-  /** Autobahn's session, or null while there is none. What you register with it ends with it. */
+  /** Autobahn's session, or null while there is none, and in a browser. What you register with it ends with it. */
   readonly session: AutobahnSession | null;
   /** Whether the service has begun to stop. */
   readonly stopping: boolean;
 
   /** Registers a handler in each session. */
-  procedure<Args extends any[] = any>(uri: string, handler: Handler<Args>, options?: ProcedureOptions): void;
+  procedure<Name extends Uri<Api>, Keywords = Kwargs>(
+    uri: Name,
+    handler: Handler<ArgsOf<Api[Name]>, Keywords, AnswerOf<ReturnOf<Api[Name]>>>,
+    options?: ProcedureOptions<Readonly<ArgsOf<Api[Name]>>, Keywords>,
+  ): void;
+  procedure<Args extends any[] = any, Keywords = Kwargs>(
+    uri: AnyUri<Api>,
+    handler: Handler<Args, Keywords>,
+    options?: ProcedureOptions<Args, Keywords>,
+  ): void;
   /** Subscribes a handler in each session. The handler gets one event at a time. */
-  subscribe<Args extends any[] = any>(topic: string, handler: EventHandler<Args>, options?: SubscribeOptions): void;
+  subscribe<Args extends any[] = any, Keywords = Kwargs>(
+    topic: string,
+    handler: EventHandler<Args, Keywords>,
+    options?: SubscribeOptions,
+  ): void;
   /**
-   * Runs a job while this instance is active in the WampService of its first procedure. The job has to return when
+   * Runs a job while this instance is active in the WampService of its procedures. The job has to return when
    * lease.finishing is true. A job that fails or returns by itself is started again after a pause.
    */
   job(job: Job): void;
 
   /** Calls a procedure, or rejects with CallError. A call that was not executed is repeated until the timeout. */
-  call<T = any>(uri: string, args?: any[], options?: CallOptions): Promise<T>;
+  call<Name extends Uri<Api>>(uri: Name, ...request: Request<Api[Name]>): Promise<ResultOf<ReturnOf<Api[Name]>>>;
+  call<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: CallOptions): Promise<T>;
   /**
    * Calls a procedure, and yields its partial results and then its result, unless that is null. The call is not repeated
    * once it has yielded. Leaving the loop cancels the call.
    */
-  stream<T = any>(uri: string, args?: any[], options?: CallOptions): AsyncGenerator<T, void>;
-  /** Publishes an event and resolves when a router has accepted it, or rejects with CallError. It is not repeated. */
-  publish(topic: string, args?: any[], options?: { kwargs?: Kwargs }): Promise<void>;
+  stream<Name extends Uri<Api>>(uri: Name, ...request: Request<Api[Name]>): AsyncGenerator<ItemOf<ReturnOf<Api[Name]>>, void>;
+  stream<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: CallOptions): AsyncGenerator<T, void>;
+  /** Resolves when a router has accepted the event, or rejects with CallError. It is repeated only if it has reached nobody. */
+  publish(topic: string, args?: readonly any[], options?: PublishOptions): Promise<void>;
 
   /** Runs the service like the function run. */
   run(main?: () => unknown): Promise<void>;
-  /** Starts the service. It does not wait for a router, and handles no signals. */
+  /** Starts the service, also after a stop. It does not wait for a router, and handles no signals. */
   start(): void;
   /** Resolves when the service is connected, and has registered and subscribed everything, or is stopping. */
   ready(): Promise<void>;
@@ -196,4 +255,7 @@ export class Service {
  * Runs services until SIGTERM or Ctrl-C, or until main has returned. If something else keeps the process alive after a
  * signal, the process exits 5 s after the services have stopped. A second signal ends it at once.
  */
-export function run(services: Service[], main?: () => unknown): Promise<void>;
+export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
+
+// Without this line, the helper types would be exported too.
+export {};

@@ -1,7 +1,9 @@
 'use strict';
-const { Result } = require('autobahn');
 const { ApplicationError, CallError } = require('./lib/errors');
-const { run } = require('./lib/run');
+const { run } = require('./lib/main');
+const { platform } = require('./lib/node/index');
 const { Service } = require('./lib/service');
+
+const { Result } = platform;
 
 module.exports = { ApplicationError, CallError, Result, Service, run };

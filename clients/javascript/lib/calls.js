@@ -1,141 +1,210 @@
-// Makes calls and publications, and repeats them where that is safe.
+// Makes calls, and repeats them where that is safe.
 'use strict';
-const { randomBytes } = require('node:crypto');
-const { checkOptions, checkPayload, checkUri, isDuration } = require('./checks');
-const { CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, notConnected, text } = require('./errors');
-const { Flag, settled, waitAny } = require('./flag');
+const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
+const { CANCELED, CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
+const { Flag, waitAny } = require('./flag');
+const { CALL } = require('./messages');
+const { platform } = require('./node/index');
 const { REFUSALS } = require('./session');
 
-/** @import { CallOptions, Kwargs } from '..' */
+/** @import { CallOptions } from '..' */
 /** @import { Connection } from './connection' */
 /** @import { LocalSession } from './local' */
-/** @import { Session } from './session' */
+/** @import { Request, Session } from './session' */
+/** @import { TraceOptions } from './traces' */
 
+const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal'];
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
 // A repeat with less time than this would turn a refusal into a timeout, which says less.
 const MIN_ATTEMPT = 100;
+// The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
+// timeout, but at most by this time.
+const MAX_GRACE = 1000;
+const MAX_DELAY = 2 ** 31 - 1;
 
+/** One call with all its attempts. */
 class Call {
-  /** Set by the caller to give the call up. */
+  /** Gets a partial result and its size. @type {((value: any, size: number) => void) | undefined} */
+  onProgress;
+  /** Set when the caller has given the call up. */
   canceled = new Flag();
+  /** What a canceled call rejects with. @type {unknown} */
+  reason;
+
+  #payload;
+  #idempotent;
+  #timeout;
+  #transactionHash;
+  #deadline = Infinity;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
-  progressed = false;
+  #progressed = false;
+  /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
+  #open;
+  /** Ends the open attempt. @type {any} */
+  #timer;
 
   /**
    * @param {string} uri
-   * @param {any[]} args
+   * @param {readonly any[]} args
    * @param {CallOptions} options
-   * @param {(value: any) => void} [onProgress]
+   * @param {number | null} defaultTimeout
    */
-  constructor(uri, args, options, onProgress) {
+  constructor(uri, args, options, defaultTimeout) {
     checkUri(uri);
-    checkOptions(options, ['kwargs', 'idempotent', 'timeout', 'transactionHash']);
-    const { kwargs = {}, idempotent = false, timeout = onProgress ? null : DEFAULT_TIMEOUT } = options;
-    checkPayload(args, kwargs);
+    checkOptions(options, OPTIONS);
+    const { idempotent = false, timeout = defaultTimeout, signal } = options;
     if (timeout !== null && !isDuration(timeout)) {
       throw new TypeError(`timeout: ${text(timeout)} is not a positive number of milliseconds`);
     }
     if (typeof (options.transactionHash ?? '') !== 'string') {
       throw new TypeError(`transactionHash: ${text(options.transactionHash)} is not a string`);
     }
+    if (signal && typeof signal.addEventListener !== 'function') throw new TypeError(`signal: ${text(signal)} is not an AbortSignal`);
     this.uri = uri;
-    this.args = args;
-    this.kwargs = kwargs;
-    this.idempotent = idempotent;
-    this.timeout = timeout ?? Infinity;
-    this.transactionHash = options.transactionHash || randomBytes(16).toString('hex');
-    this.onProgress = onProgress;
+    this.signal = signal;
+    this.#payload = encodeArguments(args, options.kwargs);
+    this.#idempotent = idempotent;
+    this.#timeout = timeout ?? Infinity;
+    this.#transactionHash = options.transactionHash || randomHash();
   }
 
   /**
    * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
    * @param {Connection} connection
    * @param {(uri: string) => LocalSession | undefined} local an attempt goes to the routers unless this returns a session
+   * @param {TraceOptions | undefined} trace
    */
-  async perform(connection, local) {
-    const deadline = performance.now() + this.timeout;
-    let repeatUntil = deadline;
-    let backoff = FIRST_BACKOFF;
+  async perform(connection, local, trace) {
+    this.signal?.throwIfAborted();
+    const onAbort = () => this.cancel(this.signal?.reason);
+    this.signal?.addEventListener('abort', onAbort);
+    this.#deadline = performance.now() + this.#timeout;
+    let repeatUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
-    for (;;) {
-      const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-      const session = local(this.uri) ?? (await connection.wait(patience, this.canceled));
-      if (!session || this.canceled.isSet) throw failure ?? notConnected(connection.failure);
-      try {
-        return await this.#attempt(session, deadline);
-      } catch (error) {
-        if (!(error instanceof CallError)) throw error;
-        const repeat = this.mayRepeat(error, session.abilities.x_marks_refusals === true);
-        if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
-        failure = error;
-        if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;
-        if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) throw error;
+    try {
+      for (let backoff = FIRST_BACKOFF; ; backoff = Math.min(2 * backoff, MAX_BACKOFF)) {
+        const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
+        const session = local(this.uri) ?? connection.usable ?? (await connection.wait(patience, this.canceled));
+        if (this.canceled.isSet) throw this.reason;
+        if (!session) throw failure ?? notConnected(connection.failure);
+        try {
+          return toValue(await this.#attempt(session, trace));
+        } catch (error) {
+          if (this.canceled.isSet || !(error instanceof CallError)) throw error;
+          const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
+          if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
+          failure = error;
+          if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;
+          if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) throw error;
+        } finally {
+          this.#open = undefined;
+          clearTimeout(this.#timer);
+        }
+        const pause = (backoff * (1 + Math.random())) / 2;
+        await waitAny([this.canceled], Math.min(pause, repeatUntil - performance.now() - MIN_ATTEMPT));
       }
-      const pause = (backoff * (1 + Math.random())) / 2;
-      await waitAny([this.canceled], Math.min(pause, repeatUntil - performance.now() - MIN_ATTEMPT));
-      backoff = Math.min(2 * backoff, MAX_BACKOFF);
+    } finally {
+      this.signal?.removeEventListener('abort', onAbort);
     }
+  }
+
+  /**
+   * Gives the call up.
+   * @param {unknown} reason
+   */
+  cancel(reason) {
+    if (this.canceled.isSet) return;
+    this.reason = reason;
+    this.canceled.set();
+    this.abort(reason);
+  }
+
+  /**
+   * Cancels the open attempt, and fails it with an error.
+   * @param {unknown} error
+   */
+  abort(error) {
+    if (!this.#open) return;
+    const { session, request } = this.#open;
+    this.#open = undefined;
+    request.reject(error);
+    session.cancel(request);
+  }
+
+  /** @param {boolean} behind */
+  setBehind(behind) {
+    this.#open?.session.setBehind(this.#open.request, behind);
   }
 
   /**
    * @param {CallError} error
    * @param {boolean} marksRefusals
    */
-  mayRepeat(error, marksRefusals) {
-    if (this.progressed || error.error === PAYLOAD_SIZE_EXCEEDED) return false;
+  #mayRepeat(error, marksRefusals) {
+    if (this.#progressed || error.error === PAYLOAD_SIZE_EXCEEDED || error.error === TIMEOUT) return false;
     if (error.notExecuted) return true;
     const perhapsRefused = REFUSALS.includes(error.error) && !marksRefusals;
-    return this.idempotent && (error instanceof SessionLostError || error.error === 'wamp.error.canceled' || perhapsRefused);
+    return this.#idempotent && (error instanceof SessionLostError || error.error === CANCELED || perhapsRefused);
   }
 
   /**
    * @param {Session | LocalSession} session
-   * @param {number} deadline
+   * @param {TraceOptions | undefined} trace
    */
-  async #attempt(session, deadline) {
-    const remaining = deadline - performance.now();
+  #attempt(session, trace) {
+    const { abilities } = session;
+    const remaining = this.#deadline - performance.now();
     const options = {
-      transaction_hash: this.transactionHash,
-      timeout: remaining < Infinity ? wireTimeout(remaining, session.abilities.x_timeout_unit) : undefined,
+      transaction_hash: this.#transactionHash,
+      timeout: remaining < Infinity ? wireTimeout(remaining, abilities.x_timeout_unit) : undefined,
       receive_progress: this.onProgress ? true : undefined,
+      _traceparent: trace?._traceparent,
+      _tracestate: trace?._tracestate,
     };
-    const { result, cancel } = session.call(this.uri, this.args, this.kwargs, options, (value) => {
-      this.progressed = true;
-      this.onProgress?.(value);
-    });
-    const answered = settled(result);
-    await waitAny([answered, this.canceled], remaining);
-    if (answered.isSet) return result;
-    cancel();
-    if (this.canceled.isSet) throw new CallError('wamp.error.canceled', ['the caller has canceled the call']);
-    throw new CallError('wamp.error.timeout', [`no result from ${this.uri} within ${this.timeout} ms`]);
+    this.#setTimer(remaining + (abilities.x_marks_timeouts ? Math.min(MAX_GRACE, this.#timeout / 4) : 0));
+    const rest = `,${JSON.stringify(options)},${JSON.stringify(this.uri)}${this.#payload}`;
+    const request = session.request(CALL, rest, this.onProgress && ((result, size) => this.#onAnswer(result, size)));
+    this.#open = { session, request };
+    return request.answer;
+  }
+
+  /** @param {number} delay */
+  #setTimer(delay) {
+    clearTimeout(this.#timer);
+    if (delay === Infinity) return;
+    const timeOut = () => this.abort(new CallError(TIMEOUT, [`no result from ${this.uri} within ${this.#timeout} ms`]));
+    this.#timer = setTimeout(timeOut, Math.min(Math.max(0, Math.ceil(delay)), MAX_DELAY));
+  }
+
+  /**
+   * @param {any[]} result
+   * @param {number} size
+   */
+  #onAnswer(result, size) {
+    if (!result[2].progress) return;
+    if (!this.#progressed) this.#setTimer(this.#deadline - performance.now()); // the router has nothing to add to a timeout now
+    this.#progressed = true;
+    this.onProgress?.(toValue(result), size);
   }
 }
 
 /**
- * Publishes an event. If the session closes before the event is sent, it waits for the next session.
- * @param {Connection} connection
- * @param {string} topic
- * @param {any[]} args
- * @param {Kwargs | undefined} kwargs
+ * Returns the only value of a RESULT, or a Result if it has several, as Autobahn does.
+ * @param {any[]} result
  */
-async function publish(connection, topic, args, kwargs) {
-  const deadline = performance.now() + DEFAULT_TIMEOUT;
-  while (performance.now() < deadline) {
-    const session = await connection.wait(deadline - performance.now());
-    if (!session) break;
-    try {
-      await session.request((wamp) => wamp.publish(topic, args, kwargs, { acknowledge: true }));
-      return;
-    } catch (error) {
-      if (!(error instanceof SessionLostError && error.notExecuted)) throw error;
-    }
-    await waitAny([session.ended], deadline - performance.now());
-  }
-  throw notConnected(connection.failure);
+function toValue(result) {
+  const args = result[3] ?? [];
+  const kwargs = result[4];
+  return args.length > 1 || (kwargs && Object.keys(kwargs).length > 0) ? new platform.Result(args, kwargs) : (args[0] ?? null);
+}
+
+/** Returns 32 hexadecimal digits. A page that was loaded without TLS has no randomUUID, which is the faster way. */
+function randomHash() {
+  if (crypto.randomUUID) return crypto.randomUUID().replaceAll('-', '');
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /**
@@ -147,4 +216,4 @@ function wireTimeout(milliseconds, unit) {
   return Math.max(1, Math.ceil(unit === 's' ? milliseconds / 1000 : milliseconds));
 }
 
-module.exports = { Call, DEFAULT_TIMEOUT, publish, wireTimeout };
+module.exports = { Call, DEFAULT_TIMEOUT };

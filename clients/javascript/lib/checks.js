@@ -1,6 +1,7 @@
 // Checks of arguments, so that a mistake is reported where it is made.
 'use strict';
-const { text } = require('./errors');
+const { PayloadError, text } = require('./errors');
+const { payload } = require('./json');
 
 // The longest delay of a timer.
 const MAX_MILLISECONDS = 2 ** 31 - 1;
@@ -54,13 +55,19 @@ function checkFunction(handler) {
 }
 
 /**
+ * Returns the arguments of a call or publication as the last fields of its message.
  * @param {unknown} args
  * @param {unknown} kwargs
  */
-function checkPayload(args, kwargs) {
+function encodeArguments(args, kwargs = {}) {
   if (!Array.isArray(args)) throw new TypeError(`the arguments must be an array, got ${text(args)}`);
   if (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs)) {
     throw new TypeError(`kwargs must be an object, got ${text(kwargs)}`);
+  }
+  try {
+    return payload(args, kwargs);
+  } catch (error) {
+    throw error instanceof PayloadError ? error.forCaller() : error;
   }
 }
 
@@ -69,4 +76,4 @@ function isDuration(milliseconds) {
   return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_MILLISECONDS;
 }
 
-module.exports = { checkChoice, checkFunction, checkOptions, checkPayload, checkPositiveInteger, checkUri, isDuration, isUri };
+module.exports = { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, encodeArguments, isDuration, isUri };

@@ -2,6 +2,7 @@
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
+const { platform } = require('./node/index');
 const { Session } = require('./session');
 
 /** @import { Settings } from './settings' */
@@ -11,9 +12,6 @@ const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
 // The last requests of a stopping service wait this long for a session: enough to change to another router.
 const FINISHING_TIMEOUT = 2000;
-const SILENCE_WITH_HEARTBEATS = 2000;
-// A router without heartbeats is silent for as long as a large message to it is under way.
-const SILENCE_WITHOUT_HEARTBEATS = 30_000;
 const FIRST_BACKOFF = 50;
 const MAX_BACKOFF = 1000;
 
@@ -50,18 +48,29 @@ class Connection {
     return this.#session?.joined.isSet && !this.#session.ended.isSet ? this.#session : undefined;
   }
 
+  /** The open session, unless new requests have to wait for a sign of its router. */
+  get usable() {
+    const session = this.session;
+    return session?.inDoubt ? undefined : session;
+  }
+
+  /** The limit in the latest session. */
+  get maxMessageSize() {
+    return (this.#session ?? this.#settings).maxMessageSize;
+  }
+
   /**
-   * Returns the open session, or undefined if there is none within the timeout.
+   * Returns the usable session, or undefined if there is none within the timeout.
    * @param {number} timeout
    * @param {Flag} canceled ends the wait
    */
   async wait(timeout, canceled = new Flag()) {
     const deadline = performance.now() + timeout;
-    if (!this.session) {
+    if (!this.usable) {
       await this.#waitUntil(deadline, [this.#finishing, this.#leaving, canceled]);
       await this.#waitUntil(Math.min(deadline, performance.now() + FINISHING_TIMEOUT), [this.#leaving, canceled]);
     }
-    return this.session;
+    return this.usable;
   }
 
   /** Limits each wait for a session, so that a service without a router stops soon. */
@@ -74,7 +83,7 @@ class Connection {
    * @param {Flag[]} interrupts
    */
   async #waitUntil(deadline, interrupts) {
-    while (!this.session && performance.now() < deadline && !interrupts.some((flag) => flag.isSet)) {
+    while (!this.usable && performance.now() < deadline && !interrupts.some((flag) => flag.isSet)) {
       this.#joined.clear();
       await waitAny([this.#joined, ...interrupts], deadline - performance.now());
     }
@@ -106,7 +115,7 @@ class Connection {
     this.#leaving.set();
     const session = this.session;
     if (session) {
-      session.autobahn.leave();
+      session.leave();
       await waitAny([session.ended], LEAVE_TIMEOUT);
     }
     this.#session?.end('the service has stopped');
@@ -154,8 +163,8 @@ class Connection {
     this.#settings.logger.info(`connected to ${address}`);
     this.#logged.clear();
     const joined = performance.now();
-    const silence = session.abilities.x_heartbeats ? SILENCE_WITH_HEARTBEATS : SILENCE_WITHOUT_HEARTBEATS;
-    session.watch((this.#settings.silenceTimeout ?? silence) + connecting); // longer on a slow line
+    const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
+    session.watch(silence + connecting, () => this.#joined.set()); // longer on a slow line
     this.#joined.set();
     await this.#serve(session);
     await waitAny([session.ended]);

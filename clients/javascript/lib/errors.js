@@ -1,9 +1,12 @@
 // The errors of handlers and of requests.
 'use strict';
-const { inspect } = require('node:util');
+const { describe } = require('./node/values');
 
 /** @import { Kwargs } from '..' */
 
+const CANCELED = 'wamp.error.canceled';
+const TIMEOUT = 'wamp.error.timeout';
+const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
 const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
 
@@ -85,7 +88,7 @@ function notConnected(cause) {
 function text(value) {
   if (typeof value === 'string') return value;
   if (value instanceof Error) return `${value.name}: ${value.message}`;
-  return inspect(value, { depth: 1, breakLength: Infinity });
+  return describe(value);
 }
 
 /**
@@ -97,5 +100,6 @@ function trace(error) {
 }
 
 module.exports = {
-  ApplicationError, CallError, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError, SessionLostError, notConnected, text, trace,
+  CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, TIMEOUT,
+  ApplicationError, CallError, PayloadError, SessionLostError, notConnected, text, trace,
 };

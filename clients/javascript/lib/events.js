@@ -1,91 +1,143 @@
 // Runs the handlers of subscriptions.
 'use strict';
-const { setImmediate: nextTurn } = require('node:timers/promises');
+const { Backlog, LIMIT } = require('./backlog');
 const { trace } = require('./errors');
+const { fields } = require('./json');
+const { SUBSCRIBE } = require('./messages');
+const { platform } = require('./node/index');
+const { handling } = require('./traces');
 
-/** @import { EventHandler, Kwargs, Logger, SubscribeOptions } from '..' */
+/** @import { Event, EventHandler } from '..' */
+/** @import { Owner } from './procedures' */
 /** @import { Session } from './session' */
+
+/**
+ * @typedef {object} SubscriptionDeclaration
+ * @property {string} uri
+ * @property {string} match
+ * @property {EventHandler} handler
+ * @property {(() => unknown) | undefined} onGap
+ * @property {string | undefined} position where the next start of the Service resumes: behind the last event that the
+ *   handler has got. It is undefined without resume
+ */
 
 /** A handler that gets the events of a topic one after the other, in order. */
 class Subscription {
-  /** At most one promise, which settles when #queue is empty. @type {Set<Promise<unknown>>} */
-  running = new Set();
-
-  #handler;
-  #onGap;
-  #logger;
+  #declaration;
+  #owner;
   /** Behind the last event in #queue, which outlives the session. It is undefined if the subscription does not resume. */
   #position;
-  /** @type {(() => unknown)[]} */
-  #queue = [];
+  /** A gap has no message. @type {Backlog<{event: Event, message?: any[]}>} */
+  #queue = new Backlog();
+  /** Counts the events since #queue was full. While it is not 0, all are dropped, which makes them one gap. */
+  #dropped = 0;
+  #delivering = false;
   #closed = false;
-  /** Autobahn's Subscription. @type {any} */
-  #subscription;
+  /** The session to which #subscription belongs. @type {Session | undefined} */
+  #session;
+  #subscription = 0;
 
   /**
-   * @param {string} topic
-   * @param {EventHandler} handler
-   * @param {SubscribeOptions} options
-   * @param {Logger} logger
+   * @param {SubscriptionDeclaration} declaration
+   * @param {Owner} owner
    */
-  constructor(topic, handler, { match = 'exact', resume = false, onGap }, logger) {
-    this.uri = topic;
-    this.match = match;
-    this.action = `subscribe to ${topic}`;
-    this.#handler = handler;
-    this.#position = resume === true ? '' : resume === false ? undefined : resume;
-    if (onGap && this.#position === undefined) throw new TypeError('onGap needs resume');
-    this.#onGap = onGap ?? (() => logger.warn(`events of ${topic} may be missing`));
-    this.#logger = logger;
+  constructor(declaration, owner) {
+    this.uri = declaration.uri;
+    this.action = `subscribe to ${this.uri}`;
+    this.#declaration = declaration;
+    this.#position = declaration.position;
+    this.#owner = owner;
   }
 
   /** @param {Session} session */
   isOpen(session) {
-    return this.#subscription?.session === session.autobahn && this.#subscription.active;
+    return this.#session === session && session.subscribers.has(this.#subscription);
   }
 
   /** @param {Session} session */
   async open(session) {
-    /** @type {(args: any[], kwargs: Kwargs) => void} */
-    const receive = (args, kwargs) => this.#receive(args, kwargs, session.dispatched[3]);
-    const options = { match: this.match, _position: this.#position };
-    const missed = this.#subscription && this.#position === ''; // no router has named a position to resume from
-    this.#subscription = await session.request((wamp) => wamp.subscribe(this.uri, receive, options));
-    if (missed) this.#receive([], {}, { _notice: 'gap' });
+    const options = { match: this.#declaration.match, _position: this.#position };
+    await session.request(SUBSCRIBE, fields(options, this.uri), (subscribed) => {
+      const missed = this.#session && this.#position === ''; // no router has named a position to resume from
+      if (missed) this.#push({ topic: this.uri, position: '', details: {} });
+      this.#session = session;
+      this.#subscription = subscribed[2];
+      session.subscribers.set(this.#subscription, (message, size) => this.#receive(message, size));
+    }).answer;
   }
 
   /** Drops the events whose handler has not begun. */
   close() {
+    const waiting = this.#queue.length;
+    if (waiting > 0) this.#owner.logger.warn(`dropped ${waiting + this.#dropped} events of ${this.uri}: the service is stopping`);
+    else this.#declaration.position = this.#position;
     this.#closed = true;
+    this.#queue = new Backlog();
   }
 
   /**
-   * @param {any[]} args
-   * @param {Kwargs} kwargs
-   * @param {Kwargs} details
+   * @param {any[]} message
+   * @param {number} size
    */
-  #receive(args, kwargs, details) {
+  #receive(message, size) {
     if (this.#closed) return;
+    const details = message[3];
     if (this.#position !== undefined) this.#position = details._position ?? this.#position;
     const event = { topic: details.topic ?? this.uri, position: this.#position, details };
-    if (details._notice === undefined) this.#queue.push(() => this.#handler(args, kwargs, event));
-    if (details._notice === 'gap') this.#queue.push(this.#onGap);
-    if (this.#queue.length > 0 && this.running.size === 0) this.running.add(this.#deliver());
+    if (details._notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop(event);
+    else if (details._notice === undefined) this.#push(event, message, size);
+    else if (details._notice === 'gap' && this.#dropped === 0) this.#push(event);
+  }
+
+  /** @param {Event} event */
+  #drop(event) {
+    if (this.#dropped === 0) {
+      this.#owner.logger.warn(`dropping events of ${this.uri}: its handler is ${LIMIT >> 20} MiB behind`);
+      if (this.#declaration.onGap) this.#push(event);
+    }
+    this.#dropped++;
+  }
+
+  /**
+   * @param {Event} event
+   * @param {any[]} [message]
+   */
+  #push(event, message, size = 0) {
+    this.#queue.push({ event, message }, size);
+    if (!this.#delivering) void this.#deliver();
   }
 
   async #deliver() {
+    const { handlers, logger } = this.#owner;
+    this.#delivering = true;
+    handlers.add();
     while (this.#queue.length > 0) {
-      for (const handle of this.#queue.splice(0)) {
-        await nextTurn(); // a backlog must not block renewals of the lease
-        if (this.#closed) break;
-        try {
-          await handle();
-        } catch (error) {
-          this.#logger.error(`the handler of ${this.uri} failed: ${trace(error)}`);
-        }
+      await platform.nextTurn(); // a backlog must not block renewals of the lease
+      if (this.#queue.length === 0) break; // close has dropped it
+      const { event, message } = this.#queue.pop();
+      if (this.#dropped > 0 && !this.#queue.halfFull) {
+        logger.warn(`dropped ${this.#dropped} events of ${this.uri}`);
+        this.#dropped = 0;
+      }
+      this.#declaration.position = event.position;
+      try {
+        await handling(event.topic, 'CONSUMER', event.details, {}, () => this.#handle(event, message));
+      } catch (error) {
+        logger.error(`the handler of ${this.uri} failed: ${trace(error)}`);
       }
     }
-    this.running.clear();
+    this.#delivering = false;
+    handlers.done();
+  }
+
+  /**
+   * @param {Event} event
+   * @param {any[] | undefined} message
+   */
+  #handle(event, message) {
+    const { handler, onGap } = this.#declaration;
+    if (message) return handler(message[4] ?? [], message[5] ?? {}, event);
+    return onGap ? onGap() : this.#owner.logger.warn(`events of ${this.uri} may be missing`);
   }
 }
 

@@ -9,6 +9,7 @@ class Flag {
 
   set() {
     this.isSet = true;
+    if (this.waiters.size === 0) return;
     for (const wake of [...this.waiters]) wake();
   }
 
@@ -47,4 +48,27 @@ function settled(promise) {
   return flag;
 }
 
-module.exports = { Flag, settled, waitAny };
+/** Counts work in progress. */
+class Counter {
+  #count = 0;
+  #zero = new Flag();
+
+  add() {
+    this.#count++;
+  }
+
+  done() {
+    this.#count--;
+    if (this.#count === 0) this.#zero.set();
+  }
+
+  /** Resolves when no work is in progress. */
+  async idle() {
+    while (this.#count > 0) {
+      this.#zero.clear();
+      await waitAny([this.#zero]);
+    }
+  }
+}
+
+module.exports = { Counter, Flag, settled, waitAny };

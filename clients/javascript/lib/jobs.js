@@ -3,12 +3,15 @@
 // All jobs of a Service share one lease. It is requested when a job is due, renewed while any job runs, and released when
 // the last one has returned. No request follows the release, because it would take the lease again.
 'use strict';
-const { setImmediate: nextTurn } = require('node:timers/promises');
-const { CallError, SessionLostError, trace } = require('./errors');
+const { CallError, INVALID_ARGUMENT, SessionLostError, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
+const { fields } = require('./json');
+const { CALL } = require('./messages');
+const { platform } = require('./node/index');
+const { scopes } = require('./scope');
 
-/** @import { Job, Lease, Logger } from '..' */
-/** @import { Current, Procedure } from './procedures' */
+/** @import { Job, Kwargs, Lease } from '..' */
+/** @import { Owner, Procedure } from './procedures' */
 /** @import { Session } from './session' */
 /** @typedef {{held: boolean, term: number, recalled: boolean, until: number}} Grant */
 /** @typedef {{run: Job, running: boolean, due: number, backoff: number}} JobState */
@@ -20,6 +23,8 @@ const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
 const REFUSED_PAUSE = 500; // after a request for the lease has failed
 const RECALLED_PAUSE = 50; // after a grant that had to be released at once
+// The answers to a request for the lease of a procedure that belongs to no WampService.
+const NO_LEASE = [INVALID_ARGUMENT, 'wamp.error.no_such_registration'];
 
 /** A lease that this instance holds. */
 class Tenure {
@@ -42,7 +47,7 @@ class Tenure {
       },
       async sleep(milliseconds) {
         await waitAny([tenure.finish], milliseconds);
-        await nextTurn(); // waitAny does not yield to the event loop once the flag is set
+        await platform.nextTurn(); // waitAny does not yield to the event loop once the flag is set
       },
     };
   }
@@ -57,37 +62,42 @@ class Tenure {
 class Jobs {
   /** @type {JobState[]} */
   #jobs;
-  #anchor;
-  #current;
+  #owner;
   #stopping;
   #logger;
   /** @type {Session | undefined} */
   #session;
+  /** The procedures that may have a lease. The first one names the service in requests for the lease. @type {Procedure[]} */
+  #anchors = [];
+  /** The anchors that the router has refused in this round. @type {Map<Procedure, CallError>} */
+  #leaseless = new Map();
   #offered = new Flag();
+  /** A job has failed since the last request, which the next one reports for the status. */
+  #failed = false;
   /** The last refusal that was logged. */
   #refusal = '';
 
   /**
    * @param {Job[]} jobs
-   * @param {Procedure} anchor names the service in requests for the lease
-   * @param {Current} current
+   * @param {Owner} owner
    * @param {Flag} stopping
-   * @param {Logger} logger
    */
-  constructor(jobs, anchor, current, stopping, logger) {
+  constructor(jobs, owner, stopping) {
     this.#jobs = jobs.map((run) => ({ run, running: false, due: 0, backoff: FIRST_BACKOFF }));
-    this.#anchor = anchor;
-    this.#current = current;
+    this.#owner = owner;
     this.#stopping = stopping;
-    this.#logger = logger;
+    this.#logger = owner.logger;
   }
 
   /**
-   * Sets the session in which all procedures are registered.
+   * Sets the session, and the procedures that it has registered in the order of their declaration.
    * @param {Session | undefined} session
+   * @param {Procedure[]} registered
    */
-  offer(session) {
-    this.#session = session;
+  offer(session, registered) {
+    this.#session = registered.length > 0 ? session : undefined;
+    this.#anchors = registered;
+    this.#leaseless.clear();
     this.#offered.set();
   }
 
@@ -101,7 +111,7 @@ class Jobs {
       } else if (pause > 0) {
         await waitAny([this.#stopping], pause);
       } else {
-        await this.#turn(this.#session);
+        await this.#turn(this.#session, this.#anchors[0]);
       }
     }
   }
@@ -114,35 +124,51 @@ class Jobs {
   /**
    * Asks for the lease once, and runs the jobs if it is granted.
    * @param {Session} session
+   * @param {Procedure} anchor
    */
-  async #turn(session) {
-    const asking = this.#request(session);
+  async #turn(session, anchor) {
+    const asking = this.#request(session, anchor);
     await waitAny([settled(asking), this.#stopping]);
     if (this.#stopping.isSet) {
-      await this.#release(session); // the grant may be under way
+      await this.#release(session, anchor); // the grant may be under way
       return;
     }
     const grant = await asking;
     if (!grant) {
-      await waitAny([this.#stopping, session.ended], REFUSED_PAUSE);
+      if (!this.#tryNext(anchor)) await waitAny([this.#stopping, session.ended], REFUSED_PAUSE);
     } else if (grant.held) {
       const usable = !grant.recalled && performance.now() < grant.until;
-      if (usable) await this.#hold(session, new Tenure(grant));
-      await this.#release(session);
+      if (usable) await this.#hold(session, anchor, new Tenure(grant));
+      await this.#release(session, anchor);
       if (!usable) await waitAny([this.#stopping], RECALLED_PAUSE);
     }
   }
 
   /**
+   * Moves a procedure without a lease to the end, and reports whether another one is yet to be tried.
+   * @param {Procedure} anchor
+   */
+  #tryNext(anchor) {
+    if (!this.#leaseless.has(anchor) || !this.#anchors.includes(anchor)) return false;
+    this.#anchors = [...this.#anchors.filter((other) => other !== anchor), anchor];
+    const refusal = this.#leaseless.get(this.#anchors[0]);
+    if (!refusal) return true;
+    this.#logRefusal(refusal);
+    this.#leaseless.clear();
+    return false;
+  }
+
+  /**
    * @param {Session} session
+   * @param {Procedure} anchor
    * @param {Tenure} tenure
    */
-  async #hold(session, tenure) {
+  async #hold(session, anchor, tenure) {
     const { lease } = tenure;
     const returned = new Flag();
     const anyRunning = () => this.#jobs.some((job) => job.running);
     this.#logger.info(`lease acquired in term ${lease.term}`);
-    void this.#renew(session, tenure);
+    void this.#renew(session, anchor, tenure);
     while (!lease.finishing && !this.#stopping.isSet) {
       returned.clear();
       for (const job of this.#jobs) {
@@ -169,12 +195,13 @@ class Jobs {
     const began = performance.now();
     job.running = true;
     try {
-      await this.#current.run(lease, job.run, lease);
+      await scopes.run({ owner: this.#owner, term: lease.term }, () => job.run.call(null, lease));
       job.backoff = FIRST_BACKOFF;
       if (!lease.finishing) job.due = performance.now() + RESTART_PAUSE;
     } catch (error) {
       if (lease.lost && /** @type {any} */ (error)?.name === 'AbortError') return;
       if (performance.now() - began > MAX_BACKOFF) job.backoff = FIRST_BACKOFF;
+      this.#failed = true;
       this.#logger.error(`job ${job.run.name || 'without a name'} failed; next attempt in ${job.backoff / 1000} s: ${trace(error)}`);
       job.due = performance.now() + job.backoff;
       job.backoff = Math.min(2 * job.backoff, MAX_BACKOFF);
@@ -187,13 +214,14 @@ class Jobs {
   /**
    * Renews the lease until it is lost.
    * @param {Session} session
+   * @param {Procedure} anchor
    * @param {Tenure} tenure
    */
-  async #renew(session, tenure) {
+  async #renew(session, anchor, tenure) {
     const { lease } = tenure;
     while (!lease.lost) {
       const expiry = setTimeout(() => tenure.lose(), tenure.until - performance.now());
-      const grant = await this.#request(session);
+      const grant = await this.#request(session, anchor);
       clearTimeout(expiry);
       if (!grant?.held || grant.term !== lease.term || lease.lost) break;
       tenure.until = grant.until;
@@ -205,28 +233,48 @@ class Jobs {
   /**
    * Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration.
    * @param {Session} session
+   * @param {Procedure} anchor
    * @returns {Promise<Grant | undefined>}
    */
-  async #request(session) {
+  async #request(session, anchor) {
     const sent = performance.now();
     try {
-      const kwargs = { match: this.#anchor.match, wait: true };
-      const answer = await session.call('wamp.service.lease', [this.#anchor.uri], kwargs, {}).result;
+      const [, , , [answer]] = await this.#call(session, anchor, 'wamp.service.lease', { wait: true });
       this.#refusal = '';
+      this.#leaseless.clear();
       return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE * answer.duration };
     } catch (error) {
-      if (error instanceof CallError && !(error instanceof SessionLostError)) {
-        if (error.error !== this.#refusal) this.#logger.warn(`no lease: ${error.message}`);
-        this.#refusal = error.error;
-      }
+      if (!(error instanceof CallError) || error instanceof SessionLostError) return undefined;
+      if (NO_LEASE.includes(error.error)) this.#leaseless.set(anchor, error);
+      else this.#logRefusal(error);
       return undefined;
     }
   }
 
-  /** @param {Session} session */
-  async #release(session) {
-    const { result } = session.call('wamp.service.release', [this.#anchor.uri], { match: this.#anchor.match }, {});
-    await result.catch(() => {}); // a lease that is not released expires
+  /** @param {CallError} error */
+  #logRefusal(error) {
+    if (error.error !== this.#refusal) this.#logger.warn(`no lease: ${error.message}`);
+    this.#refusal = error.error;
+  }
+
+  /**
+   * @param {Session} session
+   * @param {Procedure} anchor
+   */
+  async #release(session, anchor) {
+    await this.#call(session, anchor, 'wamp.service.release', {}).catch(() => {}); // a lease that is not released expires
+  }
+
+  /**
+   * @param {Session} session
+   * @param {Procedure} anchor
+   * @param {string} uri
+   * @param {Kwargs} kwargs
+   */
+  #call(session, anchor, uri, kwargs) {
+    const failed = this.#failed || undefined;
+    this.#failed = false;
+    return session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed })).answer;
   }
 }
 

@@ -4,19 +4,24 @@
 // have answered. If such a handler called a procedure of its own service, the routers would have to activate the standby
 // beside it. So that call runs in this process instead, in the term of the handler.
 'use strict';
-const autobahn = require('autobahn');
 const { CallError, PayloadError } = require('./errors');
 const { decode, encode } = require('./json');
+const { CALL, ERROR, INVOCATION } = require('./messages');
+const { Request } = require('./session');
 
 /** @import { Kwargs } from '..' */
 /** @import { Procedure } from './procedures' */
+/** @import { Receiver } from './session' */
 
-/** Takes the place of Session for both sides of a call. Values are converted as if they had passed a router. */
+/** Takes the place of Session for both sides of one call. Messages are converted as if they had passed a router. */
 class LocalSession {
   /** No error of the handler is a refusal. @type {Kwargs} */
   abilities = { x_marks_refusals: true };
+  /** @type {Map<number, () => void>} */
+  invocations = new Map();
   backlog = 0;
 
+  #request = new Request(CALL, 1);
   #procedure;
   #term;
   #maxMessageSize;
@@ -33,62 +38,56 @@ class LocalSession {
   }
 
   /**
-   * @param {string} uri
-   * @param {any[]} args
-   * @param {Kwargs} kwargs
-   * @param {Kwargs} options
-   * @param {(value: any) => void} onProgress
+   * Starts the handler for a CALL.
+   * @param {number} type
+   * @param {string} rest
+   * @param {Receiver} [onAnswer]
    */
-  call(uri, args, kwargs, options, onProgress) {
-    let payload;
+  request(type, rest, onAnswer) {
+    const request = this.#request;
+    request.onAnswer = onAnswer;
     try {
-      payload = this.#convert(args, kwargs);
+      const [, , options, , ...payload] = decode(encode(type, request.id, rest, this.#maxMessageSize));
+      this.#procedure.begin(this, [INVOCATION, request.id, 0, { ...options, _term: this.#term }, ...payload]);
     } catch (error) {
-      throw error instanceof PayloadError ? error.forCaller() : error;
+      request.reject(error instanceof PayloadError ? error.forCaller() : error);
     }
-    const interrupt = new AbortController();
-    const invocation = {
-      procedure: uri,
-      term: this.#term,
-      transactionHash: options.transaction_hash,
-      signal: interrupt.signal,
-      details: { _term: this.#term, transaction_hash: options.transaction_hash },
-    };
-    /** @type {(args: any[], kwargs?: Kwargs) => void} */
-    const progress = (...item) => onProgress(toValue(this.#convert(...item)));
-    const answer = this.#procedure.begin(this, payload.args, payload.kwargs, invocation, options.receive_progress ? progress : null);
-    return { result: this.#result(answer), cancel: () => interrupt.abort() };
+    return request;
   }
 
-  /** @param {Promise<any>} answer */
-  async #result(answer) {
-    try {
-      const value = await answer.catch((error) => {
-        const { args, kwargs } = this.#convert(error.args, error.kwargs);
-        throw new CallError(error.error, args, kwargs);
-      });
-      return toValue(value instanceof autobahn.Result ? this.#convert(value.args, value.kwargs) : this.#convert([value]));
-    } catch (error) {
-      throw error instanceof PayloadError ? new CallError(error.error, [error.forAnswer(this.#procedure.uri)]) : error;
-    }
+  /** @param {Request} request */
+  cancel(request) {
+    request.onAnswer = undefined;
+    this.invocations.get(request.id)?.();
   }
 
   /**
-   * @param {any[]} args
-   * @param {Kwargs} kwargs
-   * @returns {{args: any[], kwargs: Kwargs}}
+   * Delivers the handler's YIELD or ERROR. It throws PayloadError.
+   * @param {number} type
+   * @param {number} request
+   * @param {string} rest
    */
-  #convert(args, kwargs = {}) {
-    return decode(encode([{ args, kwargs }], this.#maxMessageSize))[0];
+  send(type, request, rest) {
+    const data = encode(type, request, rest, this.#maxMessageSize);
+    const message = decode(data);
+    if (type === ERROR) this.#request.reject(new CallError(message[4], message[5], message[6]));
+    else if (message[2].progress) this.#request.onAnswer?.(message, data.length);
+    else this.#request.resolve(message); // YIELD has the fields of RESULT
+    return true;
   }
-}
 
-/**
- * Returns the only value of a result, or a Result if it has several, as Autobahn does.
- * @param {{args: any[], kwargs: Kwargs}} payload
- */
-function toValue({ args, kwargs }) {
-  return args.length > 1 || Object.keys(kwargs).length > 0 ? new autobahn.Result(args, kwargs) : (args[0] ?? null);
+  /** @param {number} request */
+  forget(request) {
+    this.invocations.delete(request);
+  }
+
+  /**
+   * @param {Request} _
+   * @param {boolean} behind
+   */
+  setBehind(_, behind) {
+    this.backlog = behind ? Infinity : 0;
+  }
 }
 
 module.exports = { LocalSession };

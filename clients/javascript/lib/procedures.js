@@ -1,72 +1,63 @@
 // Runs the handlers of procedures.
 'use strict';
-const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises');
-const { isGeneratorObject } = require('node:util').types;
-const autobahn = require('autobahn');
 const { isUri } = require('./checks');
-const { ApplicationError, CallError, PayloadError, text, trace } = require('./errors');
+const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = require('./errors');
+const { waitAny } = require('./flag');
+const { fields, payload } = require('./json');
+const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
+const { platform } = require('./node/index');
+const { validate } = require('./schemas');
+const { handling } = require('./traces');
 
 /** @import { Handler, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
+/** @import { Counter } from './flag' */
 /** @import { LocalSession } from './local' */
 /** @import { Session } from './session' */
-/** @typedef {import('node:async_hooks').AsyncLocalStorage<{term: number} | undefined>} Current */
+/** @typedef {{uri: string, match: string, handler: Handler, options: ProcedureOptions}} ProcedureDeclaration */
+/** @typedef {{handlers: Counter, logger: Logger}} Owner */
 
+const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
 const MAX_BACKLOG = 1 << 20;
+const BACKLOG_POLL = 10;
 
-/** A handler, with its registration in the current session and its open calls in all sessions. */
+/** A handler, with its registration in the current session. */
 class Procedure {
-  /** @type {Set<Promise<unknown>>} */
-  running = new Set();
-
   #handler;
   #options;
-  #current;
-  #logger;
-  /** Autobahn's Registration. @type {any} */
-  #registration;
-  /** Settles with the answer to the latest REGISTER. @type {Promise<void> | undefined} */
+  #owner;
+  /** The session to which #registration belongs. @type {Session | undefined} */
+  #session;
+  #registration = 0;
+  /** The answer to the latest REGISTER. @type {Promise<unknown> | undefined} */
   #opening;
 
   /**
-   * @param {string} uri
-   * @param {Handler} handler
-   * @param {ProcedureOptions} options
-   * @param {Current} current
-   * @param {Logger} logger
+   * @param {ProcedureDeclaration} declaration
+   * @param {Owner} owner
    */
-  constructor(uri, handler, options, current, logger) {
+  constructor({ uri, match, handler, options }, owner) {
     this.uri = uri;
-    this.match = options.match ?? 'exact';
+    this.match = match;
     this.action = `register ${uri}`;
     this.#handler = handler;
     this.#options = options;
-    this.#current = current;
-    this.#logger = logger;
+    this.#owner = owner;
   }
 
   /** @param {Session} session */
   isOpen(session) {
-    return this.#registration?.session === session.autobahn && this.#registration.active;
+    return this.#session === session && session.callees.has(this.#registration);
   }
 
   /** @param {Session} session */
   async open(session) {
-    /** @type {(args: any[], kwargs: Kwargs, call: any) => Promise<unknown>} */
-    const endpoint = (args, kwargs, call) => {
-      const [, request, , details] = session.dispatched;
-      const invocation = {
-        procedure: call.procedure,
-        term: details._term ?? 0,
-        transactionHash: details.transaction_hash,
-        signal: session.accept(request, call.procedure),
-        details,
-      };
-      return this.begin(session, args, kwargs, invocation, call.progress);
-    };
-    this.#opening = session.request((wamp) => wamp.register(this.uri, endpoint, this.#options)).then((registration) => {
-      this.#registration = registration;
-    });
+    const { match, invoke, concurrency } = this.#options;
+    this.#opening = session.request(REGISTER, fields({ match, invoke, concurrency }, this.uri), (registered) => {
+      this.#session = session;
+      this.#registration = registered[2];
+      session.callees.set(this.#registration, (message) => this.begin(session, message));
+    }).answer;
     await this.#opening;
   }
 
@@ -74,91 +65,147 @@ class Procedure {
   async close(session) {
     await Promise.allSettled([this.#opening]);
     if (!this.isOpen(session)) return;
-    await session.request((wamp) => wamp.unregister(this.#registration)).catch(() => {}); // it has ended either way
+    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // it has ended either way
   }
 
   /**
-   * Starts the handler, and returns its result or rejects with Autobahn's Error.
+   * Starts the handler for an INVOCATION.
    * @param {Session | LocalSession} session
-   * @param {any[]} args
-   * @param {Kwargs} kwargs
-   * @param {Invocation} invocation
-   * @param {((args: any[], kwargs?: Kwargs) => void) | null} progress
+   * @param {any[]} message
    */
-  begin(session, args, kwargs, invocation, progress) {
-    const answer = this.#current.run(invocation, () => this.#answer(session, args, kwargs, invocation, progress));
-    const forget = () => this.running.delete(answer);
-    this.running.add(answer);
-    answer.then(forget, forget);
-    return answer;
+  begin(session, [, request, , details, args, kwargs]) {
+    /** Created on demand, because that costs more than the rest of a small call. @type {AbortController | undefined} */
+    let interrupt;
+    const invocation = {
+      procedure: details.procedure ?? this.uri,
+      term: details._term ?? 0,
+      transactionHash: details.transaction_hash,
+      get signal() {
+        interrupt ??= new AbortController();
+        return interrupt.signal;
+      },
+      details,
+    };
+    session.invocations.set(request, () => {
+      interrupt ??= new AbortController();
+      interrupt.abort();
+    });
+    const finish = () => {
+      session.forget(request);
+      this.#owner.handlers.done();
+    };
+    const fail = (/** @type {unknown} */ error) => {
+      this.#fail(session, request, error, invocation);
+      finish();
+    };
+    const scope = { owner: this.#owner, term: invocation.term, inProcedure: true, trace: undefined };
+    const answer = () => this.#answer(session, request, args ?? [], kwargs ?? {}, invocation);
+    this.#owner.handlers.add();
+    /** @type {Promise<void>} */ (handling(invocation.procedure, 'SERVER', details, scope, answer)).then(finish, fail);
   }
 
   /**
+   * Runs the handler, and sends its result.
    * @param {Session | LocalSession} session
+   * @param {number} request
    * @param {any[]} args
    * @param {Kwargs} kwargs
    * @param {Invocation} invocation
-   * @param {((args: any[], kwargs?: Kwargs) => void) | null} progress
    */
-  async #answer(session, args, kwargs, invocation, progress) {
+  async #answer(session, request, args, kwargs, invocation) {
+    const schemas = this.#options;
+    if (schemas.args) args = await validate('args', schemas.args, args);
+    if (schemas.kwargs) kwargs = await validate('kwargs', schemas.kwargs, kwargs);
+    /** @type {any} */
+    let result = this.#handler(args, kwargs, invocation);
+    if (typeof result?.then === 'function') result = await result;
+    if (isGenerator(result)) result = await stream(session, request, result, invocation);
+    session.send(YIELD, request, `,{}${toPayload(result)}`);
+  }
+
+  /**
+   * Sends the error for the caller. It must not throw: Node.js would exit.
+   * @param {Session | LocalSession} session
+   * @param {number} request
+   * @param {unknown} error
+   * @param {Invocation} invocation
+   */
+  #fail(session, request, error, invocation) {
     try {
-      const result = await this.#handler(args, kwargs, invocation);
-      return isGeneratorObject(result) ? await stream(session, result, invocation.signal, progress) : result;
-    } catch (error) {
-      let failure;
       try {
-        failure = this.#failure(error, invocation);
-      } catch {
-        this.#logger.error(`the handler of ${invocation.procedure} failed with an error that cannot be described`);
-        failure = new autobahn.Error('wamp.error.runtime_error', ['the handler failed']);
+        session.send(ERROR, request, this.#failure(error, invocation));
+      } catch (unsendable) {
+        if (!(unsendable instanceof PayloadError)) throw unsendable;
+        session.send(ERROR, request, this.#failure(unsendable, invocation));
       }
-      throw failure;
+    } catch {
+      this.#owner.logger.error(`the handler of ${invocation.procedure} failed with an error that cannot be described`);
+      session.send(ERROR, request, toError(RUNTIME_ERROR, ['the handler failed']));
     }
   }
 
   /**
-   * Returns the error for the caller.
+   * Returns the fields of the ERROR for a thrown value. It throws PayloadError.
    * @param {any} error
    * @param {Invocation} invocation
    */
   #failure(error, invocation) {
+    const { logger } = this.#owner;
     if (error instanceof PayloadError) {
       const message = error.forAnswer(invocation.procedure);
-      this.#logger.error(message);
-      return new autobahn.Error(error.error, [message]);
+      logger.error(message);
+      return toError(error.error, [message]);
     }
     // Such a URI describes the handler's own call. The caller must not take it for the fate of this one.
     const nested = error instanceof CallError && error.error.startsWith('wamp.');
-    if (!nested && (error instanceof ApplicationError || error instanceof autobahn.Error) && isUri(error.error)) {
-      return new autobahn.Error(error.error, error.args, error.kwargs);
+    if (!nested && (error instanceof ApplicationError || platform.isLibraryError(error)) && isUri(error.error)) {
+      return toError(error.error, error.args, error.kwargs);
     }
-    if (invocation.signal.aborted && error?.name === 'AbortError') {
-      return new autobahn.Error('wamp.error.canceled', ['the handler was canceled']);
-    }
-    this.#logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
-    if (nested) return new autobahn.Error('wamp.error.runtime_error', [error.message], { cause: error.error });
-    return new autobahn.Error('wamp.error.runtime_error', [text(error)]);
+    if (invocation.signal.aborted && error?.name === 'AbortError') return toError(CANCELED, ['the handler was canceled']);
+    logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
+    if (nested) return toError(RUNTIME_ERROR, [error.message], { cause: error.error });
+    return toError(RUNTIME_ERROR, [text(error)]);
   }
 }
 
 /**
  * Sends each item as a partial result. A caller that takes none gets an array of all items.
  * @param {Session | LocalSession} session
+ * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
- * @param {AbortSignal} signal
- * @param {((args: any[], kwargs?: Kwargs) => void) | null} progress
+ * @param {Invocation} invocation
  */
-async function stream(session, items, signal, progress) {
+async function stream(session, request, items, { details, signal }) {
   const collected = [];
   for await (const item of items) {
     signal.throwIfAborted();
-    if (!progress) collected.push(item);
-    else if (item instanceof autobahn.Result) progress(item.args, item.kwargs);
-    else progress([item]);
-    while (session.backlog > MAX_BACKLOG) await sleep(10, null, { signal });
-    await nextTurn(); // a generator that never waits must not block renewals of the lease
+    if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item)}`);
+    else collected.push(item);
+    while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
+    await platform.nextTurn(); // a generator that never waits must not block renewals of the lease
+    signal.throwIfAborted();
   }
-  return progress ? new autobahn.Result() : collected;
+  return details.receive_progress ? new platform.Result() : collected;
+}
+
+/** @param {any} value */
+function isGenerator(value) {
+  const tag = value?.[Symbol.toStringTag];
+  return tag === 'Generator' || tag === 'AsyncGenerator';
+}
+
+/** @param {unknown} value */
+function toPayload(value) {
+  return value instanceof platform.Result ? payload(value.args, value.kwargs) : payload([value]);
+}
+
+/**
+ * @param {string} uri
+ * @param {readonly unknown[]} args
+ * @param {Kwargs} [kwargs]
+ */
+function toError(uri, args, kwargs) {
+  return fields({}, uri) + payload(args, kwargs);
 }
 
 module.exports = { Procedure };

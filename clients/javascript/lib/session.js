@@ -1,294 +1,390 @@
-// One session with one router: Autobahn's Session on a WebSocket of the package.
+// One session with one router.
 //
-// The package is Autobahn's transport, so it sees each message. That gives it the details that Autobahn drops, such as
-// _term, and lets it answer a call whose result cannot be encoded.
+// The package writes and reads its messages itself. Autobahn hides details such as _term, cannot cancel a call or
+// interrupt a handler, and does not build for a browser without shims.
 'use strict';
-const autobahn = require('autobahn');
-const { WebSocket } = require('ws');
-const { CallError, INVALID_PAYLOAD, PayloadError, SessionLostError, text, trace } = require('./errors');
+const { CallError, PayloadError, SessionLostError, TIMEOUT, text } = require('./errors');
 const { Flag } = require('./flag');
 const { decode, encode } = require('./json');
+const messages = require('./messages');
+const { platform } = require('./node/index');
+const { Watch } = require('./watch');
 
 /** @import { Kwargs } from '..' */
+/** @import { Guest } from './platform' */
 /** @import { Settings } from './settings' */
+/** @typedef {(message: any[], size: number) => void} Receiver */
 
+const { CALL, CANCEL, ERROR, PUBLISH, RESULT } = messages;
 const REFUSALS = ['wamp.error.no_such_procedure', 'wamp.error.no_available_callee', 'wamp.error.unavailable'];
+// No subscription has this id, so a router answers its UNSUBSCRIBE with an error and does nothing else.
+const NO_SUBSCRIPTION = 2 ** 53;
 
-const HELLO = 1;
-const ABORT = 3;
-const ERROR = 8;
-const UNSUBSCRIBED = 35;
-const EVENT = 36;
-const CALL = 48;
-const CANCEL = 49;
-const UNREGISTERED = 67;
-const INVOCATION = 68;
-const INTERRUPT = 69;
-const YIELD = 70;
+// These include the features of Autobahn, which a program can use through service.session.
+const ROLES = {
+  caller: { features: { caller_identification: true, call_canceling: true, progressive_call_results: true } },
+  callee: {
+    features: {
+      caller_identification: true,
+      pattern_based_registration: true,
+      shared_registration: true,
+      progressive_call_results: true,
+      registration_revocation: true,
+      call_canceling: true,
+    },
+  },
+  publisher: { features: { publisher_identification: true, subscriber_blackwhite_listing: true, publisher_exclusion: true } },
+  subscriber: { features: { publisher_identification: true, pattern_based_subscription: true, subscription_revocation: true } },
+};
 
-// The silence timeout is divided into this many checks.
-const CHECKS = 8;
+/** A request of the package. */
+class Request {
+  /** @type {(message: any[]) => void} */
+  resolve = () => {};
+  /** @type {(error: unknown) => void} */
+  reject = () => {};
+  /** The final answer. @type {Promise<any[]>} */
+  answer = new Promise((resolve, reject) => {
+    this.resolve = resolve;
+    this.reject = reject;
+  });
+  /** The session has ended, and the router has certainly not executed the request. */
+  unsent = false;
+
+  /**
+   * @param {number} type
+   * @param {number} id
+   * @param {Receiver} [onAnswer] gets each answer but an error, before the next message is dispatched
+   */
+  constructor(type, id, onAnswer) {
+    this.type = type;
+    this.id = id;
+    this.onAnswer = onAnswer;
+  }
+
+  /**
+   * @param {string} cause
+   * @param {boolean} unsent
+   */
+  lose(cause, unsent) {
+    this.unsent = unsent;
+    this.reject(new SessionLostError(cause, unsent));
+  }
+}
 
 class Session {
   connected = new Flag();
   joined = new Flag();
   ended = new Flag();
-  /** The router has removed a registration or subscription. */
+  /** The router has removed an entry of callees or subscribers. */
   revoked = new Flag();
+  /** Set whenever an invocation is answered, or the session ends. */
+  answered = new Flag();
+  id = 0;
   /** Why the session has ended. */
   cause = '';
   /** The details of WELCOME. @type {Kwargs} */
   abilities = {};
-  /** The INVOCATION or EVENT that Autobahn is dispatching. @type {any[]} */
-  dispatched = [];
-  /** The invocations without an answer, by request id. @type {Map<number, {interrupt: AbortController, procedure: string}>} */
+  /** By registration. @type {Map<number, Receiver>} */
+  callees = new Map();
+  /** By subscription. @type {Map<number, Receiver>} */
+  subscribers = new Map();
+  /** For each invocation without an answer, the function that interrupts it. @type {Map<number, () => void>} */
   invocations = new Map();
-  /** Set whenever an invocation is answered, or the session ends. */
-  answered = new Flag();
 
-  /** The router has executed none of the calls that were open at the end. */
-  #drained = false;
-  /** @type {Set<() => void>} */
-  #requests = new Set();
-  #lastCall = 0;
-  #logger;
-  #maxMessageSize;
+  /** @type {Map<number, Request>} */
+  #requests = new Map();
+  #lastId = 0;
+  /** The open streams whose readers are far behind. @type {Set<Request>} */
+  #behind = new Set();
+  #reading = true;
+  /** The program has used this session through Autobahn. */
+  #shared = false;
+  #leaving = false;
+  #authenticator;
   #socket;
-  /** @type {import('node:net').Socket | undefined} */
-  #stream;
-  /** @type {NodeJS.Timeout | undefined} */
+  /** @type {Watch | undefined} */
   #watch;
+  /** @type {Guest | undefined} */
+  #guest;
 
   /**
    * @param {string} address
    * @param {Settings} settings
    */
   constructor(address, settings) {
-    const { login, logger } = settings;
-    const authenticator = login.authenticator();
-    const tls = address.startsWith('wss:') ? { ...settings.tls(), servername: settings.serverName } : {};
-    this.#logger = logger;
-    this.#maxMessageSize = settings.maxMessageSize;
-    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...tls, perMessageDeflate: false, maxPayload: 0 });
-
-    const transport = {
-      send: (/** @type {any[]} */ message) => this.#send(message),
-      close: (/** @type {number} */ _, reason = 'the log-in failed') => this.end(reason),
-      onmessage: (/** @type {any[]} */ _) => {}, // Autobahn replaces it
-    };
-    const onChallenge = (/** @type {any[]} */ ...[, , challenge]) => authenticator.sign?.(challenge);
-    const onError = (/** @type {unknown} */ error, where = 'Autobahn failed:') => {
-      if (!(error instanceof autobahn.Error)) logger.error(`${where} ${trace(error)}`);
-    };
-    this.autobahn = new autobahn.Session(transport, defer, onChallenge, onError, onError);
-    this.autobahn.onjoin = (/** @type {Kwargs} */ details) => {
-      this.abilities = details;
-      this.joined.set();
-    };
-    this.autobahn.onleave = (/** @type {string} */ reason, /** @type {Kwargs} */ details) => {
-      this.#drained = reason === 'wamp.close.drained';
-      this.end(details.message ? `${reason}: ${details.message}` : reason);
-    };
-
-    this.#socket.on('upgrade', (response) => {
-      this.#stream = response.socket;
+    this.settings = settings;
+    /** WELCOME may lower it. */
+    this.maxMessageSize = settings.maxMessageSize;
+    this.#authenticator = settings.login.authenticator();
+    this.#socket = settings.dial(address, {
+      onOpen: () => this.#hello(),
+      onMessage: (data) => this.#receive(data),
+      onClose: (cause) => this.end(cause),
     });
-    this.#socket.on('open', () => {
-      this.connected.set();
-      const authextra = { instance: settings.instance, repeats_calls: true, ...authenticator.authextra };
-      this.autobahn.join(settings.realm, [login.method], login.authid, authextra);
-    });
-    this.#socket.on('message', (data) => this.#receive(data.toString(), transport.onmessage));
-    this.#socket.on('error', (error) => this.end(error.message || text(/** @type {any} */ (error).code)));
-    this.#socket.on('close', (code, reason) => this.end(`the connection was closed (${`${code} ${reason}`.trim()})`));
   }
 
-  /**
-   * Ends the session, and fails its open requests.
-   * @param {string} cause
-   */
-  end(cause) {
-    if (this.ended.isSet) return;
-    this.cause = cause;
-    this.ended.set();
-    clearInterval(this.#watch);
-    this.#socket.terminate();
-    this.autobahn._id = null; // makes isOpen false, as Autobahn's Connection does
-    for (const fail of this.#requests) fail();
-    this.#requests.clear();
-    for (const { interrupt } of this.invocations.values()) interrupt.abort();
-    this.invocations.clear();
-    this.answered.set();
-  }
-
-  /**
-   * Ends the session when the router has sent nothing for a time. It counts checks, which unlike a clock stop while the
-   * event loop is blocked.
-   * @param {number} timeout in milliseconds
-   */
-  watch(timeout) {
-    let received = 0;
-    let quiet = 0;
-    this.#socket.ping(); // a busy router sends heartbeats only to clients that have pinged
-    this.#watch = setInterval(() => {
-      const total = this.#stream?.bytesRead ?? 0;
-      quiet = total === received ? quiet + 1 : 1;
-      received = total;
-      if (quiet === 2) this.#socket.ping();
-      if (quiet === CHECKS) this.end(`the router sent nothing for ${(timeout / 1000).toFixed(1)} s`);
-    }, timeout / CHECKS);
-  }
-
-  /**
-   * Records an invocation until it is answered, and returns the signal that INTERRUPT aborts.
-   * @param {number} request
-   * @param {string} procedure
-   */
-  accept(request, procedure) {
-    const interrupt = this.invocations.get(request)?.interrupt ?? new AbortController();
-    this.invocations.set(request, { interrupt, procedure });
-    return interrupt.signal;
+  /** Autobahn's view of this session, or null in a browser. */
+  get autobahn() {
+    this.#guest ??= platform.createGuest?.(this);
+    return this.#guest?.session ?? null;
   }
 
   /** The number of bytes that wait to be sent. */
   get backlog() {
-    return this.#socket.bufferedAmount;
+    return this.#socket.backlog;
+  }
+
+  /** Whether the program has slept, and the router has not answered since. */
+  get inDoubt() {
+    return this.#watch?.inDoubt() ?? false;
   }
 
   /**
-   * Settles like the request that send makes, or rejects when the session ends. Autobahn leaves it pending then.
-   * @param {(session: any) => PromiseLike<any>} send
-   * @param {boolean} isCall a router that has drained states nothing about other requests
-   * @returns {Promise<any>}
+   * Ends the session when the router has sent nothing for a time.
+   * @param {number} timeout in milliseconds
+   * @param {() => void} onConfirmed called when inDoubt has become false
    */
-  request(send, isCall = false) {
-    return new Promise((resolve, reject) => {
-      if (this.#socket.readyState !== WebSocket.OPEN) {
-        reject(new SessionLostError(this.cause || 'the connection is closing', true));
-        return;
-      }
-      let answer;
-      try {
-        answer = send(this.autobahn);
-      } catch (error) {
-        reject(error instanceof PayloadError ? error.forCaller() : error);
-        return;
-      }
-      // An answer that arrived together with GOODBYE is delivered first: its promise has settled already.
-      const fail = () => queueMicrotask(() => reject(new SessionLostError(this.cause, isCall && this.#drained)));
-      this.#requests.add(fail);
-      answer.then(
-        (result) => {
-          this.#requests.delete(fail);
-          resolve(result);
-        },
-        (error) => {
-          this.#requests.delete(fail);
-          reject(new CallError(error.error, error.args, error.kwargs, this.#isRefusal(error)));
-        },
-      );
+  watch(timeout, onConfirmed) {
+    this.#watch = new Watch(this.#socket, timeout, {
+      isReading: () => this.#reading,
+      probe: () => this.request(messages.UNSUBSCRIBE, `,${NO_SUBSCRIPTION}`).answer,
+      onConfirmed,
+      onSilence: () => this.end(`the router sent nothing for ${(timeout / 1000).toFixed(1)} s`),
     });
   }
 
   /**
-   * Makes a call. Autobahn's own cancel is not used: it takes the router's answer to CANCEL for a protocol violation.
-   * @param {string} uri
-   * @param {any[]} args
-   * @param {Kwargs} kwargs
-   * @param {Kwargs} options
-   * @param {(value: any) => void} [onProgress]
+   * Sends GOODBYE. The session ends with the router's answer.
+   * @param {Kwargs} details
    */
-  call(uri, args, kwargs, options, onProgress) {
-    const result = this.request((session) => {
-      const answer = session.call(uri, args, Object.keys(kwargs).length > 0 ? kwargs : undefined, options);
-      answer.onProgress = onProgress;
-      return answer;
-    }, true);
-    const id = this.#lastCall;
-    return { result, cancel: () => this.#send([CANCEL, id, {}]) };
-  }
-
-  /** @param {{error: string, kwargs: Kwargs}} error */
-  #isRefusal(error) {
-    return this.abilities.x_marks_refusals === true && error.kwargs.refused_by_router === true && REFUSALS.includes(error.error);
+  leave(details = {}, reason = 'wamp.close.normal') {
+    if (!this.#leaving) this.#write([messages.GOODBYE, details, reason]);
+    this.#leaving = true;
   }
 
   /**
-   * @param {string} data
-   * @param {(message: any[]) => void} dispatch
+   * Ends the session, fails its open requests and interrupts its handlers.
+   * @param {string} cause
+   * @param {(request: Request) => boolean} wasNotExecuted
    */
-  #receive(data, dispatch) {
+  end(cause, wasNotExecuted = () => false) {
     if (this.ended.isSet) return;
-    try {
-      const message = decode(data);
-      const [type, request] = message;
-      if (type === ABORT) { // Autobahn expects it only before WELCOME
-        this.autobahn.onleave(message[2], message[1]);
-        return;
-      }
-      if (type === INTERRUPT) {
-        this.invocations.get(request)?.interrupt.abort();
-        return;
-      }
-      if (type === INVOCATION) this.accept(request, 'a handler'); // also one that was registered through Autobahn
-      if (type === INVOCATION || type === EVENT) this.dispatched = message;
-      dispatch(message);
-      if ((type === UNREGISTERED || type === UNSUBSCRIBED) && request === 0) this.revoked.set();
-    } catch (error) {
-      this.end(`invalid message from the router: ${text(error)}`);
-    } finally {
-      this.dispatched = [];
-    }
+    this.cause = cause;
+    this.ended.set();
+    this.#watch?.stop();
+    this.#socket.close();
+    this.#guest?.end();
+    for (const request of this.#requests.values()) request.lose(cause, wasNotExecuted(request));
+    this.#requests.clear();
+    for (const interrupt of this.invocations.values()) interrupt();
+    this.invocations.clear();
+    this.answered.set();
   }
 
-  /** @param {any[]} message */
-  #send(message) {
-    if (this.#socket.readyState !== WebSocket.OPEN) return;
-    const [type] = message;
-    if (type === HELLO) message[2].roles = withCanceling(message[2].roles);
-    if (type === CALL) this.#lastCall = message[1];
-    if (type === ERROR || (type === YIELD && !message[2].progress)) {
-      this.#answer(type === ERROR ? message[2] : message[1], message);
-      return;
-    }
-    this.#socket.send(encode(message, this.#maxMessageSize));
+  nextId() {
+    return ++this.#lastId;
   }
 
   /**
-   * Sends the final answer to an invocation. It must not throw: Autobahn would leave that unhandled, and Node.js exit.
+   * Sends a message, and reports false if the connection is closed. It throws PayloadError.
+   * @param {number} type
    * @param {number} request
-   * @param {any[]} message
+   * @param {string} rest the fields behind the request's id
    */
-  #answer(request, message) {
-    let encoded;
+  send(type, request, rest) {
+    if (!this.#socket.isOpen) return false;
+    this.#socket.send(encode(type, request, rest, this.maxMessageSize));
+    return true;
+  }
+
+  /**
+   * @param {number} type
+   * @param {string} rest the fields behind the request's id
+   * @param {Receiver} [onAnswer]
+   */
+  request(type, rest, onAnswer) {
+    const request = new Request(type, this.nextId(), onAnswer);
     try {
-      encoded = encode(message, this.#maxMessageSize);
+      if (this.send(type, request.id, rest)) this.#requests.set(request.id, request);
+      else request.lose(this.cause || 'the connection is closing', true);
     } catch (error) {
-      const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
-      const cause = failure.forAnswer(this.invocations.get(request)?.procedure ?? 'a handler');
-      this.#logger.error(cause);
-      encoded = JSON.stringify([ERROR, INVOCATION, request, {}, failure.error, [cause]]);
+      request.reject(error instanceof PayloadError ? error.forCaller() : error);
     }
-    this.#socket.send(encoded);
+    this.#regulate();
+    return request;
+  }
+
+  /**
+   * Gives up a call, unless it has ended. What the router still sends for it is dropped.
+   * @param {Request} request
+   */
+  cancel(request) {
+    if (!this.#requests.has(request.id)) return;
+    request.onAnswer = undefined;
+    this.send(CANCEL, request.id, ',{}');
+    this.setBehind(request, false);
+  }
+
+  /**
+   * Records that an invocation is answered.
+   * @param {number} request
+   */
+  forget(request) {
     this.invocations.delete(request);
     this.answered.set();
   }
+
+  share() {
+    this.#shared = true;
+    this.#regulate();
+  }
+
+  /**
+   * Records whether the reader of a stream is far behind.
+   * @param {Request} request
+   * @param {boolean} behind
+   */
+  setBehind(request, behind) {
+    if (behind && this.#requests.has(request.id)) this.#behind.add(request);
+    else this.#behind.delete(request);
+    this.#regulate();
+  }
+
+  /**
+   * Stops reading while that delays nothing but streams whose readers are behind. WAMP has no flow control for one call,
+   * and the answers that renew a lease arrive on the same socket.
+   */
+  #regulate() {
+    const otherWork = this.#shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
+    const reading = this.#behind.size === 0 || otherWork;
+    if (reading === this.#reading || !this.#socket.setReading) return;
+    this.#reading = reading;
+    this.#socket.setReading(reading);
+  }
+
+  /** @param {any[]} message one without a request id */
+  #write(message) {
+    if (this.#socket.isOpen) this.#socket.send(JSON.stringify(message));
+  }
+
+  #hello() {
+    const { instance, login, realm } = this.settings;
+    const authextra = { instance, repeats_calls: true, ...this.#authenticator.authextra };
+    this.connected.set();
+    this.#write([messages.HELLO, realm, { roles: ROLES, authmethods: [login.method], authid: login.authid, authextra }]);
+  }
+
+  /** @param {Kwargs} challenge */
+  async #authenticate(challenge) {
+    try {
+      if (!this.#authenticator.sign) throw new Error('the router asks for a secret, and there is none');
+      this.#write([messages.AUTHENTICATE, await this.#authenticator.sign(challenge), {}]);
+    } catch (error) {
+      this.end(`the log-in failed: ${text(error)}`);
+    }
+  }
+
+  /** @param {string} data */
+  #receive(data) {
+    if (this.ended.isSet) return;
+    try {
+      const message = decode(data);
+      if (!this.#dispatch(message, data.length)) this.#guest?.receive(message);
+    } catch (error) {
+      this.end(`invalid message from the router: ${text(error)}`);
+    }
+  }
+
+  /**
+   * Handles a message, and reports false if Autobahn may need it.
+   * @param {any[]} message
+   * @param {number} size
+   */
+  #dispatch(message, size) {
+    switch (message[0]) {
+      case messages.INVOCATION:
+        this.callees.get(message[2])?.(message, size);
+        return this.callees.has(message[2]);
+      case messages.EVENT:
+        this.subscribers.get(message[1])?.(message, size);
+        return false;
+      case messages.INTERRUPT:
+        this.invocations.get(message[1])?.();
+        return true;
+      case messages.WELCOME:
+        this.id = message[1];
+        this.abilities = message[2];
+        this.maxMessageSize = Math.min(this.maxMessageSize, this.abilities.x_max_message_size || Infinity);
+        this.joined.set();
+        return true;
+      case messages.CHALLENGE:
+        void this.#authenticate(message[2]);
+        return true;
+      case messages.GOODBYE:
+        this.leave({}, 'wamp.close.goodbye_and_out');
+        this.end(describeEnd(message), (request) => this.#wasNotExecuted(request, message[1], message[2]));
+        return true;
+      case messages.ABORT:
+        this.end(describeEnd(message));
+        return true;
+      default:
+        return message[1] === 0 ? this.#revoke(message) : this.#answer(message, size);
+    }
+  }
+
+  /** @param {any[]} message an UNREGISTERED or UNSUBSCRIBED that answers no request */
+  #revoke([type, , details]) {
+    const isRegistration = type === messages.UNREGISTERED;
+    const removed = isRegistration ? this.callees.delete(details.registration) : this.subscribers.delete(details.subscription);
+    if (removed) this.revoked.set();
+    return removed && isRegistration;
+  }
+
+  /**
+   * @param {any[]} message
+   * @param {number} size
+   */
+  #answer(message, size) {
+    const [type] = message;
+    const request = this.#requests.get(type === ERROR ? message[2] : message[1]);
+    if (!request) return false;
+    if (type !== ERROR) request.onAnswer?.(message, size);
+    if (type === RESULT && message[2].progress) return true;
+    this.#requests.delete(request.id);
+    if (this.#behind.size > 0) this.setBehind(request, false);
+    if (type === ERROR) request.reject(new CallError(message[4], message[5], message[6], this.#isRefusal(message[4], message[6])));
+    else request.resolve(message);
+    return true;
+  }
+
+  /**
+   * Reports whether the router vouches that a call has reached no callee.
+   * @param {string} uri
+   * @param {Kwargs | undefined} kwargs
+   */
+  #isRefusal(uri, kwargs) {
+    if (kwargs?.refused_by_router !== true) return false;
+    if (uri === TIMEOUT) return this.abilities.x_marks_timeouts === true;
+    return this.abilities.x_marks_refusals === true && REFUSALS.includes(uri);
+  }
+
+  /**
+   * Reports whether a GOODBYE vouches that an open request was not executed.
+   * @param {Request} request
+   * @param {Kwargs} details
+   * @param {string} reason
+   */
+  #wasNotExecuted({ type, id }, details, reason) {
+    if (type !== CALL && type !== PUBLISH) return false;
+    if (reason === 'wamp.close.drained') return type === CALL || this.abilities.x_drains_publications === true;
+    return id > (details.x_last_request ?? Infinity);
+  }
 }
 
-/**
- * Announces that the callee takes INTERRUPT, which Autobahn itself does not.
- * @param {Kwargs} roles
- */
-function withCanceling(roles) {
-  return { ...roles, callee: { features: { ...roles.callee.features, call_canceling: true } } };
+/** @param {any[]} message a GOODBYE or ABORT */
+function describeEnd([, details, reason]) {
+  return details.message ? `${reason}: ${details.message}` : reason;
 }
 
-/** Returns a deferred result as Autobahn expects one. Partial results go to the promise's onProgress. */
-function defer() {
-  /** @type {any} */
-  const deferred = { notify: (/** @type {any} */ value) => deferred.promise.onProgress?.(value) };
-  deferred.promise = new Promise((resolve, reject) => Object.assign(deferred, { resolve, reject }));
-  return deferred;
-}
-
-module.exports = { REFUSALS, Session };
+module.exports = { REFUSALS, Request, Session };

@@ -1,18 +1,16 @@
 // Settings from options and the environment.
 'use strict';
-const { readFileSync } = require('node:fs');
-const { hostname } = require('node:os');
-const { createSecureContext } = require('node:tls');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { text } = require('./errors');
-const { Login } = require('./login');
+const { platform } = require('./node/index');
 
 /** @import { Logger, ServiceOptions } from '..' */
+/** @import { Environment, Login } from './platform' */
 /** @typedef {ReturnType<typeof readSettings>} Settings */
 
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
-  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'logger',
+  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'logger', 'token',
 ];
 
 /** @param {string} level */
@@ -24,28 +22,21 @@ const defaultLogger = { info: toStderr('INFO'), warn: toStderr('WARNING'), error
 /**
  * An empty variable counts as unset.
  * @param {ServiceOptions} options
- * @param {NodeJS.ProcessEnv} env
+ * @param {Environment} env
  */
 function readSettings(options, env) {
   checkOptions(options, OPTIONS);
   checkPositiveInteger('maxMessageSize', options.maxMessageSize);
-  const files = {
-    ca: options.caFile || env.WAMP_CA_FILE,
-    cert: options.certFile || env.WAMP_CERT_FILE,
-    key: options.keyFile || env.WAMP_KEY_FILE,
-  };
-  checkTls(files);
+  const defaults = platform.defaults();
   return {
-    addresses: addresses(options.address, env.WAMP_ADDRESS),
+    addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
-    instance: options.instance || env.INSTANCE || `${hostname()}-${process.pid}`,
+    instance: options.instance || env.INSTANCE || defaults.instance,
     login: login(options, env),
-    /** Reads the files for each connection, because certificates are rotated. */
-    tls: () => readTls(files),
-    serverName: options.serverName || env.WAMP_SERVER_NAME || undefined,
+    dial: platform.dialer(options, env),
     /** If it is undefined, the choice depends on what the router announces. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
-    redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? 500,
+    redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
     spread: options.spread ?? true,
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
     logger: options.logger ?? defaultLogger,
@@ -54,15 +45,15 @@ function readSettings(options, env) {
 
 /**
  * @param {string | string[] | undefined} given
- * @param {string | undefined} variable
+ * @param {string} variable
  */
 function addresses(given, variable) {
   const source = given === undefined ? 'WAMP_ADDRESS' : 'address';
-  const value = given ?? (variable || 'ws://localhost:8080/ws');
+  const value = given ?? variable;
   const found = typeof value === 'string' ? value.split(/[\s,]+/).filter(Boolean) : [...value];
   if (found.length === 0) throw new TypeError(`${source} has no address`);
   for (const address of found) {
-    if (!/^wss?:\/\/[^/#][^#]*$/.test(address) || !URL.canParse(address)) {
+    if (!/^wss?:\/\/[^/#][^#]*$/.test(address) || !isUrl(address)) {
       throw new TypeError(`${source}: "${address}" is not a URL such as ws://host:8080/ws or wss://host/ws`);
     }
   }
@@ -70,10 +61,22 @@ function addresses(given, variable) {
 }
 
 /**
+ * URL.canParse is missing in older browsers.
+ * @param {string} address
+ */
+function isUrl(address) {
+  try {
+    return Boolean(new URL(address));
+  } catch {
+    return false;
+  }
+}
+
+/**
  * Returns milliseconds.
  * @param {number | undefined} given
  * @param {string} option
- * @param {NodeJS.ProcessEnv} env
+ * @param {Environment} env
  * @param {string} name
  */
 function duration(given, option, env, name) {
@@ -89,51 +92,22 @@ function duration(given, option, env, name) {
 
 /**
  * @param {ServiceOptions} options
- * @param {NodeJS.ProcessEnv} env
+ * @param {Environment} env
+ * @returns {Login}
  */
 function login(options, env) {
-  const method = options.authmethod || env.WAMP_AUTHMETHOD;
-  const given = options.ticketFile || options.secretFile;
-  const ticketFile = given ? options.ticketFile : env.WAMP_TICKET_FILE;
-  const secretFile = given ? options.secretFile : env.WAMP_SECRET_FILE;
-  if (ticketFile && (secretFile || (method && method !== 'ticket'))) {
-    throw new TypeError('WAMP_TICKET_FILE cannot be combined with WAMP_SECRET_FILE or another WAMP_AUTHMETHOD');
+  const { token } = options;
+  if (token === undefined) return platform.login(options, env);
+  if (typeof token !== 'function') throw new TypeError('token must be a function that returns the token');
+  if (options.ticketFile || options.secretFile || (options.authmethod ?? 'ticket') !== 'ticket') {
+    throw new TypeError('token cannot be combined with ticketFile, secretFile or another authmethod');
   }
-  if (secretFile && !method) throw new TypeError('WAMP_SECRET_FILE needs WAMP_AUTHMETHOD');
-  const file = ticketFile || secretFile;
-  read(ticketFile ? 'WAMP_TICKET_FILE' : 'WAMP_SECRET_FILE', file);
-  return new Login(method || (file ? 'ticket' : 'anonymous'), options.authid || env.WAMP_AUTHID || undefined, file);
-}
-
-/** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
-
-/** @param {TlsFiles} files */
-function readTls(files) {
-  return { ca: read('WAMP_CA_FILE', files.ca), cert: read('WAMP_CERT_FILE', files.cert), key: read('WAMP_KEY_FILE', files.key) };
-}
-
-/** @param {TlsFiles} files */
-function checkTls(files) {
-  if (!files.cert !== !files.key) throw new TypeError('WAMP_CERT_FILE and WAMP_KEY_FILE must be set together');
-  const { ca, cert, key } = readTls(files);
-  if (ca && !ca.includes('CERTIFICATE-----')) throw new TypeError(`WAMP_CA_FILE: ${files.ca} has no certificate in PEM format`);
-  try {
-    if (cert) createSecureContext({ cert, key });
-  } catch (error) {
-    throw new TypeError(`WAMP_CERT_FILE and WAMP_KEY_FILE: ${text(error)}`, { cause: error });
+  async function sign() {
+    const ticket = await token?.();
+    if (typeof ticket !== 'string') throw new TypeError(`the function token has returned a value of type ${typeof ticket}`);
+    return ticket;
   }
-}
-
-/**
- * @param {string} name
- * @param {string | undefined} file
- */
-function read(name, file) {
-  try {
-    return file ? readFileSync(file) : undefined;
-  } catch (error) {
-    throw new TypeError(`${name}: ${text(error)}`, { cause: error });
-  }
+  return { method: 'ticket', authid: options.authid || env.WAMP_AUTHID || undefined, authenticator: () => ({ sign }) };
 }
 
 module.exports = { readSettings };

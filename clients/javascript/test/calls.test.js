@@ -1,6 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
+const { WebSocket } = require('ws');
 const { Result } = require('..');
 const { ABORT, CALL, CANCEL, ERROR, GOODBYE, PUBLISH, PUBLISHED, RESULT, setUp, until } = require('./router');
 
@@ -136,10 +137,12 @@ test('a publication that is open at a drain may have been delivered', async (t) 
 
 test('a publication on a closing connection waits for the next session', async (t) => {
   const { service, join } = await setUp(t);
-  await join();
+  const first = await join();
   await service.ready();
+  const closing = t.mock.getter(WebSocket.prototype, 'readyState', () => WebSocket.CLOSING);
   const publishing = service.publish('com.t');
-  service.session._socket.close(); // publish has chosen this session, and has not sent yet
+  closing.mock.restore();
+  first.socket.terminate();
   const peer = await join();
   peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1);
   await publishing;

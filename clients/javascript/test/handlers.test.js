@@ -184,3 +184,26 @@ test('mistakes in declarations are reported', async (t) => {
   await join();
   assert.throws(() => service.job(() => {}), /before the Service is started/);
 });
+
+test("Autobahn's registrations and subscriptions work beside those of the package", async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.subscribe('com.t', ([number]) => got.push(`package ${number}`));
+  const peer = await join();
+  peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5);
+  await service.ready();
+  const { session } = service;
+  const subscribing = session.subscribe('com.t', ([number]) => got.push(`Autobahn ${number}`));
+  peer.sendTogether([SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5], [EVENT, 5, 1, {}, [1]]);
+  await session.unsubscribe(await subscribing);
+  peer.send(EVENT, 5, 2, {}, [2]);
+  await until(() => got.length === 3);
+  assert.deepEqual(got.sort(), ['Autobahn 1', 'package 1', 'package 2']);
+
+  session.register('com.p', ([valid]) => (valid ? 7 : 1n));
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, {}, [true]);
+  assert.deepEqual((await peer.expect(YIELD))[3], [7]);
+  peer.send(INVOCATION, 2, 1, {}, [false]);
+  assert.equal((await peer.expect(ERROR))[4], 'wamp.error.invalid_payload');
+});

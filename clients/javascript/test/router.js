@@ -55,7 +55,7 @@ class Peer {
 }
 
 /** Returns a service that is not started, its log, and a function that starts it and welcomes its next connection. */
-async function setUp(t) {
+async function setUp(t, options) {
   for (const name of Object.keys(process.env).filter((key) => key.startsWith('WAMP_'))) delete process.env[name];
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
@@ -64,7 +64,7 @@ async function setUp(t) {
   const log = [];
   const write = (line) => log.push(line);
   const logger = { info: write, warn: write, error: write };
-  const service = new Service({ address: `ws://127.0.0.1:${server.address().port}`, redialAfter: 60_000, logger });
+  const service = new Service({ address: `ws://127.0.0.1:${server.address().port}`, redialAfter: 60_000, logger, ...options });
   let started = false;
   t.after(async () => {
     server.close();
@@ -75,12 +75,16 @@ async function setUp(t) {
   async function join(abilities) {
     if (!started) service.start();
     started = true;
+    return welcome(abilities);
+  }
+
+  async function welcome(abilities) {
     const [{ peer }] = (await connections.next()).value;
     await peer.expect(TYPES.HELLO);
     peer.send(TYPES.WELCOME, 1, { roles: { dealer: {}, broker: {} }, x_marks_refusals: true, ...abilities });
     return peer;
   }
-  return { service, log, join };
+  return { service, log, join, welcome };
 }
 
 module.exports = { ...TYPES, setUp, until };

@@ -4,7 +4,9 @@ const { once } = require('node:events');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError } = require('..');
-const { CALL, GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, setUp, until } = require('./router');
+const {
+  CALL, EVENT, GOODBYE, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, YIELD, setUp, until,
+} = require('./router');
 
 const timeout = 600_000;
 
@@ -96,4 +98,27 @@ test('stop without a router does not wait for the timeout of a call', { timeout:
   const failed = assert.rejects(service.call('com.p', [], { timeout }), { error: 'wamp.error.not_connected' });
   await service.stop();
   await failed;
+});
+
+test('a service starts again, and resumes behind the last event that it has handled', async (t) => {
+  const { service, join, welcome, log } = await setUp(t);
+  let handled = 0;
+  service.subscribe('com.t', async () => {
+    handled++;
+    await until(() => service.stopping);
+  }, { resume: true });
+  let peer = await join();
+  assert.throws(() => service.start(), /already started/);
+  const [, request] = await peer.expect(SUBSCRIBE);
+  peer.sendTogether([SUBSCRIBED, request, 5], [EVENT, 5, 1, { _position: 'a' }], [EVENT, 5, 2, { _position: 'b' }]);
+  await until(() => handled === 1);
+  const stopped = service.stop();
+  await peer.expect(GOODBYE);
+  peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
+  await stopped;
+  assert.match(log.join(), /dropped 1 events of com.t/);
+  service.start();
+  peer = await welcome();
+  assert.equal((await peer.expect(SUBSCRIBE))[2]._position, 'a');
+  assert.equal(service.stopping, false);
 });

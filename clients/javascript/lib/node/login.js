@@ -3,10 +3,10 @@
 const { pbkdf2Sync } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const autobahn = require('autobahn');
-const { checkChoice } = require('./checks');
+const { checkChoice } = require('../checks');
+const { read } = require('./files');
 
-/** @import { Kwargs } from '..' */
-/** @typedef {{authextra?: Kwargs, sign?: (challenge: Kwargs) => string}} Authenticator */
+/** @import { Authenticator, Platform } from '../platform' */
 
 /** @type {Record<string, (secret: string) => Authenticator>} */
 const WITH_SECRET = {
@@ -55,4 +55,19 @@ class Login {
   }
 }
 
-module.exports = { Login };
+/** @type {Platform['login']} */
+function readLogin(options, env) {
+  const method = options.authmethod || env.WAMP_AUTHMETHOD;
+  const given = options.ticketFile || options.secretFile;
+  const ticketFile = given ? options.ticketFile : env.WAMP_TICKET_FILE;
+  const secretFile = given ? options.secretFile : env.WAMP_SECRET_FILE;
+  if (ticketFile && (secretFile || (method && method !== 'ticket'))) {
+    throw new TypeError('WAMP_TICKET_FILE cannot be combined with WAMP_SECRET_FILE or another WAMP_AUTHMETHOD');
+  }
+  if (secretFile && !method) throw new TypeError('WAMP_SECRET_FILE needs WAMP_AUTHMETHOD');
+  const file = ticketFile || secretFile;
+  read(ticketFile ? 'WAMP_TICKET_FILE' : 'WAMP_SECRET_FILE', file);
+  return new Login(method || (file ? 'ticket' : 'anonymous'), options.authid || env.WAMP_AUTHID || undefined, file);
+}
+
+module.exports = { readLogin };

@@ -1,0 +1,72 @@
+// The platform browser. It needs neither Autobahn nor anything of Node.js.
+'use strict';
+const { checkChoice } = require('../checks');
+const { BrowserSocket } = require('./socket');
+
+/** @import { Kwargs } from '../..' */
+
+const NODE_OPTIONS = /** @type {const} */ (['ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile', 'serverName']);
+// Both are longer than in Node.js: a page often has a slow line, and sees no part of a message before its end.
+const SILENCE_TIMEOUT = 4000;
+const REDIAL_AFTER = 2000;
+
+class Result {
+  /**
+   * @param {any[]} args
+   * @param {Kwargs} kwargs
+   */
+  constructor(args = [], kwargs = {}) {
+    this.args = args;
+    this.kwargs = kwargs;
+  }
+}
+
+/** @type {import('../platform').Platform} */
+const platform = {
+  environment: {},
+  defaults() {
+    const { protocol, host } = /** @type {any} */ (globalThis).location ?? { protocol: 'http:', host: 'localhost:8080' };
+    const address = `${protocol === 'https:' ? 'wss' : 'ws'}://${host}/ws`;
+    return { address, instance: `browser-${Math.random().toString(36).slice(2, 10)}`, redialAfter: REDIAL_AFTER };
+  },
+  silenceTimeout: () => SILENCE_TIMEOUT,
+  login({ authmethod = 'anonymous', authid }) {
+    checkChoice('authmethod without the option token', authmethod, ['anonymous', 'tls']);
+    return { method: authmethod, authid, authenticator: () => ({}) };
+  },
+  dialer(options) {
+    const given = NODE_OPTIONS.find((name) => options[name]);
+    if (given) throw new TypeError(`${given} is not available in a browser; to log in, use the option token`);
+    return (address, listener) => new BrowserSocket(address, listener);
+  },
+  createStorage() {
+    /** @type {any} */
+    let current;
+    return {
+      getStore: () => current,
+      run(value, action) {
+        const outer = current;
+        current = value;
+        try {
+          return action();
+        } finally {
+          current = outer;
+        }
+      },
+    };
+  },
+  // Not a timer, which a hidden tab would delay by a second.
+  nextTurn: () => new Promise((resolve) => {
+    const { port1, port2 } = /** @type {any} */ (new MessageChannel());
+    port1.onmessage = () => {
+      port1.close();
+      resolve();
+    };
+    port2.postMessage(null);
+  }),
+  onSignal: () => () => {},
+  Result,
+  isLibraryError: () => false,
+};
+
+module.exports = { platform };

@@ -1,0 +1,94 @@
+// The Session of Autobahn that service.session returns. It has no connection of its own: it uses the package's session.
+'use strict';
+const autobahn = require('autobahn');
+const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
+const { fields } = require('../json');
+const { ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD } = require('../messages');
+
+/** @import { Guest } from '../platform' */
+/** @import { Session } from '../session' */
+
+/** @implements {Guest} */
+class AutobahnGuest {
+  #host;
+  #transport;
+  /** The ids of Autobahn's subscriptions. The package has the same id if it has subscribed to the same topic. */
+  #subscriptions = new Set();
+
+  /** @param {Session} host */
+  constructor(host) {
+    this.#host = host;
+    this.#transport = {
+      send: (/** @type {any[]} */ message) => this.#send(message),
+      close: (/** @type {number} */ _, reason = 'Autobahn has closed the connection') => host.end(reason),
+      onmessage: (/** @type {any[]} */ _) => {}, // Autobahn replaces it
+    };
+    const onError = (/** @type {unknown} */ error, where = 'Autobahn failed:') => {
+      if (!(error instanceof autobahn.Error)) host.settings.logger.error(`${where} ${trace(error)}`);
+    };
+    this.session = new autobahn.Session(this.#transport, defer, undefined, onError, onError);
+    this.session._new_request_id = () => host.nextId();
+    this.session.join(host.settings.realm);
+    this.#transport.onmessage([WELCOME, host.id, host.abilities]);
+  }
+
+  /** @param {any[]} message */
+  receive(message) {
+    const [type] = message;
+    if (type === EVENT && !this.#subscriptions.has(message[1])) return;
+    if (type === SUBSCRIBED) this.#subscriptions.add(message[2]);
+    if (type === UNSUBSCRIBED && message[1] === 0 && !this.#subscriptions.delete(message[2].subscription)) return;
+    if (type === INVOCATION) this.#host.invocations.set(message[1], () => {}); // a stopping service waits for the answer
+    this.#transport.onmessage(message);
+  }
+
+  end() {
+    this.session._id = null; // makes isOpen false, as Autobahn's Connection does
+  }
+
+  /** @param {any[]} message */
+  #send([type, ...rest]) {
+    if (type === HELLO) return;
+    this.#host.share();
+    if (type === UNSUBSCRIBE) this.#subscriptions.delete(rest[1]);
+    if (type === GOODBYE) {
+      this.#host.leave(rest[0], rest[1]);
+    } else if (type === UNSUBSCRIBE && this.#host.subscribers.has(rest[1])) {
+      queueMicrotask(() => this.#transport.onmessage([UNSUBSCRIBED, rest[0]]));
+    } else if (type === ERROR) {
+      this.#answer(ERROR, rest[1], rest.slice(2));
+    } else if (type === YIELD && !rest[1].progress) {
+      this.#answer(YIELD, rest[0], rest.slice(1));
+    } else {
+      this.#host.send(type, rest[0], fields(...rest.slice(1)));
+    }
+  }
+
+  /**
+   * Sends the final answer to an invocation. It must not throw: Autobahn would leave that unhandled, and Node.js exit.
+   * @param {number} type
+   * @param {number} request
+   * @param {any[]} rest
+   */
+  #answer(type, request, rest) {
+    try {
+      this.#host.send(type, request, fields(...rest));
+    } catch (error) {
+      const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
+      const cause = failure.forAnswer('a handler');
+      this.#host.settings.logger.error(cause);
+      this.#host.send(ERROR, request, fields({}, failure.error, [cause]));
+    }
+    this.#host.forget(request);
+  }
+}
+
+/** Returns a deferred result as Autobahn expects one. Partial results go to the promise's onProgress. */
+function defer() {
+  /** @type {any} */
+  const deferred = { notify: (/** @type {any} */ value) => deferred.promise.onProgress?.(value) };
+  deferred.promise = new Promise((resolve, reject) => Object.assign(deferred, { resolve, reject }));
+  return deferred;
+}
+
+module.exports = { AutobahnGuest };

@@ -1,0 +1,48 @@
+// The platform Node.js. package.json replaces this file with ../browser/index.js in a page.
+'use strict';
+const { AsyncLocalStorage } = require('node:async_hooks');
+const { hostname } = require('node:os');
+const { setImmediate } = require('node:timers/promises');
+const autobahn = require('autobahn');
+const { AutobahnGuest } = require('./guest');
+const { readLogin } = require('./login');
+const { dialer } = require('./socket');
+
+const SIGNALS = ['SIGINT', 'SIGTERM'];
+// Handling a signal disables the exit that it would cause, so a database pool would keep the process alive.
+const EXIT_AFTER = 5000;
+const SILENCE_WITH_HEARTBEATS = 2000;
+// A router without heartbeats is silent for as long as a large message to it is under way.
+const SILENCE_WITHOUT_HEARTBEATS = 30_000;
+
+/** @type {import('../platform').Platform} */
+const platform = {
+  get environment() {
+    return process.env;
+  },
+  defaults: () => ({ address: 'ws://localhost:8080/ws', instance: `${hostname()}-${process.pid}`, redialAfter: 500 }),
+  silenceTimeout: (abilities) => (abilities.x_heartbeats ? SILENCE_WITH_HEARTBEATS : SILENCE_WITHOUT_HEARTBEATS),
+  login: readLogin,
+  dialer,
+  createStorage: () => new AsyncLocalStorage(),
+  nextTurn: () => setImmediate(),
+  onSignal(signaled) {
+    let received = false;
+    const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));
+    function listener() {
+      unlisten(); // a second signal ends the process
+      received = true;
+      signaled();
+    }
+    SIGNALS.forEach((signal) => process.on(signal, listener));
+    return () => {
+      unlisten();
+      if (received) setTimeout(() => process.exit(), EXIT_AFTER).unref();
+    };
+  },
+  Result: autobahn.Result,
+  isLibraryError: (error) => error instanceof autobahn.Error,
+  createGuest: (host) => new AutobahnGuest(host),
+};
+
+module.exports = { platform };

@@ -1,0 +1,97 @@
+// A WebSocket of Node.js.
+'use strict';
+const { createSecureContext } = require('node:tls');
+const { WebSocket } = require('ws');
+const { text } = require('../errors');
+const { read } = require('./files');
+
+/** @import { Platform, Socket, SocketListener } from '../platform' */
+/** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
+
+/** @implements {Socket} */
+class NodeSocket {
+  #socket;
+  /** @type {import('node:net').Socket | undefined} */
+  #stream;
+
+  /**
+   * @param {string} address
+   * @param {object} tls
+   * @param {SocketListener} listener
+   */
+  constructor(address, tls, listener) {
+    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...tls, perMessageDeflate: false, maxPayload: 0 });
+    this.#socket.on('upgrade', (response) => {
+      this.#stream = response.socket;
+    });
+    this.#socket.on('open', listener.onOpen);
+    this.#socket.on('message', (data) => listener.onMessage(data.toString()));
+    this.#socket.on('error', (error) => listener.onClose(error.message || text(/** @type {any} */ (error).code)));
+    this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
+  }
+
+  get isOpen() {
+    return this.#socket.readyState === WebSocket.OPEN;
+  }
+
+  get activity() {
+    return this.#stream?.bytesRead ?? 0;
+  }
+
+  get backlog() {
+    return this.#socket.bufferedAmount;
+  }
+
+  /** @param {string} message */
+  send(message) {
+    this.#socket.send(message);
+  }
+
+  close() {
+    this.#socket.terminate();
+  }
+
+  ping() {
+    this.#socket.ping();
+  }
+
+  /** @param {boolean} reading */
+  setReading(reading) {
+    if (reading) this.#socket.resume();
+    else this.#socket.pause();
+  }
+}
+
+/**
+ * Reads the files of TLS now to report bad ones, and for each connection because certificates are rotated.
+ * @type {Platform['dialer']}
+ */
+function dialer(options, env) {
+  const files = {
+    ca: options.caFile || env.WAMP_CA_FILE,
+    cert: options.certFile || env.WAMP_CERT_FILE,
+    key: options.keyFile || env.WAMP_KEY_FILE,
+  };
+  checkTls(files);
+  const servername = options.serverName || env.WAMP_SERVER_NAME || undefined;
+  return (address, listener) => new NodeSocket(address, address.startsWith('wss:') ? { ...readTls(files), servername } : {}, listener);
+}
+
+/** @param {TlsFiles} files */
+function readTls(files) {
+  return { ca: read('WAMP_CA_FILE', files.ca), cert: read('WAMP_CERT_FILE', files.cert), key: read('WAMP_KEY_FILE', files.key) };
+}
+
+/** @param {TlsFiles} files */
+function checkTls(files) {
+  if (!files.cert !== !files.key) throw new TypeError('WAMP_CERT_FILE and WAMP_KEY_FILE must be set together');
+  const { ca, cert, key } = readTls(files);
+  if (ca && !ca.includes('CERTIFICATE-----')) throw new TypeError(`WAMP_CA_FILE: ${files.ca} has no certificate in PEM format`);
+  try {
+    if (cert) createSecureContext({ cert, key });
+  } catch (error) {
+    throw new TypeError(`WAMP_CERT_FILE and WAMP_KEY_FILE: ${text(error)}`, { cause: error });
+  }
+}
+
+module.exports = { dialer };

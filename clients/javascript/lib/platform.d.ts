@@ -1,0 +1,64 @@
+// What differs between Node.js and browsers: node/index.js and browser/index.js are the two implementations.
+import type { AutobahnSession, Kwargs, Result, ServiceOptions } from '..';
+import type { Session } from './session';
+
+export type Environment = Record<string, string | undefined>;
+
+export interface Authenticator {
+  authextra?: Kwargs;
+  sign?(challenge: Kwargs): string | Promise<string>;
+}
+
+export interface Login {
+  method: string;
+  authid: string | undefined;
+  /** Called for each connection, because tokens are rotated. */
+  authenticator(): Authenticator;
+}
+
+export interface SocketListener {
+  onOpen(): void;
+  onMessage(text: string): void;
+  onClose(cause: string): void;
+}
+
+export interface Socket {
+  readonly isOpen: boolean;
+  /** A number that changes whenever the router shows that it is alive. */
+  readonly activity: number;
+  /** The number of bytes that wait to be sent. */
+  readonly backlog: number;
+  send(text: string): void;
+  /** Closes the connection without waiting for the router. */
+  close(): void;
+  ping?(): void;
+  setReading?(reading: boolean): void;
+}
+
+/** Autobahn's session on top of the package's. */
+export interface Guest {
+  readonly session: AutobahnSession;
+  /** Gets each message that is not for the package, and each EVENT. */
+  receive(message: any[]): void;
+  end(): void;
+}
+
+export interface Platform {
+  environment: Environment;
+  defaults(): { address: string; instance: string; redialAfter: number };
+  /** The milliseconds of silence after which a router counts as dead. */
+  silenceTimeout(abilities: Kwargs): number;
+  /** Returns the log-in that the settings other than token describe. */
+  login(options: ServiceOptions, environment: Environment): Login;
+  dialer(options: ServiceOptions, environment: Environment): (address: string, listener: SocketListener) => Socket;
+  /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
+  createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R };
+  /** Resolves after the event loop has had a turn. */
+  nextTurn(): Promise<void>;
+  /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
+  onSignal(signaled: () => void): () => void;
+  Result: typeof Result;
+  /** Reports whether a thrown value is an error of the library below the package, with a URI and arguments. */
+  isLibraryError(error: unknown): boolean;
+  createGuest?(host: Session): Guest;
+}

@@ -1,0 +1,38 @@
+// Checks arguments with a Standard Schema (https://standardschema.dev), which zod, valibot and others implement.
+'use strict';
+const { ApplicationError, INVALID_ARGUMENT, text } = require('./errors');
+
+/** @import { Schema } from '..' */
+
+// An error names at most this many fields, in at most this many characters.
+const MAX_FIELDS = 5;
+const MAX_TEXT = 300;
+
+/**
+ * @param {string} name
+ * @param {Schema | undefined} schema
+ */
+function checkSchema(name, schema) {
+  if (schema === undefined || typeof schema?.['~standard']?.validate === 'function') return;
+  throw new TypeError(`${name}: ${text(schema)} is not a Standard Schema, such as z.tuple([z.string()])`);
+}
+
+/**
+ * Returns the value that the schema makes of a value, or rejects with the error for the caller.
+ * @param {string} name
+ * @param {Schema | undefined} schema
+ * @param {unknown} value
+ * @returns {Promise<any>}
+ */
+async function validate(name, schema, value) {
+  if (!schema) return value;
+  const result = await schema['~standard'].validate(value);
+  if (!result.issues) return result.value;
+  const found = result.issues.slice(0, MAX_FIELDS).map(({ path = [], message }) => {
+    const keys = Array.from(path, (segment) => String(typeof segment === 'object' ? segment.key : segment));
+    return `${[name, ...keys].join('.')}: ${message}`;
+  });
+  throw new ApplicationError(INVALID_ARGUMENT, [found.join('; ').slice(0, MAX_TEXT)]);
+}
+
+module.exports = { checkSchema, validate };

@@ -1,0 +1,16 @@
+// What the running code is working on. One storage serves all Services, so that a trace passes from one to another.
+'use strict';
+const { platform } = require('./node/index');
+
+/**
+ * @typedef {object} Scope
+ * @property {object} [owner] the Run, in its procedure handlers and jobs
+ * @property {number} [term] in a procedure handler or job
+ * @property {boolean} [inProcedure]
+ * @property {import('./traces').TraceOptions} [trace] what calls and publications continue
+ */
+
+/** @type {{getStore(): Scope | undefined, run<R>(scope: Scope, action: () => R): R}} */
+const scopes = platform.createStorage();
+
+module.exports = { scopes };

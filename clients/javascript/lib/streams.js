@@ -1,0 +1,84 @@
+// Reads the partial results of a call.
+//
+// With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
+'use strict';
+const { Backlog, LIMIT } = require('./backlog');
+const { CANCELED, CallError } = require('./errors');
+const { Flag, settled, waitAny } = require('./flag');
+
+/** @import { Call } from './calls' */
+
+// The reason with which a call is canceled when its reader has left.
+const LEFT = new CallError(CANCELED, ['the caller has canceled the call']);
+
+/**
+ * Returns a generator whose first next begins the call.
+ * @param {() => Call} create is called at once, so that the arguments are encoded on entry
+ * @param {(call: Call) => Promise<any>} perform
+ * @returns {AsyncGenerator<any, void>}
+ */
+function openStream(create, perform) {
+  /** @type {Call} */
+  let call;
+  try {
+    call = create();
+  } catch (error) {
+    return failing(error);
+  }
+  const items = read(call, perform);
+  // A generator queues return and throw behind a pending next, which in an idle stream never ends.
+  for (const name of /** @type {const} */ (['return', 'throw'])) {
+    const close = items[name].bind(items);
+    items[name] = (/** @type {any} */ value) => {
+      call.cancel(LEFT);
+      return close(value);
+    };
+  }
+  return items;
+}
+
+/**
+ * @param {Call} call
+ * @param {(call: Call) => Promise<any>} perform
+ * @returns {AsyncGenerator<any, void>}
+ */
+async function* read(call, perform) {
+  const items = new Backlog();
+  const arrived = new Flag();
+  call.onProgress = (item, size) => {
+    if (items.full) {
+      call.abort(new CallError(CANCELED, [`the reader of ${call.uri} is ${LIMIT >> 20} MiB behind`]));
+      return;
+    }
+    items.push(item, size);
+    arrived.set();
+    if (items.halfFull) call.setBehind(true);
+  };
+  const result = perform(call);
+  const ended = settled(result);
+  while (!call.canceled.isSet && (items.length > 0 || !ended.isSet)) {
+    if (items.length === 0) {
+      arrived.clear();
+      await waitAny([arrived, ended]);
+      continue;
+    }
+    call.signal?.throwIfAborted(); // also after the call has ended
+    const item = items.pop();
+    call.setBehind(items.halfFull);
+    yield item;
+  }
+  if (call.reason === LEFT) return;
+  if (call.canceled.isSet) throw call.reason;
+  const last = await result;
+  if (last !== null) yield last;
+}
+
+/**
+ * @param {unknown} error
+ * @returns {AsyncGenerator<any, void>}
+ */
+async function* failing(error) {
+  yield await Promise.reject(error);
+}
+
+module.exports = { openStream };

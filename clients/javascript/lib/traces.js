@@ -1,0 +1,118 @@
+// Passes W3C Trace Context from a handler to its calls, and records spans if the program uses OpenTelemetry.
+'use strict';
+const { ApplicationError, text } = require('./errors');
+const { scopes } = require('./scope');
+
+/** @import { Context, Span, Tracer } from '@opentelemetry/api' */
+/** @import { Kwargs } from '..' */
+/** @import { Scope } from './scope' */
+/** @typedef {{_traceparent: string, _tracestate?: string}} TraceOptions */
+/** @typedef {'CLIENT' | 'SERVER' | 'PRODUCER' | 'CONSUMER'} Kind */
+
+const NAME = 'wamp-service';
+const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
+
+/** @type {typeof import('@opentelemetry/api')} */
+let api;
+try {
+  api = require('@opentelemetry/api');
+} catch {
+  // It is optional.
+}
+
+/**
+ * Returns the program's tracer, or undefined if it has registered no provider.
+ * @returns {Tracer | undefined}
+ */
+function findTracer() {
+  /** @type {any} */
+  const provider = api?.trace?.getTracerProvider();
+  return provider?.getDelegateTracer ? provider.getDelegateTracer(NAME) : provider?.getTracer(NAME);
+}
+
+/**
+ * Runs a call or publication, and passes it its options.
+ * @template T
+ * @param {string} uri
+ * @param {Kind} kind
+ * @param {(trace: TraceOptions | undefined) => Promise<T>} send
+ */
+function sending(uri, kind, send) {
+  const inherited = scopes.getStore()?.trace;
+  const tracer = findTracer();
+  if (!tracer) return send(inherited);
+  const active = api.context.active();
+  const parent = api.trace.getSpan(active) ? active : withParent(active, inherited);
+  return inSpan(tracer, uri, kind, parent, (span) => send(toOptions(span) ?? inherited));
+}
+
+/**
+ * Runs a handler in its scope.
+ * @param {string} uri
+ * @param {Kind} kind
+ * @param {Kwargs} details of the INVOCATION or EVENT
+ * @param {Scope} scope
+ * @param {() => unknown} handle
+ */
+function handling(uri, kind, details, scope, handle) {
+  const parent = details._traceparent ?? details.traceparent;
+  const state = details._tracestate ?? details.tracestate;
+  if (typeof parent === 'string') scope.trace = { _traceparent: parent, _tracestate: typeof state === 'string' ? state : undefined };
+  const tracer = findTracer();
+  // Once a scope is used, each promise of the process costs more.
+  if (!tracer) return scope.owner || scope.trace ? scopes.run(scope, handle) : handle();
+  return inSpan(tracer, uri, kind, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
+    scope.trace = toOptions(span) ?? scope.trace;
+    return scopes.run(scope, handle);
+  });
+}
+
+/**
+ * @template T
+ * @param {Tracer} tracer
+ * @param {string} uri
+ * @param {Kind} kind
+ * @param {Context} parent
+ * @param {(span: Span) => T} action
+ * @returns {Promise<Awaited<T>>}
+ */
+async function inSpan(tracer, uri, kind, parent, action) {
+  const attributes = kind === 'CLIENT' || kind === 'SERVER'
+    ? { 'rpc.system.name': 'wamp', 'rpc.method': uri }
+    : { 'messaging.system': 'wamp', 'messaging.destination.name': uri };
+  const span = tracer.startSpan(uri, { kind: api.SpanKind[kind], attributes }, parent);
+  try {
+    return await api.context.with(api.trace.setSpan(parent, span), () => action(span));
+  } catch (/** @type {any} */ error) {
+    span.setAttribute('error.type', error instanceof ApplicationError ? error.error : (error?.name ?? '_OTHER'));
+    span.setStatus({ code: api.SpanStatusCode.ERROR, message: text(error) });
+    throw error;
+  } finally {
+    span.end();
+  }
+}
+
+/**
+ * Routers read this format, whichever propagator the program uses for HTTP.
+ * @param {Span} span
+ * @returns {TraceOptions | undefined}
+ */
+function toOptions(span) {
+  const context = span.spanContext();
+  if (!api.isSpanContextValid(context)) return undefined;
+  const flags = context.traceFlags.toString(16).padStart(2, '0');
+  return { _traceparent: `00-${context.traceId}-${context.spanId}-${flags}`, _tracestate: context.traceState?.serialize() || undefined };
+}
+
+/**
+ * @param {Context} context
+ * @param {TraceOptions | undefined} trace
+ */
+function withParent(context, trace) {
+  const [, traceId, spanId, flags] = TRACEPARENT.exec(trace?._traceparent ?? '') ?? [];
+  if (!traceId) return context;
+  const traceState = trace?._tracestate ? api.createTraceState(trace._tracestate) : undefined;
+  return api.trace.setSpanContext(context, { traceId, spanId, traceFlags: parseInt(flags, 16), traceState, isRemote: true });
+}
+
+module.exports = { handling, sending };

@@ -1,0 +1,93 @@
+// Notices a dead router.
+//
+// A quiet router is pinged. A browser cannot ping, so there the session sends a request that has no effect. The watch
+// counts checks, which unlike a clock stop while the event loop is blocked.
+//
+// A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call
+// on it would end as perhaps executed. So after a sleep the session is in doubt, and calls wait for the router's answer.
+'use strict';
+
+/** @import { Socket } from './platform' */
+
+/**
+ * @typedef {object} Watched
+ * @property {() => boolean} isReading
+ * @property {() => Promise<unknown>} probe sends a request, and settles with its answer or with the end of the session
+ * @property {() => void} onConfirmed the doubt has ended
+ * @property {() => void} onSilence
+ */
+
+// The silence timeout is divided into this many checks.
+const CHECKS = 8;
+
+class Watch {
+  #socket;
+  #timeout;
+  #watched;
+  #checks;
+  #activity = 0;
+  #quiet = 0;
+  /** When the page last ran, by the wall clock. Other clocks can stop while the computer sleeps. */
+  #awake = Date.now();
+  /** Ends the doubt if the router does not. A hidden tab delays a single timer less than repeated ones. @type {any} */
+  #doubt;
+
+  /**
+   * @param {Socket} socket
+   * @param {number} timeout in milliseconds
+   * @param {Watched} watched
+   */
+  constructor(socket, timeout, watched) {
+    this.#socket = socket;
+    this.#timeout = timeout;
+    this.#watched = watched;
+    this.#checks = setInterval(() => this.#check(), timeout / CHECKS);
+    socket.ping?.(); // a busy router sends heartbeats only to clients that have pinged
+  }
+
+  stop() {
+    clearInterval(this.#checks);
+    clearTimeout(this.#doubt);
+  }
+
+  inDoubt() {
+    if (this.#socket.ping) return false;
+    const slept = Date.now() - this.#awake > this.#timeout;
+    this.#awake = Date.now();
+    if (slept) this.#beginDoubt();
+    return this.#doubt !== undefined;
+  }
+
+  #beginDoubt() {
+    const activity = this.#socket.activity;
+    clearTimeout(this.#doubt);
+    const doubt = setTimeout(() => {
+      if (this.#socket.activity === activity) this.#watched.onSilence();
+    }, this.#timeout);
+    this.#doubt = doubt;
+    const confirm = () => {
+      if (this.#doubt !== doubt) return; // the page has slept again
+      clearTimeout(doubt);
+      this.#doubt = undefined;
+      this.#watched.onConfirmed();
+    };
+    this.#watched.probe().then(confirm, confirm);
+  }
+
+  #check() {
+    this.inDoubt();
+    const activity = this.#socket.activity;
+    const reading = this.#watched.isReading();
+    this.#quiet = reading && activity === this.#activity ? this.#quiet + 1 : 1;
+    this.#activity = activity;
+    if (this.#quiet === 2 || !reading) this.#ping(); // without reading, only a write reveals a closed connection
+    if (this.#quiet === CHECKS) this.#watched.onSilence();
+  }
+
+  #ping() {
+    if (this.#socket.ping) this.#socket.ping();
+    else this.#watched.probe().catch(() => {}); // the expected answer is an error
+  }
+}
+
+module.exports = { Watch };

@@ -31,9 +31,11 @@ type Instance struct {
 	// returns in another session.
 	Stamp, Place uint64
 	Health       Health
-	// Incomplete reports that another instance, which is at least as healthy, has more of the procedures that are
-	// not optional.
+	// Incomplete reports that another instance, which is at least as healthy, has more of the required procedures that
+	// the manifest lists, or else of those that the latest active instance has served.
 	Incomplete bool
+	// Supersedes reports that the procedures of a standby are a reason to replace the active instance now.
+	Supersedes bool
 	// Rank is higher for an instance that is preferred more. Settled reports that failbackAfter is over.
 	Rank    int
 	Settled bool
@@ -64,7 +66,7 @@ const (
 	Requested                  // a switchover names the standby
 	Drained                    // the active instance is drained
 	Healthier                  // the standby has better health
-	MoreComplete               // the standby has more of the service
+	MoreComplete               // the standby supersedes the active instance
 	Preferred                  // the standby has a higher rank
 	Newer                      // the policy is last, and the standby has registered later
 )
@@ -122,7 +124,7 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 		return Healthier
 	case standby.Health != Healthy, a.Forced && standby.Place <= a.Horizon:
 		return Stay
-	case a.Incomplete && !standby.Incomplete:
+	case standby.Supersedes:
 		return MoreComplete
 	case standby.Incomplete && !a.Incomplete, a.Pinned && standby.Place <= a.Horizon:
 		return Stay
@@ -135,7 +137,7 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 }
 
 // NeedsAll reports whether a change for this reason is left undone while [Missing] finds a procedure that the standby
-// lacks. The other changes are carried out, because they are orders or lose fewer procedures than they gain.
+// lacks. The other changes are carried out, because they are orders or restore what matters more.
 func (r Reason) NeedsAll() bool {
 	return r == Requested || r == Healthier || r == Preferred || r == Newer
 }
@@ -152,4 +154,25 @@ func Missing[P any](wanted iter.Seq[P], registered, optional func(P) bool, compa
 	}
 	slices.SortFunc(missing, compare)
 	return slices.CompactFunc(missing, func(a, b P) bool { return compare(a, b) == 0 })
+}
+
+// Difference counts what a change from one instance to another would do to some procedures.
+type Difference struct {
+	// Gained are those that only the second instance has, and Lost those that only the first one has.
+	Gained, Lost int
+}
+
+// Differ returns the Difference between two instances for some procedures.
+func Differ[P any](procedures []P, from, to func(P) bool) (d Difference) {
+	for _, procedure := range procedures {
+		had := from(procedure)
+		has := to(procedure)
+		if has && !had {
+			d.Gained++
+		}
+		if had && !has {
+			d.Lost++
+		}
+	}
+	return d
 }

@@ -13,6 +13,7 @@ func TestChoose(t *testing.T) {
 		return i
 	}
 	incomplete := func(i *Instance) { i.Incomplete = true }
+	supersedes := func(i *Instance) { i.Supersedes = true }
 	preferred := func(i *Instance) {
 		i.Rank = 1
 		i.Settled = true
@@ -31,7 +32,8 @@ func TestChoose(t *testing.T) {
 		{"the last takes a vacancy", true, nil, []Instance{at(2), at(1)}, 2, Vacant},
 		{"completeness precedes rank", false, nil, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Vacant},
 		{"an earlier place is no reason", false, &Active{Instance: at(2), Horizon: 2}, []Instance{at(1)}, 0, Stay},
-		{"a part does not keep out the whole", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 2, MoreComplete},
+		{"a part does not keep out the whole", false, &Active{Instance: at(1)}, []Instance{with(at(2), supersedes)}, 2, MoreComplete},
+		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, Stay},
 		{"a drain goes to an incomplete standby", false, drained, []Instance{with(at(2), incomplete)}, 2, Drained},
 		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, Stay},
 		{"a newcomer replaces the last", true, &Active{Instance: at(1), Horizon: 1}, []Instance{at(2)}, 2, Newer},

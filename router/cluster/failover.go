@@ -172,6 +172,12 @@ func (r *Realm) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
 	r.node.core.StepLease(session, func(m *control.Machine) { m.ReleaseLease(procedure, session) })
 }
 
+// HandOver replaces a session here that is about to end, wherever it is active and has a successor. done is called once,
+// without locks, when that is over. It must not block. accepted is false while an earlier HandOver of the session is not over.
+func (r *Realm) HandOver(session wamp.ID, done func(accepted bool)) {
+	r.node.core.StepLease(session, func(m *control.Machine) { m.HandOver(session, done) })
+}
+
 // RecallLeases asks a session that is about to be sent away to release its leases, and reports whether one of them
 // still lasts.
 func (n *Node) RecallLeases(session wamp.ID) (lasts bool) {

@@ -108,9 +108,6 @@ func (cl *Client) Call(m *wamp.Message) {
 	if cl.calls.Long() && cl.callsOpen.Load() == 0 {
 		cl.calls = ring.Ring[wamp.ID, *call]{Forget: over} // after a burst
 	}
-	if cl.invocations.Len() > 0 {
-		c.keepURI(m.URI)
-	}
 	cl.callsOpen.Add(1)
 	cl.calls.Put(c.request, c)
 	cl.mu.Unlock()

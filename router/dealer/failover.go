@@ -3,10 +3,10 @@ package dealer
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,63 +31,47 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	calling := cl.callsOpen.Load() > 0
+	now := backlog.Now()
+	var long []contract.LongCall
+	hasShort := false
 	for id, inv := range cl.invocations.All() {
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
-		if (!abandoned || a.since.After(ended)) && selects(reg.id, reg.match, reg.uri) {
-			work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
+		if abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
+			continue
 		}
+		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
+		age := time.Duration(now - inv.since)
+		if age < contract.LongCallAge {
+			hasShort = true
+			continue
+		}
+		long = append(long, contract.LongCall{ID: id, Age: age, Match: reg.match, URI: reg.uri, Stream: inv.progress})
 	}
+	work.Long = long
+	work.HasShort = hasShort
 	if calling && cl.invocations.Len() > 0 {
-		work.Awaited, work.Unregistered = cl.awaitedOf(selects)
+		work.Awaited, work.Waiting = cl.awaitedOf(selects)
 	}
 	return work
 }
 
-// awaitedOf returns the fields Awaited and Unregistered of contract.Work. Called with mu held.
-func (cl *Client) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, unregistered []wamp.ID) {
-	lacking := map[*call]wamp.ID{}
+// awaitedOf returns the fields Awaited and Waiting of contract.Work. Called with mu held.
+func (cl *Client) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
+	open := map[*call]string{}
 	for _, c := range cl.calls.All() {
-		if !c.Open() || c.figures == nil || !selects(0, c.figures.Match, c.figures.URI) {
-			continue
-		}
-		awaited = true
-		procedure := c.procedure()
-		if procedure != 0 && cl.registrations[procedure] == nil {
-			lacking[c] = procedure
+		if c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI) {
+			open[c] = c.uri
 		}
 	}
-	if len(lacking) == 0 {
-		return awaited, nil
+	if len(open) == 0 {
+		return false, nil
 	}
-	for _, inv := range cl.invocations.All() { // the session got these calls before its UNREGISTER
+	for _, inv := range cl.invocations.All() {
 		own, _ := inv.caller.(*call)
-		delete(lacking, own)
+		delete(open, own)
 	}
-	return true, slices.Collect(maps.Values(lacking))
-}
-
-// keepURI keeps the URI of a call that a handler may wait for, if the call is declared only by a pattern. A handover
-// needs to know which procedure gets such a call.
-func (c *call) keepURI(uri string) {
-	if c.figures == nil || c.figures.Match == wamp.Exact {
-		return
-	}
-	if c.extras == nil {
-		c.extras = &callExtras{}
-	}
-	c.extras.uri = strings.Clone(uri)
-}
-
-// procedure returns the id of the procedure that would get a declared call now, or 0 if that is not known.
-func (c *call) procedure() wamp.ID {
-	switch {
-	case c.figures.Match == wamp.Exact:
-		return c.client.dealer.realm.Serving(c.figures.URI)
-	case c.extras != nil && c.extras.uri != "":
-		return c.client.dealer.realm.Serving(c.extras.uri)
-	}
-	return 0
+	return true, slices.Collect(maps.Values(open))
 }
 
 // Serving implements contract.Caller.

@@ -61,14 +61,14 @@ func (cl *Client) callMeta(m *wamp.Message) {
 }
 
 // startMeta begins a call that is answered later, and reports false for all others. CANCEL and the end of the session
-// give a switchover up. A request for a lease does not count as an open call: a callee always has one, and a drain
-// or a handover would wait for it for ever.
+// give a switchover up. A request for a lease or a leave does not count as an open call, since a drain or a
+// handover would wait for that request for ever.
 func (cl *Client) startMeta(c *call, m *wamp.Message) bool {
 	meta, ok := cl.dealer.meta.(cancelableMetaProcedures)
 	if !ok {
 		return false
 	}
-	if m.URI == contract.LeaseProcedure {
+	if m.URI == contract.LeaseProcedure || m.URI == contract.LeaveProcedure {
 		cl.leaseRequests.Add(1)
 		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerLease)
 		if !started {

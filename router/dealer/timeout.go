@@ -32,7 +32,6 @@ type callExtras struct {
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
 	streamed bool               // the caller has got a progressive result
 	traceID  [16]byte           // zero without one
-	uri      string             // see call.keepURI
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call

@@ -24,6 +24,7 @@ type serviceRealm interface {
 	Followers(service string) []cluster.ProcedureInfo
 	Lease(request control.LeaseRequest, done func(control.Leased))
 	ReleaseLease(procedure cluster.ProcedureKey, session wamp.ID)
+	HandOver(session wamp.ID, done func(accepted bool))
 	StartSwitchover(s control.Switchover, done func(control.Switched)) (cancel func())
 }
 
@@ -114,6 +115,10 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
 	if realm, ok := m.realm.(serviceRealm); ok && procedure == contract.LeaseProcedure {
 		m.startLease(realm, newArguments(caller, procedure, p), done)
+		return nil, true
+	}
+	if realm, ok := m.realm.(serviceRealm); ok && procedure == contract.LeaveProcedure {
+		m.startLeave(realm, caller, done)
 		return nil, true
 	}
 	if procedure == getEvents {

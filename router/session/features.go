@@ -99,6 +99,7 @@ var routerFeatures = map[string]any{
 		"progressive_call_results",
 		"registration_meta_api",
 		"registration_revocation",
+		"service_leave",
 		"session_meta_api",
 		"shared_registration",
 		"testament_meta_api",

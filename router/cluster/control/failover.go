@@ -127,6 +127,7 @@ func (m *Machine) performElection() {
 		m.failover.orders[o.Number].answer(Switched(o.Switched))
 		delete(m.failover.orders, o.Number)
 	}
+	m.Out.Callbacks = append(m.Out.Callbacks, out.Callbacks...)
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, out.Changed...)
 }
 

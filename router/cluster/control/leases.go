@@ -55,6 +55,20 @@ func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	return listed && m.Own.sessions[session] != nil && m.election.Retire(session)
 }
 
+// HandOver replaces a session here that is about to end, wherever it is active and has a successor. done is called once.
+// accepted is false while an earlier HandOver of the session is not over.
+func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
+	defer m.EndStep()
+	_, listed := m.Table.Sessions.Get(session)
+	if !listed || m.Own.sessions[session] == nil {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(true) })
+		return
+	}
+	if !m.election.Leave(session, func() { done(true) }) {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(false) })
+	}
+}
+
 // LeaseState describes the lease of an election for reports.
 type LeaseState struct {
 	// Session has the lease. It is 0 if none lasts.

@@ -167,7 +167,7 @@ func (m *Machine) Await(key Key) (pending bool) {
 // Tick handles the passing of time. It must be called every few tens of milliseconds, before Run.
 func (m *Machine) Tick() {
 	m.agenda.ticked = true
-	m.advanceFailbacks()
+	m.advanceRunOuts()
 	m.runPolls()
 	var holders []timer // they are derived afterwards, since they may set a timer that is due at once
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {

@@ -42,6 +42,8 @@ type seat struct {
 	// passedOver is the stamp of the last standby that was logged as unfit.
 	passedOver uint64
 	switchover *switchover
+	runOut     runOutSeat
+	poolJob    poolJob
 
 	name
 	permission
@@ -115,6 +117,8 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 		return
 	}
 	m.refuseRequests(s, func(Key) bool { return true })
+	m.leaveRunOut(s, el.key, id)
+	m.noteHandedOver(el.key, id)
 	delete(el.seats, id)
 	delete(el.tenured, id)
 	owner := m.sessions[id]
@@ -245,6 +249,7 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	s.Left = true
 	s.Away = away && s.Returns && !s.Unreachable
+	s.Broken = !away && m.rosters[p.Key][e.Session].isRegistered()
 	record := p.Record(e)
 	if !s.Away && !s.Phase.Holds() && s.Phase != standing.HandedOver {
 		m.host.Remove(record.Key)
@@ -259,6 +264,7 @@ func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, place uint64)
 	c := m.candidate(p, e)
 	c.next.Left = false
 	c.next.Away = false
+	c.next.Broken = false
 	c.next.Place = place
 	c.stepsBack = c.list.Invoke == registry.First && c.phase.holds()
 	m.store(c)

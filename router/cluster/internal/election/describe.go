@@ -26,6 +26,7 @@ func (m *Machine) describe(c *candidate) {
 	s.Barred = m.isBarred(c)
 	// A drained holder finishes its work too, so a drain does not keep its session from standing in.
 	s.Drained = s.Barred || !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID)
+	s.Drained = s.Drained || m.hasStoodDown(c)
 	if interrupted || m.servesUnelected(c) && c.list.Holder() == nil && (s.Drained || c.declared != nil) {
 		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
 	}
@@ -51,7 +52,7 @@ func (m *Machine) describe(c *candidate) {
 		m.inheritPlace(c)
 		m.deriveRank(c)
 		s.Refused = m.countRefused(c)
-		s.Incomplete = m.isIncomplete(c)
+		s.Incomplete = m.isIncomplete(c.election, c.entry)
 	}
 	s.Returns = s.Identity != 0 && c.declared.ReturnWithin > 0 && !m.isPool(c.key)
 }
@@ -163,7 +164,7 @@ func (m *Machine) deriveRank(c *candidate) {
 // the calls that its group gets, so that a canary gets the lease last.
 func (m *Machine) rank(c *candidate) int {
 	if m.isPool(c.key) {
-		return rankByShare(m.table.Declaration(c.key).Traffic, c.instance, c.authID)
+		return rankByShare(m.table.Declaration(c.key).Traffic, c.instance, c.authID, c.election.jobRunner)
 	}
 	if c.next.Identity == 0 {
 		return 0
@@ -178,18 +179,30 @@ func (m *Machine) rank(c *candidate) int {
 }
 
 // rankByShare returns a rank that grows with the percent of the calls that the group of an instance gets, or 0 without
-// spec.traffic. Of equal shares, that of the instances which no entry names ranks higher.
-func rankByShare(traffic *registry.Traffic, instance, authID string) int {
+// spec.traffic. Either of two groups with equal shares may be the canary, so that of the latest holder ranks higher.
+func rankByShare(traffic *registry.Traffic, instance, authID string, latest *name) int {
 	if traffic == nil {
 		return 0
 	}
-	at := traffic.Match(instance, authID)
-	if at >= 0 {
-		return 2 * traffic.Rules[at].Percent
-	}
-	rest := 100
+	group := traffic.Match(instance, authID)
+	share := 100
 	for _, rule := range traffic.Rules {
-		rest -= rule.Percent
+		share -= rule.Percent
 	}
-	return 2*max(rest, 0) + 1
+	if group >= 0 {
+		share = traffic.Rules[group].Percent
+	}
+	rank := 2 * max(share, 0)
+	if group == groupOf(traffic, latest) {
+		rank++
+	}
+	return rank
+}
+
+// groupOf returns the entry of spec.traffic that an instance belongs to, or -1. Either may be nil.
+func groupOf(traffic *registry.Traffic, instance *name) int {
+	if traffic == nil || instance == nil {
+		return -1
+	}
+	return traffic.Match(instance.instance, instance.authID)
 }

@@ -27,6 +27,8 @@ type service struct {
 	listed []Key
 	// pool reports that all instances get calls. The election then only decides who may take the lease.
 	pool bool
+	// roles are those that instances of the service have had. They outlast edits of the declarations.
+	roles map[string]struct{}
 }
 
 func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
@@ -49,6 +51,7 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 // fixed order.
 func (m *Machine) Declare(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
+	m.regroupHistories()
 	clear(m.rosters)
 	for _, p := range procedures {
 		list := p.Callees()
@@ -77,6 +80,9 @@ func (m *Machine) readServices() map[Key]*service {
 		s := all[serviceKey(key, d.Service)]
 		if s == nil {
 			s = &service{pool: isOpen(d.Invoke)}
+			if before := m.declared[serviceKey(key, d.Service)]; before != nil {
+				s.roles = before.roles
+			}
 			all[serviceKey(key, d.Service)] = s
 		}
 		if d.Covers != nil {
@@ -282,7 +288,7 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 		record.EjectedUntil = own.ejectedUntil()
 		m.host.Put(record, c.entry.Handle)
 		return false
-	case own.isRegistered():
+	case own.isRegistered() && !m.neglectsJob(c):
 		return true
 	case m.host.Registering(c.key, c.entry.Session):
 		m.poll(c)
@@ -386,6 +392,15 @@ func (m *Machine) partners(c *candidate) (found []*territory) {
 		}
 	}
 	return found
+}
+
+// awaitsPartnerRunOut reports whether a regrouping serves on, because a partner in another session waits for long calls.
+func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
+	if m.now.Sub(c.runOut.since) >= partnerPatience*c.finishWithin() {
+		return false
+	}
+	runsOut := func(t *tenure) bool { return t.RunsOut && t.session != c.entry.Session && t.member.Up.Load() }
+	return slices.ContainsFunc(m.partners(c), func(t *territory) bool { return slices.ContainsFunc(t.tenures, runsOut) })
 }
 
 // awaitsPartnerJob reports whether a regrouping serves on, because the job of a partner has not stopped.

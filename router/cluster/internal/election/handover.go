@@ -16,13 +16,13 @@ import (
 
 // Every change that the holder's router makes is the same handover, whatever its cause:
 //
-//  1. Active: the successor answers a ping, unless the holder is gone or is its own successor.
+//  1. Active: the successor answers a ping, unless the holder is gone or is its own successor. Long calls run out; see runout.go.
 //  2. Stopping: the job is asked to stop, and gets finishWithin to release the lease. Calls go on.
-//  3. Finishing: new calls wait, and the open ones get finishWithin. They may call their own service.
+//  3. Finishing: new calls wait for the open ones. These may call their own service.
 //  4. The holder names its successor, claims again itself, or becomes a standby.
 //
-// If the cause disappears before the last step, the holder becomes Active again, in the same term. A switchover without
-// force and a failback are given up when their time is over. Any other handover goes on.
+// If the cause disappears before the last step, or step 3 takes too long, the holder becomes Active again, in the same term.
+// A switchover without force fails when its time is over, and a failback waits. Any other handover goes on.
 
 const (
 	// defaultFinishWithin applies to procedures that declare no failover.
@@ -54,7 +54,8 @@ func (m *Machine) hold(c *candidate) {
 		return
 	}
 	next, due := m.dueChange(c)
-	if next.regroups && c.phase != Active {
+	m.noteDue(c, next, due)
+	if next.regroups && (c.phase != Active || c.next.RunsOut) {
 		m.appointStandIns(c)
 	}
 	switch {
@@ -71,7 +72,31 @@ func (m *Machine) hold(c *candidate) {
 	case !m.mayComplete(c, next):
 		m.setCallbacks(c, m.needsCallbacks(c) || next.regroups && m.awaitsPartnerCalls(c))
 		c.next.Idle = next.regroups && m.workOf(c).Done()
+		m.limitPause(c)
 		m.poll(c)
+	default:
+		m.complete(c, next)
+	}
+}
+
+// noteDue tells the run-out and the departure of a session whether a handover of one of its holders is due.
+func (m *Machine) noteDue(c *candidate, next change, due bool) {
+	if due && runsOut(c, next) {
+		m.joinRunOut(c, next)
+	} else if c.switchover == nil || due {
+		m.leaveRunOut(c.seat, c.key, c.entry.Session)
+	}
+	c.next.Switching = c.switchover != nil
+	c.next.RunsOut = next.regroups && m.awaitsLongCalls(c)
+	if !due {
+		m.noteHandedOver(c.key, c.entry.Session)
+	}
+}
+
+// complete ends the tenure of a holder whose work is done.
+func (m *Machine) complete(c *candidate, next change) {
+	m.endStreams(c)
+	switch {
 	case next.regroups:
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
 		m.regroup(c)
@@ -162,6 +187,10 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: s.Drained,
 		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
 	}
+	if m.yieldsToLeave(c) {
+		active.Drained = true
+		active.Health = max(active.Health, succession.Leaving)
+	}
 	standbys := func(yield func(succession.Instance) bool) {
 		for i := range c.list.Entries {
 			e := &c.list.Entries[i]
@@ -171,14 +200,14 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			standby := instanceOf(e, i)
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
 			standby.Settled = standby.Settled && c.declared != nil // without a declaration, the holder does not know its rank
+			standby.Supersedes = m.supersedes(c, e)
 			if !yield(standby) {
 				return
 			}
 		}
 	}
 	best, reason := succession.Choose(active, standbys, c.list.Invoke == registry.Last)
-	waits := reason == succession.MoreComplete && m.stillRegisters(c, c.entry.Session)
-	if reason == succession.Stay || waits {
+	if reason == succession.Stay {
 		return nil, succession.Stay
 	}
 	return &c.list.Entries[best.ID], reason
@@ -200,7 +229,7 @@ func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Re
 		return standing.Failback
 	case succession.Drained, succession.Healthier:
 		_, cause := c.entry.Handicap()
-		return cause
+		return cmp.Or(cause, CauseOfLeaving(c.entry))
 	case succession.Vacant:
 		if c.next.Away && to == heir(c) {
 			return standing.Returned
@@ -228,14 +257,12 @@ func CauseOfLeaving(e *registry.Entry) standing.Cause {
 // whyUnfit returns why a standby must not be the successor of a holder, or "". It keeps pinging the standby.
 func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := c.switchover != nil && c.switchover.force
-	if reason.NeedsAll() && !forced {
+	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
+	if reason.NeedsAll() && !forced && !repairs && !c.pool { // a pool loses no procedure when its job moves
 		missing := m.missing(c, standby)
 		if len(missing) > 0 {
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
 		}
-	}
-	if reason == succession.MoreComplete && m.sizeOf(c.key, standby) <= m.sizeOf(c.key, c.entry) {
-		return "it has no more procedures than the active instance"
 	}
 	if m.host.Ping(standby, c.key) == Silent {
 		return fmt.Sprintf("it did not answer a ping within %v", PingWait)
@@ -261,15 +288,12 @@ func (m *Machine) noteUnfit(c *candidate, next change, why string, best bool) {
 func (m *Machine) mayProceed(c *candidate, next change) bool {
 	switch {
 	case !next.planned, c.stepsBack:
-		return true
 	case next.cause == standing.Switchover:
-		return c.switchover.begun
+		return c.switchover.proceeds
 	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
 		return false
-	case next.cause == standing.Failback:
-		return m.mayFailBack(c)
 	}
-	return true
+	return m.hasRunOut(c, next)
 }
 
 // mayPause reports whether the job has stopped, so that new calls may wait.
@@ -283,8 +307,6 @@ func (m *Machine) mayPause(c *candidate, next change) bool {
 		return !m.awaitsPartnerJob(c)
 	case next.planned && next.cause == standing.Switchover:
 		return c.switchover.pauses
-	case next.planned && next.cause == standing.Failback:
-		return m.failbacks[c.entry.Session].pause > 0
 	}
 	return true
 }
@@ -340,10 +362,21 @@ func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) 
 	if c.next.Left {
 		return !c.next.Away
 	}
-	return next.to != nil && slices.ContainsFunc(work.Unregistered, func(id wamp.ID) bool {
-		p, ok := m.table.Procedures.Get(id)
-		return ok && m.rosters[c.key][next.to.Session].has(p.Key)
+	if next.to == nil {
+		return false
+	}
+	own := m.rosters[c.key][c.entry.Session]
+	successor := m.rosters[c.key][next.to.Session]
+	return own != nil && successor != nil && slices.ContainsFunc(work.Waiting, func(uri string) bool {
+		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
+		return !own.serves(procedure) && successor.serves(procedure)
 	})
+}
+
+// waitsFor reports whether a handler of a holder has made a call that only a standby, which may be nil, can answer.
+func (m *Machine) waitsFor(c *candidate, standby *registry.Entry) bool {
+	own := m.workOf(c)
+	return own.Awaited && own.Calling && m.needsSuccessor(c, change{to: standby}, own)
 }
 
 func (s *seat) finishWithin() time.Duration {
@@ -353,9 +386,19 @@ func (s *seat) finishWithin() time.Duration {
 	return s.settings.FinishWithin
 }
 
-// workOf returns what a candidate has to finish. A call that has ended for its caller may still run, so it counts for
+// workOf returns what a candidate has to finish. That is nothing if all its open calls are given up.
+func (m *Machine) workOf(c *candidate) contract.Work {
+	work := m.openWorkOf(c)
+	awaited := func(call contract.LongCall) bool { return !c.isGivenUp(m.now, call) }
+	if len(work.Long) > 0 && !work.HasShort && !slices.ContainsFunc(work.Long, awaited) {
+		return contract.Work{}
+	}
+	return work
+}
+
+// openWorkOf returns the open calls of a candidate. A call that has ended for its caller may still run, so it counts for
 // another finishWithin. Where the policy chooses the callee, a handover pauses no call, and waits only for those with a term.
-func (m *Machine) workOf(c *candidate) (work contract.Work) {
+func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := scopeOfProcedure(c.key)
 	t := m.tenureOf(c.key, c.entry)
@@ -435,10 +478,14 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	waited := m.now.Sub(c.phaseSince)
 	limit := c.finishWithin()
 	if c.switchover != nil {
-		limit = cmp.Or(c.switchover.timeout, limit)
+		limit = c.switchover.limit
+	}
+	opensAt := limit / 8
+	if r := m.runOutOf(c); r != nil && !r.isLast() {
+		opensAt = min(limit, r.pause) / 8
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= limit/2 {
 		return false
 	}
-	return m.workOfSession(c).Calling && (waited >= limit/8 || !m.workOf(c).Calling)
+	return m.workOfSession(c).Calling && (waited >= opensAt || !m.workOf(c).Calling)
 }

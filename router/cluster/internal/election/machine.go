@@ -78,6 +78,8 @@ type Output struct {
 	Changed []Key
 	// Settled are the elections that [Machine.Await] has found pending, and that have no work left.
 	Settled []Key
+	// Callbacks must be called without the lock of the machine.
+	Callbacks []func()
 }
 
 // Machine is the part that one router has in all elections. It does no I/O, starts no goroutine and reads no clock. The
@@ -108,9 +110,9 @@ type Machine struct {
 	territories territories
 	leases      leaseTable
 	switchovers []*switchover
-	// failbacks has the failbacks away from sessions of this router.
-	failbacks map[wamp.ID]*failback
-	agenda    agenda
+	// runOuts has the run-outs of sessions of this router.
+	runOuts map[wamp.ID]*runOut
+	agenda  agenda
 
 	// maxTerm is at least every term that this router has seen. endedTerm is the largest one that it has seen end.
 	maxTerm, endedTerm uint64
@@ -141,6 +143,10 @@ type election struct {
 	largestTerm uint64
 	// places has the places of instances that were lost with their router, by identity.
 	places map[uint64]RememberedPlace
+	// history is empty unless the election is that of a service.
+	history serviceHistory
+	// jobRunner is the latest holder of a pool, or nil.
+	jobRunner *name
 	comparison
 	pending
 }
@@ -158,6 +164,8 @@ type session struct {
 	// retiring reports that the router is about to send it away, so it gets no new lease. closed reports that its
 	// connection has ended while its records are still listed.
 	retiring, closed bool
+	// departure is nil unless the session has announced its end. It is retiring then.
+	departure *departure
 	// healthySince is when failbackAfter began for its latest registration, and settlesAt when that ends. Further
 	// registrations until then share it, so that they fail back together.
 	healthySince, settlesAt time.Time
@@ -171,7 +179,7 @@ func New(host Host, table *registry.Table, self *registry.Member, logger *slog.L
 		rosters:     map[Key]map[wamp.ID]*roster{},
 		refusals:    map[wamp.ID]map[Key]refusal{},
 		sessions:    map[wamp.ID]*session{},
-		failbacks:   map[wamp.ID]*failback{},
+		runOuts:     map[wamp.ID]*runOut{},
 		territories: newTerritories(),
 		leases:      leaseTable{byElection: map[Key]*lease{}},
 	}
@@ -235,6 +243,7 @@ func (m *Machine) Changed(p *registry.Procedure, before *registry.CalleeList, ol
 		m.wakeNamesakes(el, list, e)
 	}
 	if p.Key.IsService() {
+		m.noteHolder(el, list, old, next)
 		m.scheduleComparison(el)
 	}
 	m.enqueue(el)

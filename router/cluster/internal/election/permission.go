@@ -21,6 +21,32 @@ type permission struct {
 	revokeAt time.Time
 }
 
+// noteRole remembers the role of an instance, for as long as its service is declared.
+func (m *Machine) noteRole(service Key, session wamp.ID) {
+	info, ok := m.table.Sessions.Get(session)
+	s := m.declared[service]
+	if ok && s != nil {
+		add(&s.roles, info.AuthRole)
+	}
+}
+
+// comparePermissions bars the candidates of this router whose role may not register the rest of their service.
+func (m *Machine) comparePermissions(el *election) {
+	unrestricted := map[string]bool{}
+	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
+		s := el.seats[session]
+		before := s.forbidden
+		s.forbidden = Key{}
+		if !m.mayRegisterAll(el.key, session, unrestricted) {
+			s.forbidden = m.findForbidden(el.key, session, before)
+		}
+		if s.forbidden != before {
+			el.markDue(session)
+			m.logForbidden(el.key, session, s.forbidden)
+		}
+	}
+}
+
 func (m *Machine) isBarred(c *candidate) bool { return c.forbidden != Key{} }
 
 // mayRegister reports false if the role of a session is known to forbid a procedure.
@@ -54,16 +80,20 @@ func (m *Machine) roleCovers(role string, s *service) bool {
 }
 
 // patternsOfOthers returns the patterns of a service that the realm gives to another role than that of a session: that role
-// has a permission with the same pattern, and may register the whole service. A role that may register much more, such as an
-// administrator's, says nothing about whom the service belongs to.
+// has a permission with the same pattern, may register the whole service, and has been used by an instance. A role that may
+// register much more, such as an administrator's, says nothing about whom the service belongs to.
 func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
 	info, ok := m.table.Sessions.Get(session)
 	if !ok {
 		return nil
 	}
+	ownsService := func(role string) bool {
+		_, used := s.roles[role]
+		return used && m.roleCovers(role, s)
+	}
 	return slices.DeleteFunc(slices.Clone(s.scope.Patterns), func(pattern Key) bool {
 		owners := m.rules.Owners(pattern.Realm, pattern.Match, pattern.URI)
-		return slices.Contains(owners, info.AuthRole) || !slices.ContainsFunc(owners, func(role string) bool { return m.roleCovers(role, s) })
+		return slices.Contains(owners, info.AuthRole) || !slices.ContainsFunc(owners, ownsService)
 	})
 }
 

@@ -69,6 +69,11 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	c.stepsBack = c.stepsBack && to.holds()
 
 	session := c.entry.Session
+	if !to.holds() {
+		c.next.RunsOut = false
+		m.leaveRunOut(c.seat, c.key, session)
+		m.noteHandedOver(c.key, session)
+	}
 	delete(m.session(session).finishing, c.key)
 	if to == Finishing {
 		m.session(session).finishing[c.key] = struct{}{}

@@ -10,16 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Each router counts the procedures of each instance. It marks its own candidates that have fewer than another one, and
-// those whose role may not register the rest of the service. All routers then order the candidates by these marks.
-
-const (
-	// compareDelay is the time from a change of a service's records to the comparison of its instances, unless the
-	// service has no holder.
-	compareDelay = 100 * time.Millisecond
-	// registerPause is how long an instance must have registered nothing before it counts as having all that it will have.
-	registerPause = time.Second
-)
+// registerPause is how long an instance must have registered nothing before it counts as having all that it will have.
+const registerPause = time.Second
 
 // roster has the procedures that a session has in a service. Those that are away count, since the instance has to bring
 // them back.
@@ -28,21 +20,19 @@ type roster struct {
 	// required counts the procedures that this router declares in the service and that are not optional. registered counts
 	// those that are not away, and misplaced those of them that this router declares elsewhere.
 	required, registered, misplaced int
+	// listed counts the required procedures that the manifest names, and patterns has the registered patterns.
+	listed   int
+	patterns map[Key]struct{}
+	// served counts the required procedures that the version servedVersion of the service's history has.
+	served        int
+	servedVersion uint64
 	// ejected has the end of the ejection of each procedure that is ejected.
 	ejected map[Key]uint32
 	// grewAt is when a procedure was last added.
 	grewAt time.Time
 }
 
-type rosterEntry struct{ required, away, misplaced bool }
-
-// comparison is the result of the last comparison of the instances of a service.
-type comparison struct {
-	// most has, for each degree of health, the most procedures of an eligible candidate that is at least as healthy.
-	most [succession.Lost + 1]int
-	// compareAt is when the next comparison is due, or zero.
-	compareAt time.Time
-}
+type rosterEntry struct{ required, listed, served, away, misplaced bool }
 
 func (r *roster) isRegistered() bool { return r != nil && r.registered > 0 }
 
@@ -55,6 +45,16 @@ func (r *roster) has(procedure Key) bool {
 	}
 	e, ok := r.procedures[procedure]
 	return ok && !e.away
+}
+
+// serves reports whether a procedure is registered, or a pattern that gets its calls.
+func (r *roster) serves(procedure Key) bool {
+	for pattern := range r.patterns {
+		if selects(pattern, procedure) {
+			return true
+		}
+	}
+	return r.has(procedure)
 }
 
 // sizeOf returns how many required procedures a candidate of a service has, including those that it is refused.
@@ -113,14 +113,25 @@ func (m *Machine) addToRoster(service, procedure Key, e *registry.Entry) {
 	if r == nil {
 		r = &roster{procedures: map[Key]rosterEntry{}}
 		m.rosters[service][e.Session] = r
+		m.noteRole(service, e.Session)
 	}
 	if !r.remove(procedure) {
 		r.grewAt = m.now
 	}
-	declaredIn, _ := m.declaredIn(procedure)
+	declaredIn, s := m.declaredIn(procedure)
 	added := rosterEntry{required: declaredIn == service && !m.isOptional(procedure), away: e.Left(), misplaced: declaredIn != service}
+	if added.required {
+		_, added.listed = slices.BinarySearchFunc(s.listed, procedure, compareKeys)
+	}
+	if el := m.elections[service]; el != nil && added.required {
+		_, added.served = el.history.served[procedure]
+	}
 	r.procedures[procedure] = added
 	r.count(added, 1)
+	if procedure.Match != registry.Exact {
+		add(&r.patterns, procedure)
+	}
+	m.noteServed(service, procedure, e.Session, true)
 	if e.EjectedUntil != 0 {
 		if r.ejected == nil {
 			r.ejected = map[Key]uint32{}
@@ -135,6 +146,7 @@ func (m *Machine) removeFromRoster(service Key, session wamp.ID, procedure Key) 
 		return
 	}
 	r.remove(procedure)
+	m.noteServed(service, procedure, session, false)
 	if len(r.procedures) == 0 {
 		delete(m.rosters[service], session)
 	}
@@ -150,13 +162,20 @@ func (r *roster) remove(procedure Key) bool {
 		r.count(old, -1)
 		delete(r.procedures, procedure)
 		delete(r.ejected, procedure)
+		delete(r.patterns, procedure)
 	}
 	return had
 }
 
 func (r *roster) count(e rosterEntry, by int) {
+	if e.served {
+		r.served += by
+	}
 	if e.required {
 		r.required += by
+	}
+	if e.listed {
+		r.listed += by
 	}
 	if !e.away {
 		r.registered += by
@@ -200,13 +219,25 @@ func (m *Machine) isOptional(procedure Key) bool {
 
 // missing returns the procedures that a holder has, that a standby lacks and that are not optional.
 func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
-	own := m.rosters[c.key][c.entry.Session]
+	return lackedBy(m.rosters[c.key][c.entry.Session], m.rosters[c.key][standby.Session])
+}
+
+// lackedBy returns the required procedures of one roster that another one lacks. Either may be nil.
+func lackedBy(own, other *roster) []Key {
 	if own == nil {
 		return nil
 	}
-	registered := m.rosters[c.key][standby.Session].has
 	optional := func(procedure Key) bool { return !own.procedures[procedure].required }
-	return succession.Missing(maps.Keys(own.procedures), registered, optional, compareKeys)
+	return succession.Missing(maps.Keys(own.procedures), other.has, optional, compareKeys)
+}
+
+// hasEjectedProcedure reports whether a standby has a procedure for which the holder is ejected.
+func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
+	own := m.rosters[c.key][c.entry.Session]
+	if own == nil {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Keys(own.ejected)), m.rosters[c.key][standby.Session].has)
 }
 
 // stillRegisters reports whether a session has just added a procedure to a service, and wakes a candidate when that is over.
@@ -217,52 +248,6 @@ func (m *Machine) stillRegisters(c *candidate, session wamp.ID) bool {
 	}
 	m.wakeAt(c, r.grewAt.Add(registerPause))
 	return true
-}
-
-func (m *Machine) scheduleComparison(el *election) {
-	if el.key.IsService() && el.compareAt.IsZero() && len(el.seats) > 0 {
-		el.compareAt = m.now.Add(compareDelay)
-		m.setTimer(el.compareAt, el.key, 0)
-	}
-}
-
-// compare compares the instances of a service, if that is due.
-func (m *Machine) compare(el *election, list *registry.CalleeList) {
-	if el.compareAt.IsZero() || m.now.Before(el.compareAt) && list.Holder() != nil {
-		return
-	}
-	var next comparison
-	for i := range list.Entries {
-		e := &list.Entries[i]
-		if !e.Eligible() {
-			continue
-		}
-		health, _ := e.Handicap()
-		for ; health < len(next.most); health++ {
-			next.most[health] = max(next.most[health], m.sizeOf(el.key, e))
-		}
-	}
-	el.allDue = el.allDue || next.most != el.most
-	el.comparison = next
-	unrestricted := map[string]bool{}
-	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
-		s := el.seats[session]
-		before := s.forbidden
-		s.forbidden = Key{}
-		if !m.mayRegisterAll(el.key, session, unrestricted) {
-			s.forbidden = m.findForbidden(el.key, session, before)
-		}
-		if s.forbidden != before {
-			el.markDue(session)
-			m.logForbidden(el.key, session, s.forbidden)
-		}
-	}
-}
-
-// isIncomplete reports whether another candidate, which is at least as healthy, has more of the service.
-func (m *Machine) isIncomplete(c *candidate) bool {
-	health, _ := c.entry.Handicap()
-	return c.key.IsService() && m.sizeOf(c.key, c.entry) < c.election.most[health]
 }
 
 // HasRosters reports whether a record belongs to a service.

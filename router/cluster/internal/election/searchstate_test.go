@@ -34,11 +34,14 @@ var notCopied = map[string]bool{"logger": true, "parts": true}
 // notCompared are the fields that follow from others, or only count.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
-	"Derivations": true, "overlaps": true, "scope": true,
+	"Derivations": true, "overlaps": true, "scope": true, "servedVersion": true,
 }
 
 // memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
-var memory = map[string]time.Duration{"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": voteWait, "claimedAt": voteWait}
+var memory = map[string]time.Duration{
+	"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": voteWait, "claimedAt": voteWait,
+	"earlier": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
+}
 
 const defaultMemory = 3 * time.Second
 
@@ -252,7 +255,7 @@ func (r *reflection) walk(v reflect.Value, memory time.Duration) {
 			r.walk(settable(v).Elem(), memory)
 		}
 	case reflect.Map:
-		r.walkMap(v)
+		r.walkMap(v, memory)
 	}
 }
 
@@ -318,7 +321,7 @@ func (r *reflection) walkPointer(v reflect.Value) {
 }
 
 // walkMap adds the entries of a map in the order of their keys' tokens.
-func (r *reflection) walkMap(v reflect.Value) {
+func (r *reflection) walkMap(v reflect.Value, memory time.Duration) {
 	r.add(uint64(v.Len()))
 	if v.Len() == 0 {
 		return
@@ -345,6 +348,6 @@ func (r *reflection) walkMap(v reflect.Value) {
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.key, b.key) })
 	for _, e := range entries {
 		r.add(e.key | 1<<63)
-		r.walk(e.value, defaultMemory)
+		r.walk(e.value, memory)
 	}
 }

@@ -70,7 +70,7 @@ func (m *Machine) HasStoppedRegistering(service Key) bool {
 }
 
 // revokeIfOutdone takes its procedures from a standby of a service with the policy single, once it is clear that it does
-// not have more than the holder. The holder can then register them.
+// not challenge the holder. The holder can then register them.
 func (m *Machine) revokeIfOutdone(c *candidate) {
 	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
 		return
@@ -81,8 +81,8 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 	if holder == nil || !holder.Eligible() || holder.Standing().Phase != standing.Active || m.now.Before(c.revokeAt) {
 		return
 	}
-	hasMore := m.sizeOf(c.key, c.entry) > m.sizeOf(c.key, holder)
-	if hasMore && !c.next.Drained || m.stillRegisters(c, session) {
+	_, challenges := c.election.challenges(session, holder.Session)
+	if challenges || !c.election.compareAt.IsZero() || m.stillRegisters(c, session) {
 		return
 	}
 	c.revokeAt = m.now.Add(registerPause)

@@ -45,6 +45,9 @@ func (m *Machine) appointStandIns(c *candidate) {
 // mayAwaitCall reports whether a handover waits for work that may itself wait for a call. All tenures of a session finish
 // their calls together, so the calls of each count.
 func (m *Machine) mayAwaitCall(c *candidate) bool {
+	if c.phase == Active {
+		return m.awaitsLongCalls(c) && m.workOf(c).Calling
+	}
 	return m.awaitsJob(c) || c.phase == Finishing && m.workOfSession(c).Calling
 }
 

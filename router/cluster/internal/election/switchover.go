@@ -45,13 +45,14 @@ type switchover struct {
 	from, to wamp.ID
 	// elections are those that move. The first one was asked for.
 	elections []Key
-	timeout   time.Duration // as requested
-	deadline  time.Time
-	force     bool
-	outcome   Switched
-	// begun reports that the successor is fit, pauses that all jobs have stopped, and handedOver that an election was handed
-	// over. Each stays set.
-	begun, pauses, handedOver bool
+	// limit is the time for each step of the handover, and deadline the end of that time for the present step.
+	limit    time.Duration
+	deadline time.Time
+	force    bool
+	outcome  Switched
+	// proceeds reports that the successor is fit and the long calls have run out, and pauses that all jobs have stopped too.
+	// Both are reset when a pause is given up. handedOver reports that an election was handed over.
+	proceeds, pauses, handedOver bool
 	// refusal is why the successor is not fit, or "".
 	refusal  string
 	canceled bool
@@ -71,9 +72,10 @@ func (m *Machine) Switch(s Switchover) {
 		m.Out.Outcomes = append(m.Out.Outcomes, Outcome{Number: s.Number, Switched: outcome})
 		return
 	}
-	o := &switchover{number: s.Number, from: from.Session, to: to.Session, timeout: s.Timeout, force: s.Force, outcome: outcome}
+	o := &switchover{number: s.Number, from: from.Session, to: to.Session, force: s.Force, outcome: outcome}
 	asked := m.find(s.Election, o.from)
-	o.deadline = m.now.Add(cmp.Or(s.Timeout, asked.finishWithin()))
+	o.limit = cmp.Or(s.Timeout, asked.finishWithin())
+	o.deadline = m.now.Add(o.limit)
 	m.addToSwitchover(o, asked)
 	if !s.Election.IsService() && s.Others != nil {
 		m.addOtherElections(o, s.Others(o.from))
@@ -112,6 +114,10 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	c.switchover = o
 	if c.phase == Standby {
 		m.enter(c, Active)
+	}
+	m.leaveRunOut(c.seat, c.key, o.from) // the time of the switchover counts from now
+	if next := (change{cause: standing.Switchover}); runsOut(c, next) {
+		m.joinRunOut(c, next)
 	}
 	c.next.Switching = true
 	m.store(c)
@@ -183,37 +189,73 @@ func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 	return holders
 }
 
-// advanceSwitchovers asks the jobs of a switchover to stop when its successor is fit and has answered a ping, and then
-// lets its calls wait.
+// advanceSwitchovers makes one step of each switchover.
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.switchovers {
-		if o.pauses || o.refused() {
-			continue
+		r := m.runOuts[o.from]
+		waits := r != nil && r.pause == 0 && !o.handedOver
+		if waits {
+			o.proceeds = false
+			o.pauses = false
+			o.deadline = m.now.Add(o.limit)
 		}
-		holders := m.holdersOf(o)
-		if len(holders) == 0 {
-			continue
-		}
-		to := holders[0].list.Find(func(e *registry.Entry) bool { return e.Session == o.to })
-		unfit := func(c *candidate) bool { return m.whyUnfit(c, to, succession.Requested) != "" }
-		if to == nil || slices.ContainsFunc(holders, unfit) || m.host.Ping(to, o.elections[0]) != Alive {
-			continue
-		}
-		o.pauses = !slices.ContainsFunc(holders, m.awaitsJob)
-		if o.begun && !o.pauses {
-			continue
-		}
-		o.begun = true
-		for _, c := range holders {
-			if c.phase == Active {
-				m.enter(c, Stopping)
-			}
-			if c.phase == Stopping && o.pauses {
-				m.enter(c, Finishing)
-			}
-			m.store(c)
+		if !o.pauses && !o.refused() && (!waits || m.agenda.ticked) {
+			m.advanceSwitchover(o, m.holdersOf(o))
 		}
 	}
+}
+
+// advanceSwitchover asks the jobs of a switchover to stop when its successor is fit and has answered a ping, and its long
+// calls have run out. Then it lets the calls wait.
+func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
+	if len(holders) == 0 {
+		return
+	}
+	to := holders[0].list.Find(func(e *registry.Entry) bool { return e.Session == o.to })
+	unfit := func(c *candidate) bool { return m.whyUnfit(c, to, succession.Requested) != "" }
+	if to == nil || slices.ContainsFunc(holders, unfit) || m.host.Ping(to, o.elections[0]) != Alive {
+		return
+	}
+	next := change{to: to, cause: standing.Switchover, planned: true}
+	if !slices.ContainsFunc(holders, func(c *candidate) bool { return m.hasRunOut(c, next) }) {
+		return
+	}
+	o.pauses = !slices.ContainsFunc(holders, m.awaitsJob)
+	if o.proceeds && !o.pauses {
+		return
+	}
+	o.proceeds = true
+	o.deadline = m.now.Add(o.limit)
+	for _, c := range holders {
+		if c.phase == Active {
+			m.enter(c, Stopping)
+		}
+		if c.phase == Stopping && o.pauses {
+			m.enter(c, Finishing)
+		}
+		m.store(c)
+	}
+}
+
+// isSwitchoverOverdue reports whether a switchover has waited long enough for a step.
+func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
+	r := m.runOuts[o.from]
+	isStuck := func(key Key) bool {
+		el := m.elections[key]
+		return el != nil && el.seats[o.from] != nil && el.seats[o.from].runOut.stuck
+	}
+	switch {
+	case r != nil && slices.ContainsFunc(o.elections, isStuck):
+		return true
+	case m.now.Before(o.deadline):
+		return false
+	case !o.pauses, m.now.Sub(o.deadline) >= PingWait:
+		return true
+	case r != nil && !r.isLast(): // the pause is given up instead
+		return false
+	}
+	// Streams outlast a switchover at its deadline, and are no reason to fail.
+	return slices.ContainsFunc(m.holdersOf(o), func(c *candidate) bool { return !m.workOf(c).Done() })
 }
 
 // endSwitchovers reports the switchovers that are over.
@@ -227,6 +269,7 @@ func (m *Machine) endSwitchovers() {
 			c := m.find(key, o.from)
 			if c != nil {
 				c.switchover = nil
+				m.leaveRunOut(c.seat, key, o.from)
 				m.wakeSession(key, o.from)
 			}
 		}
@@ -247,13 +290,13 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		leased = leased || m.leases.byElection[key].isHeldBy(o.from)
 	}
 	mayGiveUp := holds && !o.handedOver
-	overdue := mayGiveUp && !o.force && !m.now.Before(o.deadline)
+	overdue := mayGiveUp && !o.force && m.isSwitchoverOverdue(o)
 	list := m.list(o.elections[0])
 	active := list.Active()
 	switch {
 	case mayGiveUp && o.canceled:
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
-	case overdue && leased:
+	case overdue && leased && o.proceeds:
 		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true

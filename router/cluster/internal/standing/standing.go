@@ -73,6 +73,9 @@ type Standing struct {
 	// calls, and with Away until it has returned.
 	Left bool `cbor:"9,keyasint,omitempty"`
 	Away bool `cbor:"10,keyasint,omitempty"`
+	// Broken reports that an instance of a service has left without unregistering its procedures first. Routers of 0.5.0
+	// do not set it.
+	Broken bool `cbor:"33,keyasint,omitempty"`
 	// Place is the stamp of the first registration of an instance that has returned. Returning is set
 	// until all replicas have the new record.
 	Place     uint64 `cbor:"11,keyasint,omitempty"`
@@ -82,7 +85,8 @@ type Standing struct {
 	// spec.traffic gives the instance no calls. Both are set only while all replicas know these fields.
 	Service string `cbor:"23,keyasint,omitempty"`
 	Drained bool   `cbor:"24,keyasint,omitempty"`
-	// Incomplete reports that another instance of the service, which is at least as healthy, has more of its procedures.
+	// Incomplete reports that another instance of the service, which is at least as healthy, has more of the procedures
+	// that are listed, or else of those that the latest holder has served. Routers of 0.5.0 count all procedures.
 	Incomplete bool `cbor:"25,keyasint,omitempty"`
 	// Barred reports that the role of the instance may not register all procedures of the service. Drained is set too,
 	// so that replicas of all releases pass it over.
@@ -124,6 +128,9 @@ type Tenure struct {
 	// Idle reports, in phase Finishing, that a regrouping has no open calls and waits for other tenures. Replicas of link
 	// protocol 6 do not set it.
 	Idle bool `cbor:"28,keyasint,omitempty"`
+	// RunsOut reports, in phase Active, that a regrouping waits for long calls, so that the tenures to be merged with this
+	// one should serve on too. Routers of 0.5.0 do not set it.
+	RunsOut bool `cbor:"32,keyasint,omitempty"`
 }
 
 // Succession returns the callee with this standing as package succession sees it.

@@ -21,6 +21,12 @@ type ServiceCallee interface {
 	UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) Work
 }
 
+// StreamingCallee is a WorkingCallee whose streams can be ended.
+type StreamingCallee interface {
+	// EndStreams interrupts the invocations with some ids, and answers their callers with an error that has the reason.
+	EndStreams(invocations []wamp.ID, reason string)
+}
+
 // Pingable is a WorkingCallee whose connection can be checked.
 type Pingable interface {
 	// Probe pings the callee, and calls answered at its next input, which may never come. It reports false, and does
@@ -55,16 +61,32 @@ type Work struct {
 	// Awaited reports that the session waits for a call of its own to one of the selected procedures. It may be set
 	// without any invocation.
 	Awaited bool
-	// Unregistered has the procedures of those calls that the session cannot answer itself, for lack of a registration.
-	Unregistered []wamp.ID
+	// Waiting has the URIs of those calls that the session has not got itself.
+	Waiting []string
 	// HasTerm reports that one of them was sent with a term.
 	HasTerm bool
+	// Long has those that are at least LongCallAge old, and HasShort reports that there are others.
+	Long     []LongCall
+	HasShort bool
+}
+
+// LongCallAge is the age from which on a handover lets a call run out before it pauses other calls.
+const LongCallAge = 250 * time.Millisecond
+
+// LongCall is an unanswered invocation of the procedure with Match and URI.
+type LongCall struct {
+	ID    wamp.ID
+	Age   time.Duration
+	Match wamp.Match
+	URI   string
+	// Stream reports that the callee may send progressive results.
+	Stream bool
 }
 
 // Done reports whether there are no invocations.
 func (w Work) Done() bool { return w.Newest == 0 }
 
-// Add adds the invocations of o.
+// Add adds the invocations of o. It does not keep Long and HasShort.
 func (w *Work) Add(o Work) {
 	if w.Done() {
 		*w = o
@@ -73,12 +95,15 @@ func (w *Work) Add(o Work) {
 	}
 }
 
-// The meta procedures with which the active callee takes and releases its lease.
+// The meta procedures with which the active callee takes and releases its lease, and announces its end.
 const (
 	LeaseProcedure   = "wamp.service.lease"
 	ReleaseProcedure = "wamp.service.release"
+	LeaveProcedure   = "wamp.service.leave"
 )
 
 // IsLeaseProcedure reports whether a URI is one of these. They need no permission, since they concern only the
 // caller's own registrations.
-func IsLeaseProcedure(uri string) bool { return uri == LeaseProcedure || uri == ReleaseProcedure }
+func IsLeaseProcedure(uri string) bool {
+	return uri == LeaseProcedure || uri == ReleaseProcedure || uri == LeaveProcedure
+}

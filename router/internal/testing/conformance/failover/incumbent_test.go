@@ -20,8 +20,9 @@ func TestDeletedFailoverWaitsForOpenCalls(t *testing.T) {
 		f.declareInTurn("", 2, 1, 0)
 		f.start(1, "b", "svc.a")
 		f.declareInTurn(procedure, 1, 2, 0)
-		f.servedBy("b", "svc.a")
 		slow.answeredBy("a")
+		time.Sleep(200 * time.Millisecond)
+		f.servedBy("b", "svc.a")
 	})
 }
 

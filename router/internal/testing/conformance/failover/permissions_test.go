@@ -17,13 +17,23 @@ import (
 
 const mayRegisterA = "{uri: svc.a, allow: [register]}"
 
-func TestRoleWithPartOfAServiceGetsNoLeaseBeforeItsOwnerStarts(t *testing.T) {
+// ownerHasStopped shows the routers an instance with the role owner, and ends that instance.
+func (f *fenced) ownerHasStopped() {
+	owner := f.logIn(0, "owner", "owner-0")
+	owner.register("svc.a")
+	time.Sleep(time.Second)
+	owner.Kill()
+	time.Sleep(time.Second)
+}
+
+func TestRoleWithPartOfAServiceGetsNoLeaseWhileItsOwnerRestarts(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
 			withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
 				service := routertest.Service("svc", "hold: 1s, invoke: "+invoke)
 				f.c.Declare(rolesRealm(mayRegisterAll) + service)
+				f.ownerHasStopped()
 				plugin := f.logIn(1, "plugin", "plugin-0")
 				plugin.register("svc.hook")
 				job := plugin.runJob("svc.hook", 0)
@@ -48,6 +58,7 @@ func TestRoleNeedNotCoverThePatternOfItsService(t *testing.T) {
 	const exception = mayRegisterAll + ", {uri: svc.admin., match: prefix, allow: []}"
 	for name, c := range map[string]struct{ own, other string }{
 		"exact URIs beside an administrator": {mayRegisterA, mayRegisterAnything},
+		"exact URIs beside an unused role":   {mayRegisterA, mayRegisterAll},
 		"exact URIs beside a caller":         {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
 		"the pattern with an exception":      {exception, mayRegisterAll},
 	} {
@@ -177,6 +188,7 @@ func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
 func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
+		f.ownerHasStopped()
 		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
 		time.Sleep(time.Second)
 		state := f.state(2)

@@ -99,7 +99,7 @@ func TestStandbyOfAServiceServesNothing(t *testing.T) {
 			t.Errorf("state: %+v", state)
 		}
 		s.must(s.register(standby, "b", "svc.c")) // it now has more than the active instance
-		time.Sleep(time.Second)
+		time.Sleep(6 * time.Second)
 		s.answers(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 			t.Errorf("a switchover to an instance that lacks a procedure: %v", err)

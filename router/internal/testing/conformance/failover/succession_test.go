@@ -40,11 +40,11 @@ func TestIncompleteInstanceDoesNotKeepItsPlace(t *testing.T) {
 	})
 }
 
-func TestInstanceWithMoreProceduresTakesOver(t *testing.T) {
+func TestInstanceWithTheListedProceduresTakesOver(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "last"} {
 		t.Run(invoke, func(t *testing.T) {
-			withFenced(t, invoke, majorityOfThree+routertest.Service("svc", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
+			withFenced(t, invoke, majorityOfThree+serviceWith("svc", belowSvc+", {uri: svc.a}", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
 				stray := f.start(0, "stray", "svc.hook").runJob("svc.hook", 0)
 				time.Sleep(2 * time.Second)
 				job := f.start(1, "complete").runJob("svc.a", 0)
@@ -304,12 +304,12 @@ func TestSwitchoverDoesNotKeepAnInstanceThatBecomesIncomplete(t *testing.T) {
 		f.switchOver("svc.a")
 		f.servedBy("partial", "svc.a")
 		f.declareInTurn(majorityOfThree+serviceOf("svc", belowSvc), 0, 1, 2)
-		time.Sleep(3 * time.Second)
+		time.Sleep(6 * time.Second)
 		f.servedBy("complete", "svc.a", "svc.b")
 
 		_, err := f.caller.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"force": true})
 		f.must(err)
-		time.Sleep(3 * time.Second)
+		time.Sleep(10 * time.Second)
 		f.servedBy("partial", "svc.a")
 	})
 }

@@ -1,0 +1,262 @@
+package election
+
+import (
+	"maps"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Each router derives the history of a service from the records that it sees; nothing of it is sent. A router that has
+// just started knows only the manifest and the present holder, and so finds fewer reasons to replace that holder.
+
+const (
+	// lostMemory is how long a procedure counts as lost. It exceeds the longest back-off of a crashing container. After
+	// that, an instance with the procedure is more likely an outdated release than a repair.
+	lostMemory = 10 * time.Minute
+	// settleTime is how long a standby must have had more procedures than the holder. It is less than the default of hold,
+	// so that a call of a new procedure is still waiting then.
+	settleTime = 5 * time.Second
+	// settleFactor multiplies settleTime for each successor that has failed, up to maxSettleTime.
+	settleFactor  = 4
+	maxSettleTime = 15 * time.Minute
+	// trialTime is how long a holder must have served for its end not to count as the failure of a successor.
+	trialTime = 5 * time.Minute
+	// failureMemory is how long such a failure counts.
+	failureMemory = 2 * maxSettleTime
+)
+
+// serviceHistory is what the holders of a service have served.
+type serviceHistory struct {
+	// holder is the session of the latest holder, and heldSince when it became that. ended reports that its registration has ended.
+	holder    wamp.ID
+	heldSince time.Time
+	ended     bool
+	// served has the procedures of that holder. servedVersion changes whenever it does.
+	served        map[Key]struct{}
+	servedVersion uint64
+	// unregistered has the procedures in served that the holder has just unregistered, oldest first. They stay for
+	// registerPause, because an instance that stops unregisters its procedures one by one.
+	unregistered []unregistration
+	// earlier has the procedures of earlier holders, and when the last holder with each was replaced. It is empty if complete is set.
+	earlier map[Key]time.Time
+	// complete reports that the holder has at some time had all procedures that are listed or in earlier.
+	complete bool
+	trial    trial
+}
+
+type unregistration struct {
+	procedure Key
+	at        time.Time
+}
+
+// trial follows the release that has last taken over for its procedures. Its instances are recognized by one procedure that
+// the replaced holder lacked, since their names change.
+type trial struct {
+	procedure Key
+	failures  int
+	failedAt  time.Time
+}
+
+// hasFailed reports whether an instance of the release has recently failed soon after it became the holder.
+func (t *trial) hasFailed(now time.Time) bool {
+	return t.failures > 0 && now.Sub(t.failedAt) < failureMemory
+}
+
+// settleTime returns how long an instance of a release that has failed must wait.
+func (t *trial) settleTime() time.Duration {
+	wait := settleTime
+	for i := 0; i < t.failures && wait < maxSettleTime; i++ {
+		wait *= settleFactor
+	}
+	return min(wait, maxSettleTime)
+}
+
+// noteHolder keeps the history of a service in step with a change of a candidacy. Either entry may be nil.
+func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next *registry.Entry) {
+	if m.isPool(el.key) {
+		m.noteJobRunner(el, list.Holder())
+	}
+	h := &el.history
+	if old != nil && old.Session == h.holder {
+		m.noteHolderChanged(el, old, next)
+	}
+	holder := list.Holder()
+	if holder != nil && !holder.Left() && (holder.Session != h.holder || h.ended) {
+		m.noteNewHolder(el, list, holder)
+	}
+}
+
+// noteHolderChanged notes that the latest holder ends or fails.
+func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
+	h := &el.history
+	if next == nil || next.Left() {
+		m.forgetUnregistered(el)
+		h.ended = true
+	}
+	if next == nil || !old.Standing().Phase.Holds() || old.Left() || isFailing(old) {
+		return
+	}
+	_, onTrial := h.served[h.trial.procedure]
+	if !onTrial || !next.Standing().Broken && !isFailing(next) {
+		return
+	}
+	if !h.trial.hasFailed(m.now) {
+		h.trial.failures = 0
+	}
+	h.trial.failures++
+	h.trial.failedAt = m.now
+	if m.now.Sub(h.heldSince) >= trialTime {
+		h.trial = trial{}
+	}
+}
+
+func isFailing(e *registry.Entry) bool { return e.Unreachable() || e.EjectedUntil != 0 }
+
+// noteNewHolder begins the history of a holder.
+func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder *registry.Entry) {
+	h := &el.history
+	m.forgetUnregistered(el)
+	own := m.rosters[el.key][holder.Session]
+	cause := holder.Standing().Cause
+	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.holder && !e.Left() })
+	if cause == standing.Registered && replaced != nil { // what that holder has is not lost, or the two would alternate
+		h.beginTrial(own)
+	} else {
+		h.rememberServed(m.now)
+	}
+	h.complete = h.complete && cause == standing.Returned
+	if h.complete {
+		h.earlier = nil
+	}
+	h.holder = holder.Session
+	h.heldSince = m.now
+	h.ended = false
+	h.unregistered = nil
+	h.servedVersion++
+	h.served = map[Key]struct{}{}
+	if own != nil {
+		for procedure := range own.procedures {
+			h.served[procedure] = struct{}{}
+		}
+	}
+}
+
+// regroupHistories copies what is known about procedures to the services in which an edit has declared them.
+func (m *Machine) regroupHistories() {
+	for _, key := range sortedKeys(m.elections) {
+		from := &m.elections[key].history
+		for procedure := range from.served {
+			if to := m.newHistoryOf(procedure, key); to != nil {
+				add(&to.served, procedure)
+				to.servedVersion++
+			}
+		}
+		for procedure, at := range from.earlier {
+			to := m.newHistoryOf(procedure, key)
+			if to == nil {
+				continue
+			}
+			if to.earlier == nil {
+				to.earlier = map[Key]time.Time{}
+			}
+			to.earlier[procedure] = at
+		}
+	}
+}
+
+// newHistoryOf returns the history of the service of a procedure, or nil unless that is another service without a holder.
+func (m *Machine) newHistoryOf(procedure, former Key) *serviceHistory {
+	key, s := m.declaredIn(procedure)
+	if s == nil || key == former || m.list(key).Holder() != nil {
+		return nil
+	}
+	return &m.election(key).history
+}
+
+// rememberServed adds the procedures of the latest holder to those of the earlier ones.
+func (h *serviceHistory) rememberServed(now time.Time) {
+	h.forgetEarlier(now)
+	if h.earlier == nil {
+		h.earlier = map[Key]time.Time{}
+	}
+	for procedure := range h.served {
+		h.earlier[procedure] = now
+	}
+}
+
+// forgetEarlier removes the procedures that no holder has had for lostMemory.
+func (h *serviceHistory) forgetEarlier(now time.Time) {
+	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= lostMemory })
+}
+
+// beginTrial notes that an instance replaces a healthy holder. A trial of the same release goes on.
+func (h *serviceHistory) beginTrial(successor *roster) {
+	_, served := h.served[h.trial.procedure]
+	if successor == nil || successor.has(h.trial.procedure) && !served {
+		return
+	}
+	var first Key
+	for procedure, entry := range successor.procedures {
+		_, served := h.served[procedure]
+		if entry.required && !served && (first == Key{} || compareKeys(procedure, first) < 0) {
+			first = procedure
+		}
+	}
+	h.trial = trial{procedure: first}
+}
+
+// noteServed notes that a session has registered or unregistered a procedure of a service.
+func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered bool) {
+	el := m.elections[service]
+	if el == nil || el.history.holder != session || el.history.ended {
+		return
+	}
+	h := &el.history
+	_, served := h.served[procedure]
+	switch {
+	case !registered:
+		m.forgetUnregistered(el)
+		h.unregistered = append(h.unregistered, unregistration{procedure: procedure, at: m.now})
+	case !served:
+		h.served[procedure] = struct{}{}
+		h.servedVersion++
+	}
+}
+
+// forgetUnregistered removes from the history what the holder has unregistered without stopping.
+func (m *Machine) forgetUnregistered(el *election) {
+	h := &el.history
+	own := m.rosters[el.key][h.holder]
+	for !h.ended && len(h.unregistered) > 0 && m.now.Sub(h.unregistered[0].at) >= registerPause {
+		procedure := h.unregistered[0].procedure
+		h.unregistered = h.unregistered[1:]
+		if !own.has(procedure) {
+			delete(h.served, procedure)
+			h.servedVersion++
+		}
+	}
+}
+
+// countServed returns how many of the required procedures of a session the latest holder has served.
+func (h *serviceHistory) countServed(session wamp.ID, r *roster) int {
+	if session == h.holder && !h.ended {
+		return r.required
+	}
+	if r.servedVersion == h.servedVersion {
+		return r.served
+	}
+	r.servedVersion = h.servedVersion
+	r.served = 0
+	for procedure, entry := range r.procedures {
+		_, served := h.served[procedure]
+		entry.served = entry.required && served
+		r.procedures[procedure] = entry
+		if entry.served {
+			r.served++
+		}
+	}
+	return r.served
+}

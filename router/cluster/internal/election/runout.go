@@ -1,0 +1,326 @@
+package election
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A planned handover begins with a run-out: the holder serves on, and keeps its job, until a pause is likely to be short.
+// That is when no long call is open, or when the oldest one is about as old as the one before it was at its end. A pause
+// that takes too long all the same is given up, and the run-out goes on. After a few of these the next pause is the last,
+// and lasts until the open calls have ended.
+//
+// A call outlasts a handover when it has been open for finishWithin since the handover was due. The handover does not wait
+// for a stream that does, and ends it. It waits for another such call only if it is a failback or a switchover without
+// force.
+//
+// The elections of a session run out together, since their calls may depend on each other.
+
+const (
+	// minPause and maxPause bound a pause that is not the last. Waiting calls fail after 10 s with the default timeout of the
+	// packages, and have yet to be executed then.
+	minPause = 3 * time.Second
+	maxPause = 8 * time.Second
+	// pauseLead is how long before the expected end of the oldest call a pause begins.
+	pauseLead = time.Second
+	// pauseRest is the least time between two pauses, in which the calls that have waited are served.
+	pauseRest = time.Second
+	// maxFailedPauses is how many pauses are given up before the last. A handover that is in a hurry gives up one.
+	maxFailedPauses = 2
+	// partnerPatience is how long a regrouping waits for a moment that suits its partners too, as a multiple of finishWithin.
+	partnerPatience = 3
+	// maxLateCall is how long a switchover waits for a call that the holder got during the run-out. Such a call would have
+	// gone to the successor without the run-out, so it is no reason to fail after finishWithin.
+	maxLateCall = 5 * time.Minute
+
+	streamEndedReason = "the stream was ended because it outlasted failover.finishWithin in a planned handover: open it again"
+)
+
+// runOutSeat is the part of a seat that concerns the run-out.
+type runOutSeat struct {
+	// since is when the handover became due. It is zero exactly if the election is in no run-out.
+	since time.Time
+	// limit is the time after which a call outlasts the handover. insists reports that the handover then goes on.
+	limit   time.Duration
+	insists bool
+	// stuck reports that a switchover has waited long enough for a call.
+	stuck bool
+}
+
+// runOut decides when the handovers away from a session may pause its calls.
+type runOut struct {
+	elections map[Key]struct{}
+	since     time.Time
+	// finishWithin is the largest of the elections. hurried reports that the session is leaving or a switchover is forced.
+	finishWithin time.Duration
+	hurried      bool
+
+	// pause is the limit of the next or the present pause. It is 0 while long calls are in the way.
+	pause time.Duration
+	// begun reports that a holder has acted on pause, which then stays until it is given up.
+	begun    bool
+	failures int
+	retryAt  time.Time
+
+	// oldest is the oldest call that was awaited at the last tick. took is the age at which the one before it ended, and
+	// longest the largest such age. Both are 0 until a call has ended.
+	oldest        contract.LongCall
+	took, longest time.Duration
+	logged        bool
+}
+
+// isLast reports whether the next pause lasts until the open calls have ended.
+func (r *runOut) isLast() bool { return r.failures >= maxFailedPauses || r.hurried && r.failures > 0 }
+
+// plan sets pause, given the oldest call that has to end. That is the zero value if there is none.
+func (r *runOut) plan(now time.Time, oldest contract.LongCall) {
+	if r.oldest.ID != 0 && oldest.ID != r.oldest.ID {
+		r.took = r.oldest.Age
+		r.longest = max(r.longest, r.took)
+	}
+	r.oldest = oldest
+	switch {
+	case r.begun:
+	case now.Before(r.retryAt):
+		r.pause = 0
+	case oldest.ID == 0:
+		r.pause = minPause
+	case oldest.Age >= now.Sub(r.since): // nothing is known about the calls from before the run-out
+		r.pause = 0
+	default:
+		r.pause = max(pauseFor(oldest.Age, r.took), pauseFor(oldest.Age, r.longest))
+	}
+}
+
+// pauseFor returns the limit of a pause if a call of some age is about to end, given what another one took. Otherwise it
+// returns 0.
+func pauseFor(age, took time.Duration) time.Duration {
+	if took == 0 || (took-age).Abs() > pauseLead {
+		return 0
+	}
+	return min(max(2*took, minPause), maxPause)
+}
+
+// outlasts reports whether a call has been open for a time since the handover became due.
+func (s *runOutSeat) outlasts(now time.Time, call contract.LongCall, limit time.Duration) bool {
+	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
+}
+
+// isGivenUp reports whether a handover no longer waits for a call.
+func (s *seat) isGivenUp(now time.Time, call contract.LongCall) bool {
+	return s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit) || s.isEnded(now, call)
+}
+
+// isEnded reports whether a handover ends a call.
+func (s *seat) isEnded(now time.Time, call contract.LongCall) bool {
+	return call.Stream && s.runOut.outlasts(now, call, max(s.runOut.limit, s.finishWithin()))
+}
+
+// runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
+func runsOut(c *candidate, next change) bool {
+	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.stepsBack
+	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
+}
+
+// joinRunOut adds a holder to the run-out of its session, and returns that.
+func (m *Machine) joinRunOut(c *candidate, next change) *runOut {
+	session := c.entry.Session
+	r := m.runOuts[session]
+	if r == nil {
+		r = &runOut{since: m.now}
+		m.runOuts[session] = r
+		if len(longCallsOf(c.entry.Handle, noTime)) == 0 { // otherwise the next tick decides, when the other elections have joined
+			r.pause = minPause
+		}
+	}
+	add(&r.elections, c.key)
+	if c.runOut.since.IsZero() {
+		c.runOut.since = m.now
+	}
+	c.runOut.limit = c.finishWithin()
+	c.runOut.insists = next.cause != standing.Failback
+	r.finishWithin = max(r.finishWithin, c.finishWithin())
+	r.hurried = r.hurried || m.isLeaving(session)
+	if o := c.switchover; o != nil {
+		c.runOut.limit = o.limit
+		c.runOut.insists = o.force
+		r.hurried = r.hurried || o.force
+	}
+	return r
+}
+
+// leaveRunOut removes an election from the run-out of a session, if it is in it.
+func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
+	if s.runOut.since.IsZero() {
+		return
+	}
+	s.runOut = runOutSeat{}
+	r := m.runOuts[session]
+	delete(r.elections, key)
+	if len(r.elections) == 0 {
+		delete(m.runOuts, session)
+	}
+}
+
+// runOutOf returns the run-out that a holder is in, or nil.
+func (m *Machine) runOutOf(c *candidate) *runOut {
+	if c.runOut.since.IsZero() {
+		return nil
+	}
+	return m.runOuts[c.entry.Session]
+}
+
+// awaitsLongCalls reports whether a holder serves on because of its session's own long calls.
+func (m *Machine) awaitsLongCalls(c *candidate) bool {
+	r := m.runOutOf(c)
+	return r != nil && r.pause == 0
+}
+
+// hasRunOut reports whether long calls allow a handover to stop the job and to pause the calls.
+func (m *Machine) hasRunOut(c *candidate, next change) bool {
+	r := m.runOutOf(c)
+	switch {
+	case r == nil:
+		return true
+	case r.pause == 0:
+		m.pollAfter(c, recheck)
+		if !m.waitsFor(c, next.to) {
+			return false
+		}
+		r.pause = minPause
+	case next.regroups && !r.isLast() && m.awaitsPartnerRunOut(c):
+		m.pollAfter(c, recheck)
+		r.begun = false
+		return false
+	}
+	r.begun = true
+	return true
+}
+
+// limitPause gives up the pause of a holder if its calls have not ended in time.
+func (m *Machine) limitPause(c *candidate) {
+	r := m.runOutOf(c)
+	if r == nil || r.pause == 0 || c.switchover != nil && c.switchover.handedOver {
+		return
+	}
+	limit := min(r.pause, c.runOut.limit)
+	if r.isLast() {
+		limit = c.runOut.limit
+	}
+	// At the end of the full time, a handover that insists goes on, and a switchover fails in its last pause.
+	endsOtherwise := limit == c.runOut.limit && (c.runOut.insists || c.switchover != nil && r.isLast())
+	if endsOtherwise || m.now.Sub(c.phaseSince) < limit || m.workOfSession(c).Done() {
+		return
+	}
+	r.failures++
+	if r.failures > maxFailedPauses {
+		r.failures = 0
+	}
+	r.pause = 0
+	r.begun = false
+	r.retryAt = m.now.Add(pauseRest)
+	m.wakeRunOut(r, c.entry.Session)
+}
+
+func (m *Machine) wakeRunOut(r *runOut, session wamp.ID) {
+	for _, key := range sortedKeys(r.elections) {
+		m.wakeSession(key, session)
+	}
+}
+
+// advanceRunOuts decides for each session whether a pause may begin.
+func (m *Machine) advanceRunOuts() {
+	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
+		r := m.runOuts[session]
+		before := r.pause
+		r.plan(m.now, m.oldestAwaited(r, session))
+		if (before == 0) != (r.pause == 0) {
+			m.wakeRunOut(r, session)
+		}
+	}
+}
+
+// oldestAwaited returns the oldest long call that the handovers of a session wait for, or the zero value.
+func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest contract.LongCall) {
+	var member *candidate
+	for key := range r.elections {
+		member = m.lookUp(key, session)
+		break
+	}
+	holders := map[Key]*candidate{}
+	for _, call := range longCallsOf(member.entry.Handle, m.now.Add(-r.finishWithin)) {
+		procedure := Key{Realm: member.key.Realm, Match: call.Match, URI: call.URI}
+		c, known := holders[procedure]
+		if !known {
+			c = m.pausingHolder(procedure, session)
+			holders[procedure] = c
+		}
+		if c == nil || c.isGivenUp(m.now, call) {
+			continue
+		}
+		m.noteOutlasting(r, c, call)
+		if oldest.ID == 0 || call.ID < oldest.ID {
+			oldest = call
+		}
+	}
+	return oldest
+}
+
+// pausingHolder returns the holder in a run-out whose pause would stop the calls of a procedure, or nil.
+func (m *Machine) pausingHolder(procedure Key, session wamp.ID) *candidate {
+	key := m.electionHeldBy(session, procedure)
+	_, joined := m.runOuts[session].elections[key]
+	if !joined || m.list(procedure).Open() {
+		return nil
+	}
+	return m.lookUp(key, session)
+}
+
+// noteOutlasting handles a call that outlasts a handover which does not go on without it.
+func (m *Machine) noteOutlasting(r *runOut, c *candidate, call contract.LongCall) {
+	if !c.runOut.outlasts(m.now, call, c.runOut.limit) {
+		return
+	}
+	if c.switchover != nil {
+		late := call.Age < m.now.Sub(c.runOut.since)
+		c.runOut.stuck = c.runOut.stuck || !late || call.Age >= maxLateCall
+	} else if !r.logged {
+		r.logged = true
+		m.logger.Warn("a failback waits for calls that take longer than failover.finishWithin", "session", c.entry.Session)
+	}
+}
+
+// longCallsOf returns the long calls of all procedures of a session, except those that ended for their callers before a time.
+func longCallsOf(handle any, ended time.Time) []contract.LongCall {
+	callee, ok := handle.(contract.ServiceCallee)
+	if !ok {
+		return nil
+	}
+	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended).Long
+}
+
+// endStreams ends the streams that outlast the handover of a holder. It comes last, so that a caller that opens its stream
+// again reaches the next tenure.
+func (m *Machine) endStreams(c *candidate) {
+	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	if !ok || c.runOut.since.IsZero() {
+		return
+	}
+	var streams []wamp.ID
+	for _, call := range m.openWorkOf(c).Long {
+		if c.isEnded(m.now, call) {
+			streams = append(streams, call.ID)
+		}
+	}
+	if len(streams) == 0 {
+		return
+	}
+	m.logger.Info("ending streams that outlast failover.finishWithin",
+		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "streams", len(streams))
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, streamEndedReason) })
+}

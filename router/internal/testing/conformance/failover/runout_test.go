@@ -1,0 +1,248 @@
+package failover_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests make planned handovers, with default durations, while the active instance has streams and long calls.
+
+const leaveURI = "wamp.service.leave"
+
+// offerStream registers a procedure that sends one progressive result and never ends.
+func (i *instance) offerStream(uri string) {
+	i.f.t.Helper()
+	_, err := i.Register(uri, map[string]any{"invoke": i.f.invoke}, func(m *wamptest.Message) {
+		i.YieldOptions(m, map[string]any{"progress": true}, i.name)
+	})
+	i.f.must(err)
+}
+
+// openStream returns the channel of the answer that ends a stream.
+func (f *fenced) openStream(replica int, uri string) <-chan *wamptest.Message {
+	_, end := f.c.Join(replica).StartOptions(uri, map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
+	return end
+}
+
+// succeeded checks that a request has its result.
+func (f *fenced) succeeded(what string, reply <-chan *wamptest.Message) {
+	f.t.Helper()
+	select {
+	case m := <-reply:
+		if m.Type != wamp.Result {
+			f.t.Errorf("%s failed: %s %v", what, m.URI, m.Args)
+		}
+	default:
+		f.t.Errorf("after %v, %s has no answer", f.now(), what)
+	}
+}
+
+// plannedHandover starts a handover away from the instance a. It returns the request that the handover answers, or nil.
+type plannedHandover struct {
+	start     func(f *fenced, cluster string, active *instance) <-chan *wamptest.Message
+	successor string
+}
+
+func edit(documents string) func(*fenced, string, *instance) <-chan *wamptest.Message {
+	return func(f *fenced, cluster string, _ *instance) <-chan *wamptest.Message {
+		f.declareInTurn(cluster+documents, 0, 1, 2)
+		return nil
+	}
+}
+
+var plannedHandovers = map[string]plannedHandover{
+	"switchover": {func(f *fenced, _ string, _ *instance) <-chan *wamptest.Message {
+		return f.c.Join(1).StartCall(switchoverURI, "svc.a")
+	}, "b"},
+	"leave": {func(_ *fenced, _ string, active *instance) <-chan *wamptest.Message {
+		return active.StartCall(leaveURI)
+	}, "b"},
+	"drain":    {edit(serviceWith("svc", belowSvc, drainOf("a"))), "b"},
+	"failback": {edit(serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 0s}")), "b"},
+	"rename":   {edit(serviceOf("renamed", belowSvc)), "a"},
+}
+
+// eachPlannedHandover runs a test with the active instance a, its job, and the standby b. handOver returns a function that
+// checks the end of the handover.
+func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *job, handOver func() (isOver func()))) {
+	t.Parallel()
+	for name, handover := range plannedHandovers {
+		t.Run(name, func(t *testing.T) {
+			cluster := majorityOfThree
+			withFenced(t, "first", cluster+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+				jobs := map[string]*job{}
+				for replica, name := range []string{"a", "b"} {
+					i := f.start(replica, name, "svc.a", "svc.b", "svc.long")
+					i.offerStream("svc.watch")
+					jobs[name] = i.runJob("svc.a", 0)
+				}
+				time.Sleep(2 * time.Second)
+				term := f.servedBy("a", "svc.a")
+				test(t, f, jobs["a"], func() func() {
+					reply := handover.start(f, cluster, jobs["a"].instance)
+					return func() {
+						t.Helper()
+						next := f.servedBy(handover.successor, "svc.a")
+						jobs[handover.successor].runsIn(next)
+						jobs["a"].wasNeverCutOff()
+						if next == term {
+							t.Error("the term has not changed")
+						}
+						if reply != nil {
+							f.succeeded("the "+name, reply)
+						}
+					}
+				})
+			})
+		})
+	}
+}
+
+func waitedAtMost(t *testing.T, longest, limit time.Duration) {
+	t.Helper()
+	if longest > limit {
+		t.Errorf("a short call waited %v, want at most %v", longest, limit)
+	}
+}
+
+func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
+	eachPlannedHandover(t, func(t *testing.T, f *fenced, old *job, handOver func() func()) {
+		stream := f.openStream(2, "svc.watch")
+		time.Sleep(time.Second)
+		stop := f.load()
+		isOver := handOver()
+		time.Sleep(12 * time.Second)
+		long := f.startCall("svc.long", 15*time.Second)
+		time.Sleep(14 * time.Second)
+		state := old.state()
+		if len(stream) > 0 || state.starts != 1 || state.term == 0 && !strings.HasSuffix(t.Name(), "leave") {
+			t.Errorf("while the long call runs, the stream has %d answers and the job is %+v", len(stream), state)
+		}
+		long.answeredBy("a")
+		time.Sleep(2 * time.Second)
+		waitedAtMost(t, stop(), 500*time.Millisecond)
+		isOver()
+		end := wamptest.Receive(t, stream)
+		if end.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(end.Args), "finishWithin") {
+			t.Errorf("the stream ended with %s %v", end.URI, end.Args)
+		}
+	})
+}
+
+// Each pattern keeps a long call open at all times. The fence fails the test if a term changes under one of them.
+func TestHandoverBetweenLongCalls(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ every, takes, wait, within time.Duration }{
+		"overlapping calls of 2 s":        {time.Second, 2 * time.Second, 2500 * time.Millisecond, 8 * time.Second},
+		"calls of 15 s one after another": {15 * time.Second, 15 * time.Second, 3500 * time.Millisecond, 33 * time.Second},
+		"overlapping calls of 9 s":        {time.Second, 9 * time.Second, 9500 * time.Millisecond, 60 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+				f.start(0, "a").runJob("svc.a", 0)
+				f.start(1, "b").runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				var switchover <-chan *wamptest.Message
+				admin := f.c.Join(1)
+				wait := f.stream(500*time.Millisecond, c.within, "svc.a", 10)
+				for at := time.Duration(0); at < c.within; at += c.every {
+					f.startCall("svc.b", c.takes)
+					time.Sleep(c.every / 2)
+					if switchover == nil {
+						switchover = admin.StartCall(switchoverURI, "svc.a")
+					}
+					time.Sleep(c.every / 2)
+					if len(switchover) > 0 {
+						break
+					}
+				}
+				f.succeeded("the switchover", switchover)
+				waitedAtMost(t, wait(), c.wait)
+			})
+		})
+	}
+}
+
+// Without the run-out the second call would have gone to the successor.
+func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
+	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {
+		f.start(0, "a")
+		f.start(1, "b")
+		time.Sleep(time.Second)
+		f.startCall("svc.a", 3*time.Second)
+		time.Sleep(time.Second)
+		switchover := f.c.Join(1).StartCall(switchoverURI, "svc.a")
+		time.Sleep(time.Second)
+		f.startCall("svc.b", 15*time.Second)
+		time.Sleep(17 * time.Second)
+		f.succeeded("the switchover", switchover)
+		f.servedBy("b", "svc.a")
+	})
+}
+
+func TestMergeKeepsServingThePartWithoutAStream(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+serviceOf("one", "{uri: svc.a}, {uri: svc.watch}")+serviceOf("two", "{uri: svc.b}"), func(t *testing.T, f *fenced) {
+		a := f.start(0, "a", "svc.a")
+		a.offerStream("svc.watch")
+		b := f.start(1, "b", "svc.b")
+		a.register("svc.b")
+		b.register("svc.a")
+		b.offerStream("svc.watch")
+		time.Sleep(2 * time.Second)
+		f.servedBy("b", "svc.b")
+		stream := f.openStream(2, "svc.watch")
+		time.Sleep(time.Second)
+		stop := f.load()
+		f.declareInTurn(majorityOfThree+serviceOf("svc", belowSvc), 1, 0, 2)
+		time.Sleep(23 * time.Second)
+		waitedAtMost(t, stop(), time.Second)
+		f.servedBy("a", "svc.a", "svc.b")
+		if len(stream) == 0 {
+			t.Error("the stream is still open")
+		}
+	})
+}
+
+func TestLeavingInstanceAnswersCallbacks(t *testing.T) {
+	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [a], failbackAfter: 0s}"), func(t *testing.T, f *fenced) {
+		a := f.standbyService.start(0, "a")
+		time.Sleep(time.Second)
+		f.standbyService.start(1, "b")
+		f.relay(2, "second", "svc.b", 10)
+		wait := f.stream(time.Second, time.Second, "svc.a", 1500, "second")
+		time.Sleep(500 * time.Millisecond)
+		_, err := a.Call(leaveURI)
+		f.must(err)
+		waitedAtMost(t, wait(), 1600*time.Millisecond)
+
+		time.Sleep(5 * time.Second) // the instance is preferred, and must not take over again
+		f.answers(2, "b")
+		f.worked("a", "b")
+	})
+}
+
+func TestLeaveWithoutASuccessorIsAnsweredAtOnce(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"first", "single", "roundrobin"} {
+		t.Run(invoke, func(t *testing.T) {
+			withFenced(t, invoke, serviceWith("svc", belowSvc, "invoke: "+invoke), func(t *testing.T, f *fenced) {
+				a := f.start(0, "a")
+				a.runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				f.startCall("svc.b", 10*time.Second)
+				time.Sleep(time.Second)
+				for _, session := range []*wamptest.Client{a.Client, a.Client, f.c.Join(1)} {
+					reply := session.StartCall(leaveURI)
+					time.Sleep(100 * time.Millisecond)
+					f.succeeded("the leave", reply)
+				}
+				f.must(f.startCall("svc.a", 0).await().err)
+			})
+		})
+	}
+}

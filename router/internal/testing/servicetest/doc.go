@@ -2,11 +2,11 @@
 // simulation and the oracle run it, each as a [Driver].
 //
 // A [Scenario] comes from a seed. It has an invocation policy, a partition policy, two complete instances, often an
-// incomplete one and a stray callee, and a sequence of steps: edits of the declarations, which reach the routers at
+// incomplete one, a stray callee or one of another release, and a sequence of steps: edits of the declarations, which reach the routers at
 // different times, switchovers, and restarts of instances. Its [Kind] says what else may happen.
 //
 // A [World] plays a scenario. Its instances answer calls, call their own service, and run background jobs as
-// docs/wamp.md describes. They know nothing but WAMP messages. The rules are:
+// docs/wamp.md describes. Some also serve streams and long calls. They know nothing but WAMP messages. The rules are:
 //
 //   - P8 holds for each procedure (judge.Fence). Only in a split does it need partitionPolicy: Majority.
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.

@@ -23,6 +23,10 @@ type instance struct {
 	jobs    []*job
 	// stopping reports that the program has got SIGTERM, and unregistering that its jobs have ended since.
 	stopping, unregistering bool
+	// leaving reports that it has asked for a handover, and hasLeft that the request has its answer.
+	leaving, hasLeft bool
+	// streams has a function that ends each stream.
+	streams []func()
 }
 
 func (w *World) startInstance(p program) {
@@ -84,14 +88,14 @@ func (i *instance) receive(m *wamp.Message) {
 		revoked, _ := m.Dict.Uint("registration")
 		id = wamp.ID(revoked)
 	}
-	index := slices.IndexFunc(procedures, func(uri string) bool { return i.registrations[uri] == id })
+	index := slices.IndexFunc(i.program.uris, func(uri string) bool { return i.registrations[uri] == id })
 	switch {
 	case m.Type == wamp.Invocation && index < 0:
 		i.w.driver.Failf("P1: %v got an INVOCATION of the registration %d, which it does not have", i, id)
 	case m.Type == wamp.Invocation:
-		i.invoked(procedures[index], m)
+		i.invoked(i.program.uris[index], m)
 	case index >= 0:
-		uri := procedures[index]
+		uri := i.program.uris[index]
 		i.w.driver.Logf("%v loses its registration of %s", i, uri)
 		delete(i.registrations, uri)
 		i.after(retryAfter, func() { i.register(uri) })
@@ -116,6 +120,12 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	answer := func() {
 		if i.endCall(request) && i.open {
 			i.conn.Send(&wamp.Message{Type: wamp.Yield, Request: request, Payload: wamp.MustPayload(wamp.MessagePack, []any{i.name, term}, nil)})
+		}
+	}
+	if streams, _ := m.Dict.Bool("receive_progress"); streams {
+		i.streams = append(i.streams, answer)
+		if i.stopping {
+			takes = 0
 		}
 	}
 	i.after(takes, func() {
@@ -160,12 +170,14 @@ func (i *instance) stop() {
 	for _, j := range i.jobs {
 		j.finish()
 	}
+	i.endStreams()
 	i.continueStopping()
 }
 
 func (i *instance) continueStopping() {
 	switch {
 	case i.registering > 0 || i.calling > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
+	case i.w.scenario.longWork && !i.leave():
 	case !i.unregistering:
 		i.unregistering = true
 		i.unregister()
@@ -177,7 +189,7 @@ func (i *instance) continueStopping() {
 }
 
 func (i *instance) unregister() {
-	for _, uri := range procedures {
+	for _, uri := range append(slices.Clone(procedures), addedProcedure) {
 		id, ok := i.registrations[uri]
 		if !ok {
 			continue

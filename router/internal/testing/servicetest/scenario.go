@@ -60,6 +60,8 @@ type Scenario struct {
 	mayDelete bool
 	// editsInvoke reports that steps change the declared policy.
 	editsInvoke bool
+	// longWork reports that callers also open streams and make long calls, and that instances announce their end.
+	longWork bool
 }
 
 // program is what each session of an instance registers.
@@ -110,6 +112,7 @@ func Generate(seed uint64) *Scenario {
 	s.addEditsOfOptional(rand.New(rand.NewPCG(seed, 165156)))
 	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))
 	s.addEditsOfSettings(rand.New(rand.NewPCG(seed, 167474)))
+	s.addOrdinaryDay(rand.New(rand.NewPCG(seed, 82987)))
 	return s
 }
 
@@ -187,5 +190,5 @@ func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke =
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
 
 func (s *Scenario) String() string {
-	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v", s.Kind, s.invoke, s.Majority, s.programs, s.jobs)
+	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t", s.Kind, s.invoke, s.Majority, s.programs, s.jobs, s.longWork)
 }

@@ -77,6 +77,8 @@ type World struct {
 // Stats counts what a world went through.
 type Stats struct {
 	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
+	// EndedStreams are the Streams that a handover has ended.
+	LongCalls, Streams, EndedStreams int
 }
 
 // Add adds the counts of another world.
@@ -87,6 +89,9 @@ func (s *Stats) Add(other Stats) {
 	s.Jobs += other.Jobs
 	s.FinishedJobs += other.FinishedJobs
 	s.Switchovers += other.Switchovers
+	s.LongCalls += other.LongCalls
+	s.Streams += other.Streams
+	s.EndedStreams += other.EndedStreams
 }
 
 // New returns a world whose routers serve s.Documents(replicas).
@@ -118,6 +123,9 @@ func (w *World) Start() {
 	for i := range w.callers {
 		w.startCaller(i)
 		w.driver.After(Warmup, func() { w.keepCalling(i) })
+	}
+	if w.scenario.longWork && w.random.IntN(4) > 0 {
+		w.driver.After(Warmup, w.keepStreaming)
 	}
 	for _, s := range w.scenario.steps {
 		w.driver.After(s.at, func() { w.take(s) })
@@ -249,6 +257,10 @@ func (w *World) keepCalling(caller int) {
 	if w.random.IntN(4) == 0 {
 		c.takes = between(w.random, 100*time.Millisecond, 600*time.Millisecond)
 	}
+	if w.scenario.longWork && w.random.IntN(40) == 0 {
+		w.Stats.LongCalls++
+		c.takes = between(w.random, time.Second, longestCall)
+	}
 	if w.random.IntN(8) == 0 {
 		c.nested = pick(w.random, procedures)
 	}
@@ -262,6 +274,8 @@ type call struct {
 	// takes is how long its callee works. The callee then calls nested, if it has that procedure itself.
 	takes  time.Duration
 	nested string
+	// stream reports that it accepts progressive results.
+	stream bool
 
 	by   *session
 	sent time.Duration
@@ -279,10 +293,18 @@ func (w *World) send(by *session, c *call, ended func()) {
 	c.by = by
 	c.sent = w.driver.Now()
 	w.open[c] = true
-	by.call(c.uri, []any{c.takes.Milliseconds(), c.nested}, nil, func(m *wamp.Message) {
+	request := &wamp.Message{Type: wamp.Call, URI: c.uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{c.takes.Milliseconds(), c.nested}, nil)}
+	if c.stream {
+		request.Dict = wamp.MustDict(wamp.MessagePack, map[string]any{"receive_progress": true})
+	}
+	by.request(request, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
-		if w.faultless() && w.driver.Now()-c.sent >= overdue {
+		if w.outlastedHandover(c, m) {
+			w.Stats.EndedStreams++
+			return
+		}
+		if w.faultless() && w.driver.Now()-c.sent-c.takes >= overdue {
 			w.driver.Failf("(stalled call) %v has waited for finishWithin although nothing has failed", c)
 		}
 		if m != nil && m.Type == wamp.Result {

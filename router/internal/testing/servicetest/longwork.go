@@ -1,0 +1,74 @@
+package servicetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// addedProcedure is one that only a later release has. No caller uses it.
+	addedProcedure = "svc.x"
+	// longestCall is how long a long call takes at most.
+	longestCall = 3 * time.Second
+	// lastStream is when streams end by themselves. One that is open at the first steps outlasts finishWithin before then.
+	lastStream = Warmup + Busy + 2*time.Second
+)
+
+// addOrdinaryDay gives some scenarios long work, and an instance of another release.
+func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
+	if random.IntN(4) != 0 {
+		return
+	}
+	s.longWork = random.IntN(4) > 0
+	// With single, a release that holds a procedure keeps the others from registering it.
+	if s.invoke == "single" || s.editsInvoke || slices.ContainsFunc(s.steps, func(next step) bool { return next.what == "optional" }) {
+		return
+	}
+	dropped := random.IntN(len(procedures))
+	renamed := program{"renamed", append(slices.Delete(slices.Clone(procedures), dropped, dropped+1), addedProcedure)}
+	extended := program{"extended", append(slices.Clone(procedures), addedProcedure)}
+	switch {
+	case random.IntN(2) == 0 && s.Kind != Edits: // it takes over, which edits alone must not cause
+		s.programs = append(s.programs, extended)
+	case s.Kind < Crashes: // routers that all start anew do not know which of two releases has served
+		s.programs = append(s.programs, renamed)
+	}
+}
+
+// keepStreaming opens a stream, and another one when that has ended.
+func (w *World) keepStreaming() {
+	if w.driver.Now() >= w.lastCall {
+		return
+	}
+	w.Stats.Streams++
+	c := &call{uri: pick(w.random, procedures), takes: w.lastCall + lastStream - Warmup - Busy - w.driver.Now(), stream: true}
+	w.send(w.callers[0], c, func() { w.driver.After(between(w.random, 0, time.Second), w.keepStreaming) })
+}
+
+// outlastedHandover reports whether a call is a stream that a handover has ended after finishWithin.
+func (w *World) outlastedHandover(c *call, m *wamp.Message) bool {
+	ended := m != nil && m.URI == wamp.ErrCanceled && strings.Contains(fmt.Sprint(arguments(m)), "finishWithin")
+	return c.stream && ended && w.driver.Now()-c.sent >= overdue
+}
+
+// endStreams answers the streams of an instance, as a program does at SIGTERM.
+func (i *instance) endStreams() {
+	for _, end := range i.streams {
+		end()
+	}
+	i.streams = nil
+}
+
+// leave asks for a handover, and reports whether that is over.
+func (i *instance) leave() bool {
+	if !i.leaving {
+		i.leaving = true
+		i.call("wamp.service.leave", nil, nil, func(*wamp.Message) { i.hasLeft = true })
+	}
+	return i.hasLeft
+}

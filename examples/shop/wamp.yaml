@@ -1,0 +1,42 @@
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: shop}
+spec: {replicas: 3}
+---
+# Every client that reaches the routers can join. ../production.yaml shows log-ins and TLS.
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: shop}
+spec:
+  clusterRef: {name: shop}
+  realm: realm1
+  anonymous: {role: guest}
+  roles:
+  - name: guest
+    permissions:
+    - {uri: com.shop., match: prefix, allow: [call, register, publish, subscribe]}
+    - {uri: wamp., match: prefix, allow: [call, subscribe]} # for the command wamp
+  eventHistory:
+  - {uri: com.shop.news., match: prefix, limit: 5000}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: orders}
+spec:
+  clusterRef: {name: shop}
+  realm: realm1
+  invoke: first # one instance is active, the other stands by
+  procedures:
+  - {uri: com.shop.orders., match: prefix}
+  - {uri: com.shop.orders.get, idempotent: true}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: stock}
+spec:
+  clusterRef: {name: shop}
+  realm: realm1
+  invoke: roundrobin # all instances get calls, and one of them runs the job
+  procedures:
+  - {uri: com.shop.stock., match: prefix}
+  - {uri: com.shop.stock.price, idempotent: true}

@@ -55,6 +55,7 @@ include hack/kube/kube.mk
 include clients/clients.mk
 include hack/nightly.mk
 include test/bench/bench.mk
+include test/day/day.mk
 include examples/shop/shop.mk
 
 ##@ Build and check

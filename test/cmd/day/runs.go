@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/test/day"
+)
+
+// run is one day, and what it has found.
+type run struct {
+	mixture mixture
+	options day.Options
+	rows    []day.Row
+	err     error
+}
+
+func (r *run) String() string {
+	return fmt.Sprintf("seed %d, %s settings, %s", r.options.Seed, r.options.Settings, r.mixture.name)
+}
+
+// perform runs the days. It prints each row of a single day at once, and otherwise each table when its day has ended.
+func perform(ctx context.Context, runs []*run) {
+	var all sync.WaitGroup
+	places := make(chan struct{}, *parallel)
+	for _, r := range runs {
+		places <- struct{}{}
+		all.Go(func() {
+			defer func() { <-places }()
+			r.perform(ctx, len(runs) == 1)
+		})
+	}
+	all.Wait()
+}
+
+func (r *run) perform(ctx context.Context, live bool) {
+	var table strings.Builder
+	show := func(text string) {
+		table.WriteString(text)
+		if live {
+			fmt.Print(text)
+		}
+		// The file lets one follow a day that is running. Run reports a folder that cannot be written.
+		_ = os.WriteFile(filepath.Join(r.options.Dir, "table.md"), []byte(table.String()), 0o600)
+	}
+	r.options.Report = func(row day.Row) {
+		r.rows = append(r.rows, row)
+		show(row.String())
+	}
+	r.err = os.Mkdir(r.options.Dir, 0o700)
+	if r.err != nil {
+		return
+	}
+	show(fmt.Sprintf("\n%v\n\n%s", r, day.Heading()))
+	r.err = day.Run(ctx, r.options)
+	if !live {
+		fmt.Print(table.String())
+	}
+}
+
+// failures returns why a day has failed.
+func (r *run) failures(runs []*run) []string {
+	var found []string
+	if r.err != nil {
+		found = append(found, r.err.Error())
+	}
+	if *old == compare {
+		i := slices.IndexFunc(runs, func(other *run) bool {
+			return other.mixture == previousRelease && other.options.Seed == r.options.Seed && other.options.Settings == r.options.Settings
+		})
+		return append(found, day.Regressions(runs[i].rows, r.rows)...)
+	}
+	for _, row := range r.rows {
+		if len(row.Violations) > 0 {
+			found = append(found, row.Step)
+		}
+	}
+	return found
+}
+
+// conclude lists the days that have failed, and removes the logs of the others.
+func conclude(runs []*run) error {
+	fmt.Println()
+	failed := 0
+	for _, r := range runs {
+		failures := r.failures(runs)
+		if len(failures) > 0 {
+			failed++
+			fmt.Printf("FAILED: %v; logs in %s\n    %s\n", r, r.options.Dir, strings.Join(failures, "\n    "))
+		} else if !*keep {
+			_ = os.RemoveAll(r.options.Dir) // a temporary folder
+		}
+	}
+	if failed > 0 {
+		return fmt.Errorf("%d of %d days failed", failed, len(runs))
+	}
+	fmt.Printf("%d of %d days passed\n", len(runs), len(runs))
+	return nil
+}

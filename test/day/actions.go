@@ -1,0 +1,239 @@
+package day
+
+import (
+	"bytes"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+)
+
+// stir begins long work at the fronts, so that the next action meets it. Long calls do not overlap.
+func (d *day) stir() {
+	fronts := d.serving(front)
+	caller := fronts[d.random.IntN(len(fronts))]
+	report := d.random.IntN(3) > 0
+	lead := d.upTo(4 * time.Second)
+	if report && !d.journal.has(func(o *operation) bool { return o.Kind == kindCall && o.URI == uriReport && o.open() }) {
+		d.ask(caller, "report", uriReport)
+		d.sleep(lead)
+	}
+	if d.random.IntN(2) > 0 {
+		d.ask(caller, "download", uriCatalog)
+	}
+}
+
+func (d *day) upTo(limit time.Duration) time.Duration {
+	return time.Duration(d.random.Int64N(int64(limit)))
+}
+
+// ask sends a command to a front, and returns the ID of the call that the front makes.
+func (d *day) ask(caller *instance, command, uri string) string {
+	isCall := func(o *operation) bool { return o.by == caller.name && o.URI == uri }
+	earlier := len(d.journal.find(isCall))
+	d.tell(caller, command)
+	d.await(caller.name+" to call "+uri, func() bool { return len(d.journal.find(isCall)) > earlier })
+	return d.journal.find(isCall)[earlier].ID
+}
+
+// call has a front call a procedure, and waits for the answer. The judge sees it like any other call.
+func (d *day) call(uri string) *operation {
+	id := d.ask(d.serving(front)[0], "call "+uri, uri)
+	ended := func(o *operation) bool { return o.ID == id && !o.open() }
+	d.await("the end of the call of "+uri, func() bool { return d.journal.has(ended) })
+	return d.journal.find(ended)[0]
+}
+
+// active waits until an instance runs the job of a service, and returns that instance.
+func (d *day) active(service string) *instance {
+	var holder string
+	d.await("the job of "+service+" to run", func() bool {
+		holder = d.journal.jobHolder(service)
+		return holder != ""
+	})
+	return d.instances[slices.IndexFunc(d.instances, func(i *instance) bool { return i.name == holder })]
+}
+
+// awaitSuccessor waits until another instance runs the job that an instance had.
+func (d *day) awaitSuccessor(former *instance) {
+	d.await("the job to leave "+former.name, func() bool {
+		holder := d.journal.jobHolder(former.program)
+		return holder != "" && holder != former.name
+	})
+}
+
+// start starts an instance, and waits until it has registered.
+func (d *day) start(service string, release Release) *instance {
+	i := d.launch(service, release)
+	d.awaitRegistered(i)
+	return i
+}
+
+// awaitRegistered waits for what the readiness gate of a pod waits for.
+func (d *day) awaitRegistered(i *instance) {
+	declared := slices.DeleteFunc(i.release.procedures(i.program), func(uri string) bool { return !d.manifest.declares(uri) })
+	d.await(i.name+" to register", func() bool {
+		if !i.running() {
+			must(fmt.Errorf("%s has ended before it registered: %v", i.name, i.cmd.ProcessState))
+		}
+		return d.routers.lookUp(i.name).Procedures >= len(declared)
+	})
+}
+
+// scaleUp starts instances until a service has all its replicas.
+func (d *day) scaleUp(service string, release Release) {
+	for len(d.serving(service)) < replicas {
+		d.start(service, release)
+	}
+}
+
+// terminate sends SIGTERM to an instance. Its job ends at once, and the successor's begins after the open calls.
+func (d *day) terminate(i *instance) {
+	d.journal.notef("SIGTERM to %s", i.name)
+	if d.journal.jobHolder(i.program) == i.name {
+		d.expectHandover(i.program, finishWithin)
+	}
+	i.signal(syscall.SIGTERM)
+}
+
+// expectHandover notes the exceptions of a planned handover that begins now.
+func (d *day) expectHandover(service string, jobPause time.Duration) {
+	d.exceptions.allowJobPause(service, jobPause)
+	d.exceptions.allowDeadline(d.journal.now())
+}
+
+// awaitExit waits for terminated instances, which have to end cleanly within the grace period.
+func (d *day) awaitExit(instances ...*instance) {
+	for _, i := range instances {
+		if d.Timed && !d.poll(gracePeriod-time.Since(i.signaled), func() bool { return !i.running() }) {
+			d.row.violatef("%s still runs %v after SIGTERM", i.name, gracePeriod)
+		}
+		d.await(i.name+" to exit", func() bool { return !i.running() })
+		if !i.cmd.ProcessState.Success() {
+			d.row.violatef("%s has ended with %v after SIGTERM", i.name, i.cmd.ProcessState)
+		}
+	}
+}
+
+func (d *day) stop(instances ...*instance) {
+	for _, i := range instances {
+		d.terminate(i)
+	}
+	d.awaitExit(instances...)
+}
+
+// rollOut replaces the instances of a service as a Deployment does: it starts one, waits for its readiness gate, and
+// terminates an old one without waiting for its end. The active instance has the highest deletion cost.
+func (d *day) rollOut(service string, release Release) {
+	old := d.serving(service)
+	// A release with more procedures may take over before the active instance is terminated.
+	d.expectHandover(service, longestPause)
+	d.stir()
+	for _, i := range old {
+		d.start(service, release)
+		d.terminate(i)
+	}
+	d.awaitExit(old...)
+}
+
+// crash kills an instance. If it had work, the calls that were open then may fail, and later ones wait for its lease.
+func (d *day) crash(i *instance) {
+	d.journal.notef("SIGKILL to %s", i.name)
+	killed := d.journal.now()
+	i.kill()
+	if !d.hasWorked(i) {
+		return
+	}
+	d.exceptions.allowJobPause(i.program, leaseTakeOver)
+	d.exceptions.wait = max(d.exceptions.wait, leaseTakeOver)
+	f := d.exceptions.addFault(killed, lostWith(i.program))
+	d.await("the routers to miss "+i.name, func() bool { return d.routers.lookUp(i.name).Instance == "" })
+	f.during.To = d.journal.now()
+}
+
+func (d *day) hasWorked(i *instance) bool {
+	return d.journal.has(func(o *operation) bool { return o.by == i.name && (o.Kind == kindHandler || o.Kind == kindJob) })
+}
+
+// restartRouter replaces a router as a rolling update does.
+func (d *day) restartRouter(i int) {
+	d.journal.notef("SIGTERM to %s", routerName(i))
+	for _, service := range services {
+		d.expectHandover(service, drainTimeout)
+	}
+	must(d.routers.processes[i].Terminate(patience))
+	d.journal.notef("start %s", routerName(i))
+	must(d.routers.startAll())
+}
+
+// crashRouter kills a router, and starts it again. The requests that were open then may fail, unless they are idempotent.
+func (d *day) crashRouter(i int) {
+	d.journal.notef("SIGKILL to %s", routerName(i))
+	f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool { return !o.Idempotent })
+	f.router = true
+	must(d.routers.processes[i].Kill())
+	d.exceptions.wait = leaseTakeOver + routerTakeOver
+	for _, service := range services {
+		d.exceptions.allowJobPause(service, d.exceptions.wait)
+	}
+	// A client can send a request into its dead connection until it has noticed the loss.
+	noticed := d.journal.now() + slack
+	d.awaitAnswers(uriPlace, f.during.From)
+	f.during.To = d.journal.now()
+	if d.Timed {
+		f.during.To = min(f.during.To, noticed)
+	}
+	d.journal.notef("start %s", routerName(i))
+	must(d.routers.startAll())
+}
+
+// edit changes the manifest. As with ConfigMaps, the routers get it one after the other.
+func (d *day) edit(change func(*manifest)) {
+	next := d.manifest.clone()
+	change(next)
+	before, err := d.manifest.documents()
+	must(err)
+	after, err := next.documents()
+	must(err)
+	d.manifest = next
+	if bytes.Equal(before, after) {
+		return
+	}
+	var hashes [routerCount]string
+	for _, i := range d.random.Perm(routerCount) {
+		d.journal.notef("edit the manifest of %s", routerName(i))
+		hashes[i] = d.routers.documentsHash(i)
+		must(d.routers.writeDocuments(i, after))
+		d.sleep(d.upTo(time.Second))
+	}
+	for i, old := range hashes {
+		d.await(routerName(i)+" to serve the edited manifest", func() bool {
+			hash := d.routers.documentsHash(i)
+			return hash != "" && hash != old
+		})
+	}
+}
+
+func (d *day) restoreManifest() {
+	d.edit(func(m *manifest) { *m = *d.original.clone() })
+}
+
+// wamp runs the command as an administrator, and returns its standard output. The error has all its output.
+func (d *day) wamp(args ...string) (string, error) {
+	cmd := exec.CommandContext(d.ctx, d.Programs.Wamp, args...)
+	cmd.Env = d.env("wamp")
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("wamp %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)+stderr.String()))
+	}
+	return string(out), err
+}
+
+// withoutJob notes that no instance can run the job of a service for a while.
+func (d *day) withoutJob(service string) { d.exceptions.allowJobPause(service, judge.Forever) }

@@ -1,0 +1,15 @@
+##@ Search for faults
+
+# make day SEEDS=20 FIRST=1 SETTINGS=production STEPS=switchover,routers PREVIOUS=routers DAY_FLAGS='-parallel 10 -keep'
+# `bin/day -help` lists the steps and flags. Unlike the other generated tests, it runs one seed by default.
+DAY_SEEDS = $(if $(filter file,$(origin SEEDS)),1,$(SEEDS))
+DAY = bin/day -python '$(OLDEST_PYTHON)' -seeds $(DAY_SEEDS) -first $(FIRST) -settings '$(SETTINGS)' -previous '$(PREVIOUS)' $(DAY_FLAGS)
+
+.PHONY: day-tools
+day-tools: tested-programs python-client clients/node_modules/.package-lock.json
+	@touch clients/node_modules/go.mod # a package of npm has Go files, which ./... must not match
+	@cd test && go build -o '$(CURDIR)/bin/day' ./cmd/day
+
+.PHONY: day
+day: day-tools ## Run the example shop through releases, edits and faults, and judge what its clients see (SEEDS=1 FIRST=1 STEPS= SETTINGS= PREVIOUS=)
+	@$(DAY) -steps '$(STEPS)'

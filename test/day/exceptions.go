@@ -1,0 +1,126 @@
+package day
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+)
+
+// The documented defaults and times, from docs/failover.md and docs/operations.md.
+const (
+	finishWithin = 20 * time.Second
+	drainTimeout = 20 * time.Second
+	// longestPause is the default hold, before which the pause of a handover has to end.
+	longestPause = 10 * time.Second
+	// leaseTakeOver is how long a standby waits for the lease of a lost instance.
+	leaseTakeOver = 5500 * time.Millisecond
+	// routerTakeOver is added if the instance of an exclusive service is lost with its router.
+	routerTakeOver = 2 * time.Second
+	// gracePeriod is the time in which the shop stops, and Kubernetes' default for that.
+	gracePeriod = 30 * time.Second
+	// slack is what a timed day adds to each of these for the shop's own work, polls and reconnects.
+	slack = 1500 * time.Millisecond
+)
+
+// absence is a time in which no instance has some procedures. Their calls may fail as not executed.
+type absence struct {
+	prefix string
+	during judge.Span
+}
+
+// fault is something broken. The requests that it hits may fail in any way.
+type fault struct {
+	during judge.Span
+	// hits reports whether the fault can fail a request that is open at some moment of during.
+	hits func(*operation) bool
+	// router reports that a router is lost. Its last events may be lost too, if subscribers get a gap notice.
+	router bool
+}
+
+// exceptions are all that the judge allows. The steps note them as they act.
+type exceptions struct {
+	// absences and faults are those of the whole day. A step ends one by shortening its span.
+	absences []*absence
+	faults   []*fault
+
+	// The other fields apply to the current step.
+
+	// jobPause is the longest time for which each service's job may rest at once. Without an entry it never stops.
+	jobPause map[string]time.Duration
+	// wait is the documented time of a take-over, or 0. No short call may take longer.
+	wait time.Duration
+	// deadline is the earliest time at which finishWithin or drainTimeout can run out, or 0.
+	deadline time.Duration
+}
+
+func (e *exceptions) beginStep() {
+	e.jobPause = map[string]time.Duration{}
+	e.wait = 0
+	e.deadline = 0
+}
+
+func (e *exceptions) allowJobPause(service string, pause time.Duration) {
+	e.jobPause[service] = max(e.jobPause[service], pause)
+}
+
+// allowDeadline notes that a planned handover or the stop of a router begins at a time.
+func (e *exceptions) allowDeadline(now time.Duration) {
+	if e.deadline == 0 {
+		e.deadline = now + min(finishWithin, drainTimeout) - slack
+	}
+}
+
+func (e *exceptions) addAbsence(prefix string, now time.Duration) *absence {
+	a := &absence{prefix: prefix, during: judge.Since(now)}
+	e.absences = append(e.absences, a)
+	return a
+}
+
+func (e *exceptions) addFault(now time.Duration, hits func(*operation) bool) *fault {
+	f := &fault{during: judge.Since(now), hits: hits}
+	e.faults = append(e.faults, f)
+	return f
+}
+
+var namesDeadline = regexp.MustCompile(`finishWithin|drainTimeout`)
+
+// excuse reports whether a request was allowed to fail. failures are all failed requests of the day.
+func (e *exceptions) excuse(failed *operation, failures []*operation) bool {
+	hit := slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) })
+	outlasted := failed.URI == uriWatch && e.deadline != 0 && failed.life.To >= e.deadline && namesDeadline.MatchString(failed.Text)
+	if hit || outlasted || e.isAbsent(failed) && failed.NotExecuted {
+		return true
+	}
+	// An order has been executed in part if one of its nested calls finds no instance. That call is judged itself.
+	return slices.ContainsFunc(failures, func(nested *operation) bool { return isNested(nested, failed) && e.isAbsent(nested) })
+}
+
+func (e *exceptions) isAbsent(call *operation) bool {
+	return slices.ContainsFunc(e.absences, func(a *absence) bool {
+		return strings.HasPrefix(call.URI, a.prefix) && a.during.Overlaps(call.life)
+	})
+}
+
+// orderCalls are the calls of one order. Each waits for the next.
+var orderCalls = []string{uriPlace, uriReserve, uriGet}
+
+func isNested(inner, outer *operation) bool {
+	depth := slices.Index(orderCalls, outer.URI)
+	return depth >= 0 && slices.Index(orderCalls, inner.URI) > depth && inner.Subject == outer.Subject
+}
+
+// dependsOn returns whether a request needs an answer of a service.
+func dependsOn(service string) func(*operation) bool {
+	return func(o *operation) bool {
+		return strings.HasPrefix(o.URI, "com.shop."+service+".") || o.URI == uriPlace || o.URI == uriReserve
+	}
+}
+
+// lostWith returns whether a request can fail because an instance of a service has died.
+func lostWith(service string) func(*operation) bool {
+	depends := dependsOn(service)
+	return func(o *operation) bool { return depends(o) && !o.Idempotent }
+}

@@ -1,0 +1,89 @@
+package day
+
+import (
+	"slices"
+	"time"
+)
+
+// crashingRelease has one more procedure, and dies soon after each start. Kubernetes keeps the old pods.
+func crashingRelease(d *day) {
+	d.step("a release crashes after each start", func() {
+		tookOver := 0
+		for range 3 {
+			broken := d.start(orders, Release{Name: "crash", Add: []string{uriCancel}})
+			d.sleep(2 * time.Second)
+			d.crash(broken)
+			if d.hasWorked(broken) {
+				tookOver++
+			}
+			d.active(orders)
+		}
+		if tookOver > 1 {
+			d.row.violatef("the release took the service in %d of 3 starts", tookOver)
+		}
+	})
+}
+
+// hangingRelease has one more procedure than its standby, and its handlers hang when it has become active.
+func hangingRelease(d *day) {
+	var broken *instance
+	d.step("a release becomes active, its rollback begins", func() {
+		old := d.serving(orders)
+		d.expectHandover(orders, longestPause)
+		broken = d.start(orders, Release{Name: "hang", Add: []string{uriCancel}})
+		d.stop(old...)
+		d.start(orders, firstRelease)
+	})
+	d.step("its handlers hang", func() {
+		f := d.exceptions.addFault(d.journal.now(), dependsOn(orders))
+		d.withoutJob(orders)
+		d.tell(broken, "hang")
+		if timeout := d.manifest.Services[orders].Timeout; d.manifest.Services[orders].OutlierDetection != nil {
+			d.awaitSuccessor(broken)
+			took := d.journal.now() - f.during.From
+			if d.Timed && took > timeout.Duration+leaseTakeOver+slack {
+				d.row.violatef("the standby took over after %.1f s, and the timeout is %v", took.Seconds(), timeout.Duration)
+			}
+		} else {
+			d.sleep(observation) // without outlierDetection, routers never replace the instance
+		}
+		d.journal.notef("SIGKILL to %s", broken.name)
+		broken.kill()
+		d.awaitSuccessor(broken)
+		f.during.To = d.journal.now()
+		d.scaleUp(orders, firstRelease)
+	})
+}
+
+func failingPoolJob(d *day) {
+	d.step("the job fails in one instance of the pool", func() {
+		broken := d.active(stock)
+		d.exceptions.allowJobPause(stock, leaseTakeOver)
+		d.tell(broken, "fail-job")
+		d.awaitSuccessor(broken)
+		d.start(stock, firstRelease)
+		d.stop(broken)
+	})
+}
+
+func killInstances(d *day) {
+	for _, service := range services {
+		d.step("kill the instance of "+service+" with the job", func() {
+			killed := d.active(service)
+			d.stir()
+			d.crash(killed)
+			d.awaitSuccessor(killed)
+			d.scaleUp(service, firstRelease)
+		})
+	}
+}
+
+func killRouter(d *day) {
+	d.step("kill a router", func() {
+		victim := d.active(services[d.random.IntN(len(services))])
+		d.awaitRegistered(victim)
+		d.stir()
+		names := []string{routerName(0), routerName(1), routerName(2)}
+		d.crashRouter(max(0, slices.Index(names, d.routers.lookUp(victim.name).Replica)))
+	})
+}

@@ -1,0 +1,112 @@
+package day
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// instance is a process of the shop.
+type instance struct {
+	name    string
+	program string
+	release Release
+	cmd     *exec.Cmd
+	stdin   io.Writer
+	// exited is closed when the process has ended, and the journal has all its records.
+	exited chan struct{}
+	// signaled is when the day has told the process to end, or the zero time.
+	signaled time.Time
+}
+
+// launch starts an instance of a program, and does not wait for it.
+func (d *day) launch(program string, release Release) *instance {
+	name := fmt.Sprintf("%s-%s-%d", program, release.Name, len(d.instances)+1)
+	d.journal.notef("start %s", name)
+	command := d.Programs.command(program)
+	cmd := exec.Command(command[0], command[1:]...)
+	cmd.Env = slices.Concat(d.env(program), release.Env(), []string{"INSTANCE=" + name, "LEDGER=" + filepath.Join(d.Dir, "ledger.db")})
+	log, err := os.Create(filepath.Join(d.Dir, name+".log"))
+	must(err)
+	defer log.Close()
+	cmd.Stderr = log
+	stdin, err := cmd.StdinPipe()
+	must(err)
+	stdout, err := cmd.StdoutPipe()
+	must(err)
+	must(cmd.Start())
+
+	i := &instance{name: name, program: program, release: release, cmd: cmd, stdin: stdin, exited: make(chan struct{})}
+	d.instances = append(d.instances, i)
+	go func() {
+		defer close(i.exited)
+		d.journal.Read(name, stdout)
+		_ = cmd.Wait() // the status is in ProcessState
+		d.journal.notef("%s has ended: %v", name, cmd.ProcessState)
+	}()
+	return i
+}
+
+// env returns the environment of a program. No setting of the developer's shell reaches it.
+func (d *day) env(program string) []string {
+	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
+	return slices.Concat(inherited, d.Programs.env(), d.routers.env(program), []string{"NO_PROXY=*", "no_proxy=*"})
+}
+
+func (i *instance) running() bool {
+	select {
+	case <-i.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+func (i *instance) signal(signal syscall.Signal) {
+	i.signaled = time.Now()
+	_ = i.cmd.Process.Signal(signal) // checkInstances reports a process that has ended by itself
+}
+
+func (i *instance) kill() {
+	i.signal(syscall.SIGKILL)
+	<-i.exited
+}
+
+// tell sends a command to an instance. programs/ lists the commands.
+func (d *day) tell(i *instance, command string) {
+	d.journal.notef("tell %s: %s", i.name, command)
+	_, err := fmt.Fprintln(i.stdin, command)
+	must(err)
+}
+
+// serving returns the instances of a program that have not been told to end. The one with the job comes last.
+func (d *day) serving(program string) []*instance {
+	holder := d.journal.jobHolder(program)
+	var others, last []*instance
+	for _, i := range d.instances {
+		switch {
+		case i.program != program || !i.signaled.IsZero():
+		case i.name == holder:
+			last = append(last, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	return append(others, last...)
+}
+
+// checkInstances reports each process that has ended without a signal.
+func (d *day) checkInstances() {
+	for _, i := range d.instances {
+		if i.signaled.IsZero() && !i.running() {
+			i.signaled = time.Now()
+			d.row.violatef("%s has ended by itself: %v", i.name, i.cmd.ProcessState)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package day
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// The procedures that releases add.
+const (
+	uriCancel = ordersPrefix + "cancel"
+	uriRefund = ordersPrefix + "refund"
+	uriLatest = ordersPrefix + "latest"
+	uriSearch = stockPrefix + "search"
+)
+
+func addProcedure(d *day) {
+	d.step("a release adds a procedure", func() {
+		d.rollOut(orders, Release{Name: "add", Add: []string{uriCancel}})
+		d.call(uriCancel)
+	})
+	d.step("roll the addition back", func() { d.rollOut(orders, firstRelease) })
+}
+
+func dropProcedure(d *day) {
+	replaceRecent(d, "a release drops a procedure", "roll the removal back", Release{Name: "drop", Drop: []string{uriRecent}})
+}
+
+func renameProcedure(d *day) {
+	release := Release{Name: "rename", Add: []string{uriLatest}, Drop: []string{uriRecent}}
+	replaceRecent(d, "a release renames a procedure", "roll the renaming back", release)
+}
+
+// replaceRecent rolls out a release without a procedure that the fronts keep calling, as docs/releasing.md says.
+func replaceRecent(d *day, name, rollback string, release Release) {
+	var dropped *absence
+	d.step(name, func() {
+		d.edit(func(m *manifest) {
+			service := m.Services[orders]
+			service.Procedures = append(service.Procedures, v1alpha1.ServiceProcedure{URI: uriRecent, Optional: true})
+		})
+		dropped = d.exceptions.addAbsence(uriRecent, d.journal.now())
+		d.rollOut(orders, release)
+		for _, uri := range release.Add {
+			d.call(uri)
+		}
+	})
+	d.step(rollback, func() {
+		d.rollOut(orders, firstRelease)
+		d.active(orders)
+		dropped.during.To = d.journal.now()
+		d.restoreManifest()
+	})
+}
+
+// unreadyRelease drops a procedure that is not optional. Its readiness gate stays closed, so the rollout stalls.
+func unreadyRelease(d *day) {
+	d.step("an unready release drops one and adds two", func() {
+		unready := d.start(orders, Release{Name: "unready", Add: []string{uriCancel, uriRefund}, Drop: []string{uriRecent}})
+		d.sleep(observation)
+		d.stop(unready)
+	})
+}
+
+func unlistedProcedure(d *day) {
+	d.step("list each procedure in the manifest", func() {
+		d.expectHandover(orders, longestPause)
+		d.edit(func(m *manifest) {
+			service := m.Services[orders]
+			service.Procedures = slices.DeleteFunc(service.Procedures, func(p v1alpha1.ServiceProcedure) bool { return p.URI == ordersPrefix })
+			for _, uri := range procedures[orders] {
+				if uri != uriGet {
+					service.Procedures = append(service.Procedures, v1alpha1.ServiceProcedure{URI: uri})
+				}
+			}
+		})
+		d.rollOut(orders, firstRelease)
+	})
+	d.step("a release has an unlisted procedure", func() { d.rollOut(orders, Release{Name: "unlisted", Add: []string{uriCancel}}) })
+	d.step("roll release and manifest back", func() {
+		d.expectHandover(orders, longestPause)
+		d.restoreManifest()
+		d.rollOut(orders, firstRelease)
+	})
+}
+
+func slowRelease(d *day) {
+	d.step("a release starts slowly", func() { d.rollOut(orders, Release{Name: "slow", Slow: true}) })
+}
+
+func poolRelease(d *day) {
+	d.step("a release of the pool adds a procedure", func() {
+		d.rollOut(stock, Release{Name: "v2", Add: []string{uriSearch}})
+		d.call(uriSearch)
+	})
+	d.step("roll the pool back", func() { d.rollOut(stock, firstRelease) })
+}
+
+// canary gives a share of the pool's calls to a release with one more procedure. The canary must never get the job.
+func canary(d *day) {
+	var tested *instance
+	d.step("start a canary", func() {
+		d.edit(func(m *manifest) {
+			m.Services[stock].Traffic = v1alpha1.Traffic{{Instances: "stock-v1-*", Percent: 80}}
+		})
+		tested = d.start(stock, Release{Name: "canary", Add: []string{uriSearch}})
+		d.sleep(observation)
+		d.await("a call at the canary", func() bool { return d.hasWorked(tested) })
+	})
+	d.step("replace a stable instance, end the canary", func() {
+		former := d.active(stock)
+		d.stir()
+		d.stop(former)
+		d.awaitSuccessor(former)
+		d.start(stock, firstRelease)
+		d.stop(tested)
+		d.restoreManifest()
+		if d.journal.has(func(o *operation) bool { return o.Kind == kindJob && o.by == tested.name }) {
+			d.row.violatef("the canary has run the job")
+		}
+	})
+}

@@ -1,0 +1,191 @@
+package day
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+)
+
+const routerCount = 3
+
+// routers are the three router processes of a day. Each has its own copy of the documents, as each pod has.
+type routers struct {
+	program string
+	dir     string
+	secure  bool
+
+	replicas []routerproc.Replica
+	// processes has the latest run of each replica.
+	processes [routerCount]*routerproc.Process
+}
+
+func routerName(i int) string { return fmt.Sprintf("router-%d", i) }
+
+// configure writes the files of all routers.
+func (r *routers) configure(m *manifest) error {
+	host := routerproc.PrivateHost()
+	cluster := routerproc.Cluster{Name: clusterName, Host: host, Dir: r.dir}
+	cluster.Configure = func(i int, c *v1alpha1.RouterConfiguration) {
+		c.Documents = []string{r.documentsFile(i)}
+		c.Limits = m.Cluster.Limits
+		if r.secure {
+			c.TLS = &v1alpha1.RouterTLS{CertFile: r.file("tls.crt"), KeyFile: r.file("tls.key")}
+		}
+	}
+	documents, err := m.documents()
+	if err != nil {
+		return err
+	}
+	for i := range routerCount {
+		cluster.Replicas = append(cluster.Replicas, routerName(i))
+		err = errors.Join(err, r.writeDocuments(i, documents))
+	}
+	peers := fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", routerCount)
+	err = errors.Join(err, os.WriteFile(r.file("peers.yaml"), []byte(peers), 0o600))
+	if r.secure {
+		err = errors.Join(err, r.writeCertificate(host), os.WriteFile(r.file("ticket"), []byte(ticket), 0o600))
+	}
+	if err != nil {
+		return err
+	}
+	r.replicas, err = cluster.Write()
+	return err
+}
+
+func (r *routers) file(name string) string { return filepath.Join(r.dir, name) }
+
+func (r *routers) documentsFile(i int) string { return r.file(routerName(i) + "-documents.yaml") }
+
+func (r *routers) writeDocuments(i int, content []byte) error {
+	path := r.documentsFile(i)
+	if err := os.WriteFile(path+".new", content, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
+func (r *routers) writeCertificate(host string) error {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	template := &x509.Certificate{
+		NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{net.ParseIP(host)}, IsCA: true, BasicConstraintsValid: true,
+	}
+	template.Subject.CommonName = clusterName
+	signed, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+	if err != nil {
+		return err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		os.WriteFile(r.file("tls.crt"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}), 0o600),
+		os.WriteFile(r.file("tls.key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
+}
+
+// env returns the variables with which a program connects and logs in.
+func (r *routers) env(program string) []string {
+	scheme := "ws"
+	var env []string
+	if r.secure {
+		scheme = "wss"
+		env = []string{"WAMP_CA_FILE=" + r.file("tls.crt"), "WAMP_AUTHID=" + principals[program], "WAMP_TICKET_FILE=" + r.file("ticket")}
+	}
+	var addresses, admins []string
+	for _, replica := range r.replicas {
+		addresses = append(addresses, scheme+"://"+replica.Address+"/ws")
+		admins = append(admins, replica.Admin)
+	}
+	return append(env, "WAMP_ADDRESS="+strings.Join(addresses, ","), "WAMP_ADMIN="+strings.Join(admins, ","), "WAMP_CONFIG="+r.file("contexts.yaml"))
+}
+
+// start starts a router unless it is running.
+func (r *routers) start(i int) error {
+	if r.processes[i] != nil && r.processes[i].Running() {
+		return nil
+	}
+	process, err := routerproc.Start(routerproc.Options{Program: r.program, Configuration: r.replicas[i].Configuration, Log: r.file(routerName(i) + ".log")})
+	if err == nil {
+		r.processes[i] = process
+	}
+	return err
+}
+
+// startAll starts the routers that are not running, and waits until all are ready.
+func (r *routers) startAll() error {
+	for i := range routerCount {
+		if err := r.start(i); err != nil {
+			return err
+		}
+	}
+	for i, process := range r.processes {
+		if err := process.AwaitReady(r.replicas[i].Admin, patience); err != nil {
+			return fmt.Errorf("%s: %w", routerName(i), err)
+		}
+	}
+	return nil
+}
+
+func (r *routers) killAll() {
+	for _, process := range r.processes {
+		if process != nil {
+			_ = process.Kill() // it may have ended
+		}
+	}
+}
+
+var adminClient = &http.Client{Timeout: patience, Transport: &http.Transport{}}
+
+// get reads a path of a router's administration port into answer.
+func (r *routers) get(i int, path string, answer any) error {
+	response, err := adminClient.Get("http://" + r.replicas[i].Admin + path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("GET %s of %s: %s", path, routerName(i), response.Status)
+	}
+	return json.NewDecoder(response.Body).Decode(answer)
+}
+
+// documentsHash returns the hash of the documents that a router serves, or "" if the router does not answer.
+func (r *routers) documentsHash(i int) string {
+	var state v1alpha1.RouterState
+	if r.get(i, "/v1/state", &state) != nil || state.Router == nil {
+		return ""
+	}
+	return state.Router.Documents.Hash
+}
+
+// lookUp returns what the first router knows of an instance. It is the zero value if the instance is not registered.
+func (r *routers) lookUp(instance string) v1alpha1.RouterInstanceState {
+	var state v1alpha1.RouterState
+	if r.get(0, "/v1/state", &state) == nil {
+		for _, service := range state.Services {
+			for _, found := range service.Instances {
+				if found.Instance == instance && !found.Away {
+					return found
+				}
+			}
+		}
+	}
+	return v1alpha1.RouterInstanceState{}
+}

@@ -1,0 +1,64 @@
+package day
+
+import (
+	"slices"
+	"strings"
+)
+
+// The programs of the shop.
+const (
+	orders = "orders"
+	stock  = "stock"
+	front  = "front"
+)
+
+var services = []string{orders, stock}
+
+const (
+	ordersPrefix = "com.shop.orders."
+	stockPrefix  = "com.shop.stock."
+
+	uriPlace   = ordersPrefix + "place"
+	uriGet     = ordersPrefix + "get"
+	uriRecent  = ordersPrefix + "recent"
+	uriReport  = ordersPrefix + "report"
+	uriWatch   = ordersPrefix + "watch"
+	uriPrice   = stockPrefix + "price"
+	uriReserve = stockPrefix + "reserve"
+	uriCatalog = stockPrefix + "catalog"
+	// uriDump has a result of 2 MB. programs/orders.py adds it to each release.
+	uriDump = ordersPrefix + "dump"
+
+	catalogPages = 64
+)
+
+// procedures are those of each service's first release.
+var procedures = map[string][]string{
+	orders: {uriPlace, uriGet, uriRecent, uriReport, uriWatch, uriDump},
+	stock:  {uriPrice, uriReserve, uriCatalog},
+}
+
+// Release is how a version of a service differs from the shop's code.
+type Release struct {
+	// Name is part of the names of its instances.
+	Name      string
+	Add, Drop []string
+	// Slow delays the start, and the first answer of each procedure.
+	Slow bool
+}
+
+var firstRelease = Release{Name: "v1"}
+
+// Env returns the variables with which a program in programs/ becomes the release.
+func (r Release) Env() []string {
+	slow := "SLOW="
+	if r.Slow {
+		slow = "SLOW=1"
+	}
+	return []string{"ADD=" + strings.Join(r.Add, " "), "DROP=" + strings.Join(r.Drop, " "), slow}
+}
+
+func (r Release) procedures(service string) []string {
+	all := slices.Concat(procedures[service], r.Add)
+	return slices.DeleteFunc(all, func(uri string) bool { return slices.Contains(r.Drop, uri) })
+}

@@ -1,0 +1,21 @@
+package previous
+
+import (
+	"context"
+	"fmt"
+	"os"
+)
+
+// Checkout returns a directory with all files of the release. Callers must not write there.
+func Checkout(ctx context.Context, repo string) (string, error) {
+	dir, err := made(ctx, repo, "checkout", func(src, out string) error {
+		if err := os.Remove(out); err != nil {
+			return err
+		}
+		return os.Rename(src, out)
+	})
+	if err != nil {
+		return "", fmt.Errorf("unpacking the previous version: %w", err)
+	}
+	return dir, nil
+}

@@ -13,7 +13,7 @@ spec:
       limits: {memory: 1Gi} # no CPU limit: a throttled router slows down all its clients
   limits:
     connections: 7000
-    messageSize: 1Mi
+    messageSize: 1Mi # the client packages learn this limit, so a larger result fails only its call
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -28,7 +28,7 @@ spec:
   roles:
   - name: service
     permissions:
-    - {uri: com.example., match: prefix, allow: [register, publish]}
+    - {uri: com.example., match: prefix, allow: [register, call, publish, subscribe]}
     - {uri: wamp.service.on_active, allow: [subscribe]}
   - name: caller
     permissions:
@@ -46,7 +46,7 @@ spec:
   realm: realm1
   invoke: first
   timeout: 30s
-  outlierDetection: {} # replaces an instance whose handlers hang
+  outlierDetection: {} # replaces an instance whose handlers have hung for that long
   procedures:
   - {uri: com.example., match: prefix}
   - {uri: com.example.greet, idempotent: true}

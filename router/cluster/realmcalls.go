@@ -79,3 +79,10 @@ func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, regi
 func (r *Realm) InFlight(call uint64) bool {
 	return r.node.calls.InFlight(call)
 }
+
+// Withdraw removes a call from its queue if it waits at this replica and has never reached a callee. After true, no
+// callee will get the call, and the cluster will not answer it. call is the last number that Caller.Sent received.
+// No lock of the dealer may be held.
+func (r *Realm) Withdraw(call uint64) bool {
+	return r.node.calls.Withdraw(call)
+}

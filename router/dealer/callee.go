@@ -383,13 +383,21 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 // session, or nil.
 func (cl *Client) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
 	for _, caller := range lost {
-		answer := failure(wamp.ErrCanceled, "the callee's session ended before it answered")
+		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))
 		answer.Lost = true
 		if suspect != nil && caller == suspect {
 			answer.Details = why.details()
 		}
 		caller.Answer(answer)
 	}
+}
+
+// withEndCause completes the error text for a call that ends with this session.
+func (cl *Client) withEndCause(text string) string {
+	if cl.session.DrainTimedOut.Load() {
+		return text + ": the call outlasted the drainTimeout of a router"
+	}
+	return text
 }
 
 // Pending calls f with the caller of each open invocation and of each queued call.

@@ -327,7 +327,7 @@ func (cl *Client) leaveCalls() {
 			cl.failures.Add(1)
 			c.measure(nil, Canceled, 0)
 			if cl.session.Finishes() {
-				cl.session.Refuse(wamp.Call, c.request, wamp.ErrCanceled, "the router stopped before the callee answered")
+				cl.session.Refuse(wamp.Call, c.request, wamp.ErrCanceled, cl.withEndCause("the router stopped before the callee answered"))
 			}
 			cl.callEnded()
 			i.Caller = c

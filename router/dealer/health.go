@@ -11,14 +11,19 @@ import (
 // Where the declaration of a procedure has outlierDetection, the outcome of each call is recorded in
 // the health of its registration. The methods here are called with mu held.
 
-// recordAnswer records the final answer of the callee to a call. failure is the URI of an ERROR. The
-// answer to a call that has ended without it does not count.
+// recordAnswer records a progressive result or the final answer of the callee. failure is the URI of an ERROR. The
+// answer to a call that has ended without it only shows that the callee is not hung.
 func (cl *Client) recordAnswer(inv *invocation, failure string) {
 	_, abandoned := inv.caller.(abandonedCaller)
-	if inv.caller == nil || !inv.registration.watched || abandoned {
+	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled
+	if inv.caller == nil || !inv.registration.watched || obeysInterrupt {
 		return
 	}
 	reg := inv.registration
+	reg.noteAnswer()
+	if abandoned {
+		return
+	}
 	reg.failing = false
 	reg.silence = 0
 	switch {
@@ -42,26 +47,44 @@ func (i *invocation) age() time.Duration {
 // usedUp reports whether a callee has had the declared timeout. A tenth of it is left for the way there.
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
-// recordInterrupt records that a call has timed out at the callee. Neither the wait before it arrived
-// nor a shorter timeout of its caller counts against the callee. told reports that it gets INTERRUPT.
+// recordInterrupt records that a call has timed out at the callee, or that its caller has given it up. told reports that
+// the callee gets INTERRUPT.
 func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
 	reg := inv.registration
-	if i.Reason != wamp.ErrTimeout || !reg.watched {
+	if !reg.watched {
 		return
 	}
 	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
-	if reg.failing && reg.limit > 0 {
-		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
-		reg.silence += inv.age() / time.Duration(reg.limit)
+	if timeout <= 0 {
+		return
 	}
-	if usedUp(timeout, max(inv.age(), reg.silence)) {
-		reg.failing = true
-		reg.silence = 0
+	timedOut := i.Reason == wamp.ErrTimeout
+	failed := timedOut && reg.timeoutIsFailure(inv, timeout)
+	for range reg.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.period)
 	}
-	if !told && timeout > 0 && reg.limit > 0 {
+	if timedOut && !told && reg.limit > 0 {
 		cl.watchOverdue(id, timeout)
 	}
+}
+
+// timeoutIsFailure reports whether a call that has timed out is a failure by itself. Neither the wait before it arrived
+// nor a shorter timeout of its caller counts against the callee.
+func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) bool {
+	had := inv.age()
+	if inv.streamed {
+		had = r.silentFor(inv, backlog.Now())
+	}
+	if r.failing && r.limit > 0 {
+		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
+		r.silence += had / time.Duration(r.limit)
+	}
+	if !usedUp(timeout, max(had, r.silence)) {
+		return false
+	}
+	r.failing = true
+	r.silence = 0
+	return true
 }
 
 // watchOverdue records a failure for each further timeout in which calls that have timed out take all

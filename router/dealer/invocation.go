@@ -21,6 +21,7 @@ type invocation struct {
 	callback     bool   // see admitFinishing
 	hasTerm      bool   // the callee got a term with the call
 	killed       bool   // the callee got INTERRUPT with mode kill
+	streamed     bool   // the callee has sent a progressive result
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth

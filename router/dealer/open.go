@@ -80,3 +80,16 @@ func refOf(caller cluster.Caller) CallRef {
 	}
 	return CallRef{}
 }
+
+// ReadsStream reports whether the session has an open call of at least some age that has had a progressive result.
+func (cl *Client) ReadsStream(age time.Duration) bool {
+	latest := backlog.Now() - backlog.Moment(age)
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, c := range cl.calls.All() {
+		if c.Open() && c.extras != nil && c.extras.streamed.Load() && c.since <= latest {
+			return true
+		}
+	}
+	return false
+}

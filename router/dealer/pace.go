@@ -12,6 +12,9 @@ import (
 // which delays all that the callee sends. So results are buffered until their caller is far behind. Then
 // a callee without other work is read at the caller's speed, and any other one at leastPace. A caller that
 // is slower than that reaches the limit of its connection, and is dropped.
+//
+// Renewals of a lease are no other work, but they arrive behind the results. So the callee is also read at leastPace
+// while a renewal is overdue.
 
 const (
 	// leastPace is in bytes per second.
@@ -20,6 +23,8 @@ const (
 	pacePoll = 10 * time.Millisecond
 	// activeFor is how long a callee is expected to send more requests after one during a stream.
 	activeFor = 10 * time.Second
+	// stallAfter is how long a caller may seem to read nothing. The buffers of TCP hide seconds of steady reading.
+	stallAfter = 3 * time.Second
 	// stalled, as invocation.ahead, stands for a caller that was awaited in vain.
 	stalled = 1 << 30
 )
@@ -54,7 +59,7 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	}
 	p := cl.pacing
 	began := time.Now()
-	patience := time.Duration(1+ahead>>20) * callerWait
+	patience := stallAfter + time.Duration(ahead>>20)*callerWait
 	for ; room != nil; room = caller.Room() {
 		if time.Until(p.due) < pacePoll && (ahead == stalled || !cl.onlyStreams(id)) {
 			break
@@ -85,6 +90,9 @@ func (cl *Client) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 // onlyStreams reports whether all work of the callee is this invocation, and others with slow callers.
 func (cl *Client) onlyStreams(id wamp.ID) bool {
 	if cl.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
+		return false
+	}
+	if cl.leaseRequests.Load() == 0 && cl.session.RunningJobs.RenewalOverdue() {
 		return false
 	}
 	cl.mu.Lock()

@@ -23,6 +23,8 @@ func (cl *Client) progress(id wamp.ID) {
 	}
 	cl.noteRequests(!inv.pinned)
 	inv.pinned = true
+	inv.streamed = true
+	cl.recordAnswer(inv, "")
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}
@@ -44,7 +46,7 @@ func (c *call) progress(a *cluster.Answer) {
 		return
 	}
 	c.dropCopy() // the caller has received a part of the result
-	c.extras.streamed = true
+	c.extras.streamed.Store(true)
 	if c.extras.timer != nil {
 		c.extras.timer.Reset(c.extras.timeout)
 	}

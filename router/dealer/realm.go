@@ -20,6 +20,7 @@ type clusterRealm interface {
 
 	QueuedCalls() int
 	InFlight(call uint64) bool
+	Withdraw(call uint64) bool
 	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
 	DeclaredTimeout(registration wamp.ID) time.Duration
 }
@@ -57,6 +58,8 @@ func (basicRealm) PublicID(registration, _ wamp.ID) wamp.ID { return registratio
 func (basicRealm) QueuedCalls() int { return 0 }
 
 func (basicRealm) InFlight(uint64) bool { return false }
+
+func (basicRealm) Withdraw(uint64) bool { return false }
 
 func (basicRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}
 

@@ -72,7 +72,7 @@ func (c *call) record(how Outcome, errorURI string, took, served time.Duration) 
 
 // causeOf returns why a call is listed. A stream that has begun is neither slow nor given up.
 func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
-	streamed := c.extras != nil && (c.extras.streamed || c.extras.pieces)
+	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
 	switch how {
 	case OK:
 		return calllog.Slow, !streamed

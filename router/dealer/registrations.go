@@ -10,7 +10,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,14 +45,17 @@ type registration struct {
 	silence        time.Duration         // how long it has had calls since then; see recordInterrupt
 	watched        bool                  // see cluster.Delivery.Watched
 	health         *cluster.CalleeHealth // nil until a call failed
+	unanswered     *unansweredCalls      // nil until a caller has given up, and after the next answer
+	answeredAt     backlog.Moment        // of its last answer while it was watched
 	served         *ServedCounts         // nil if the procedure is not declared
 	entry          *ServedCounts         // of its entry of spec.traffic; nil without that field
+	latest         departure.Durations   // of its last answered calls, other than streams
 	queue          []*queuedCall
 	queuedBytes    int
 }
 
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.
-const registrationSize = 340
+const registrationSize = 372
 
 // Register handles REGISTER.
 func (cl *Client) Register(m *wamp.Message) {

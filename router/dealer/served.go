@@ -36,11 +36,16 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 	if i.since == 0 {
 		return 0
 	}
+	var d time.Duration
 	if i.registration.served == nil {
-		return max(1, time.Duration(via.Now()-i.since))
+		d = max(1, time.Duration(via.Now()-i.since))
+	} else {
+		d = i.observe(via, failed)
+		i.countForEntry(d, failed)
 	}
-	d := i.observe(via, failed)
-	i.countForEntry(d, failed)
+	if !i.streamed {
+		i.registration.latest.Add(d)
+	}
 	return d
 }
 

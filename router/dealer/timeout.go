@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -26,11 +27,11 @@ type callExtras struct {
 	timer    *time.Timer
 	started  backlog.Moment // of the timer
 	sent     atomic.Int64   // the backlog.Moment of the last Sent
+	streamed atomic.Bool    // a progressive result was sent
 	backlog  *pieceBacklog  // nil while no piece waits
 	stopped  bool
 	span     *tracing.Span      // nil if the call is not sampled
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
-	streamed bool               // the caller has got a progressive result
 	traceID  [16]byte           // zero without one
 }
 
@@ -87,6 +88,7 @@ func (c *call) expire() {
 		return
 	}
 	explanation := c.explainTimeout() // it takes the lock of the callee, so it precedes that of the call
+	withdrawn := c.client.dealer.realm.Withdraw(c.sentNumber.Load())
 	c.extras.mu.Lock()
 	ended := c.end()
 	if ended {
@@ -95,7 +97,7 @@ func (c *call) expire() {
 		if c.extras.declared {
 			text += ", the declared timeout of the procedure"
 		}
-		c.finishAs(c.client.session.TimeoutURI(), failure(wamp.ErrTimeout, text+": "+explanation))
+		c.finishAs(c.client.session.TimeoutURI(), c.client.timeoutAnswer(text+": "+explanation, withdrawn))
 		c.client.callEnded()
 	}
 	c.extras.mu.Unlock()
@@ -104,6 +106,14 @@ func (c *call) expire() {
 		dealer.counts.timedOut.Add(1)
 		c.interrupt(dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrTimeout})
 	}
+}
+
+// timeoutAnswer returns the error for a call whose timeout is over. unsent reports that the call has certainly reached no callee.
+func (cl *Client) timeoutAnswer(text string, unsent bool) *cluster.Answer {
+	if unsent && cl.session.MarksTimeouts() {
+		return &cluster.Answer{Error: wamp.ErrTimeout, Payload: refusals.TimedOut(text)}
+	}
+	return failure(wamp.ErrTimeout, text)
 }
 
 // extendForCallee extends the timeout, since the callee enforces it.

@@ -32,6 +32,7 @@ func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 		cl.dealer.counts.canceled.Add(1)
 	case wamp.ErrTimeout:
 		cl.dealer.counts.timedOut.Add(1)
+		a = cl.timeoutAnswer(text, true)
 		uri = cl.session.TimeoutURI()
 	}
 	c.finishAs(uri, a)

@@ -114,6 +114,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 	job := contract.JobOf(a.payload)
 	realm.Lease(request, func(l control.Leased) {
 		running.Set(job, l.Held)
+		running.NoteAnswer(l.Duration)
 		switch {
 		case l.Error == nil:
 			done(wamp.NewPayload(format, []any{map[string]any{

@@ -25,6 +25,10 @@ func (s *Session) Finishes() bool { return s.finishes && s.protocol.phase.Load()
 // RepeatsCalls reports whether the client is known to repeat the calls that are open at GOODBYE.
 func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
 
+// MarksTimeouts reports whether the client learns from a timeout that no callee got its call. Other clients may map the
+// error to an exception that takes no keyword arguments, and in the dialect of Crossbar.io it has another URI.
+func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar() }
+
 // OpenCalls is an optional interface of a Handler.
 type OpenCalls interface {
 	// OpenCalls returns how many calls of the client have no answer.

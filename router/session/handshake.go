@@ -27,6 +27,9 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	s.protocol.Features, s.attributes = hello.Features, hello.Attributes
 	s.welcomeMu.Lock()
 	s.repeatsCalls, _ = hello.AuthExtra.Bool(repeatsCallsKey)
+	if s.repeatsCalls {
+		s.begun = &begun{}
+	}
 	s.stopsAtGoodbye = !s.repeatsCalls && stopsAtGoodbye(s.conn.Info(), hello.Agent)
 	s.finishes = hello.Agent == GoClient
 	s.welcomeMu.Unlock()
@@ -144,9 +147,12 @@ func (s *Session) welcome() wamp.Dict {
 		"roles":      routerFeatures,
 	}
 	abilities.Abilities{
-		Heartbeats:       s.conn.Info().Protocol != transport.LongPoll,
-		MarksRefusals:    true,
-		TimeoutInSeconds: s.Crossbar(),
+		Heartbeats:         s.conn.Info().Protocol != transport.LongPoll,
+		MarksRefusals:      true,
+		TimeoutInSeconds:   s.Crossbar(),
+		MarksTimeouts:      s.MarksTimeouts(),
+		DrainsPublications: true,
+		MaxMessageSize:     s.receiveLimit(),
 	}.Announce(details)
 	if s.Identity.Provider != "" {
 		details["authprovider"] = s.Identity.Provider
@@ -157,6 +163,15 @@ func (s *Session) welcome() wamp.Dict {
 		details["authextra"] = map[string]any{}
 	}
 	return wamp.MustDict(s.format, details)
+}
+
+// receiveLimit returns the size of the largest message that the client may send, or 0 if that is not known.
+func (s *Session) receiveLimit() int {
+	limited, ok := s.conn.(interface{ ReceiveLimit() int })
+	if !ok {
+		return 0
+	}
+	return limited.ReceiveLimit()
 }
 
 func (s *Session) stopHandshake() {

@@ -83,7 +83,7 @@ type request struct {
 // goroutine.
 func (s *Session) Waiting() int { return int(s.waiting.Load()) }
 
-// Requests returns how many requests were read. The count wraps around. Only during Handler.Handle.
+// Requests returns how many requests were read, other than those about a lease. The count wraps around. Only during Handler.Handle.
 func (s *Session) Requests() uint32 { return s.requests }
 
 // Waited returns how long the message waited before Handler.Handle. Only during that call.
@@ -121,9 +121,15 @@ func (s *Session) dispatch(m *wamp.Message, continues bool) {
 			return
 		}
 	default:
-		s.requests++
+		if m.Type != wamp.Call || !contract.IsLeaseProcedure(m.URI) {
+			s.requests++
+		}
 		waits := s.inbox != nil || !s.inEffect(m) || s.question(m) != nil || !s.admits(m)
-		if waits && !s.passesAsRenewal(m) {
+		if !waits {
+			s.handleRecorded()
+			return
+		}
+		if !s.passesAsRenewal(m) {
 			s.enqueue(false)
 			return
 		}
@@ -236,7 +242,7 @@ func (s *Session) handleWaiting(r *request) {
 		s.prefetched = r.inquiry.reply.Load()
 	}
 	s.release(r) // the handler may need this memory for its own copy
-	s.handle(false)
+	s.handleRecorded()
 	s.prefetched = nil
 	s.inbox.waited = 0
 	for _, s.in = range r.pieces {

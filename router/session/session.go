@@ -141,6 +141,8 @@ type Session struct {
 	inquiries atomic.Int32                  // open calls of authorizers
 	woken     atomic.Pointer[chan struct{}] // nil while the connection is read
 	welcomeMu sync.Mutex                    // held while WELCOME is sent, so that the session ends either before or after it
+	// DrainTimedOut is set before the router ends the session because drainTimeout is over. Errors then name that cause.
+	DrainTimedOut atomic.Bool
 	// OwnIDs reports that the session gets registration and subscription ids that no other session has.
 	// It stands beside the other small fields to avoid padding.
 	OwnIDs bool
@@ -148,12 +150,13 @@ type Session struct {
 	stopsAtGoodbye bool
 	// finishes: see Finishes. It does not change after the client has joined.
 	finishes bool
-	// repeatsCalls: see goodbyeReason. It does not change after the client has joined.
+	// repeatsCalls: see repeatsCallsKey. It does not change after the client has joined.
 	repeatsCalls bool
 	// callsEnded is set before open calls are ended without an answer. Guarded by welcomeMu.
 	callsEnded bool
 	format     wamp.Format
 	attributes []Attribute // does not change once the client has joined
+	begun      *begun      // nil without repeatsCalls
 
 	// These fields belong to the reading goroutine. rules are those in which role was looked up.
 	deadline  backlog.Moment      // of the handshake; 0 before Run
@@ -387,11 +390,7 @@ func (s *Session) Kill(reason, message string) {
 		if reason != wamp.CloseSystemShutdown {
 			s.report(&Refusal{URI: reason, Message: message}, true)
 		}
-		farewell := goodbye(s.goodbyeReason(reason))
-		if message != "" {
-			farewell.Dict = wamp.MustDict(s.format, map[string]any{"message": message})
-		}
-		s.sendClosing(farewell)
+		s.sendGoodbye(reason, message)
 		if p, ok := s.handler.(GoodbyeObserver); ok {
 			go p.GoodbyeSent()
 		}

@@ -19,3 +19,6 @@ func asTooLarge(err error) error {
 	}
 	return err
 }
+
+// ReceiveLimit returns the size of the largest message that is accepted from the peer in an open session.
+func (p *conn) ReceiveLimit() int { return p.cfg.MaxMessage }

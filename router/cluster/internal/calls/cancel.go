@@ -105,3 +105,15 @@ func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool
 	}
 	return inv.callee.Interrupt(&Interruption{Caller: inv.caller, Mode: mode, Reason: reason})
 }
+
+// Withdraw implements cluster.Realm.Withdraw, which has the contract.
+func (x *Router) Withdraw(call uint64) (withdrawn bool) {
+	x.withWaiting(call, func(s *waitState) {
+		r := s.Request.(*routing)
+		withdrawn = r.lost == 0 && len(r.skip.Tried) == 0
+		if withdrawn {
+			s.queues.machine.Remove(&s.Call)
+		}
+	})
+	return withdrawn
+}

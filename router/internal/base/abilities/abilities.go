@@ -4,15 +4,19 @@
 package abilities
 
 import (
+	"math"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
-	heartbeatsKey    = "x_heartbeats"
-	marksRefusalsKey = "x_marks_refusals"
-	timeoutUnitKey   = "x_timeout_unit"
+	heartbeatsKey         = "x_heartbeats"
+	marksRefusalsKey      = "x_marks_refusals"
+	timeoutUnitKey        = "x_timeout_unit"
+	marksTimeoutsKey      = "x_marks_timeouts"
+	drainsPublicationsKey = "x_drains_publications"
+	maxMessageSizeKey     = "x_max_message_size"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -26,12 +30,23 @@ type Abilities struct {
 	MarksRefusals bool
 	// TimeoutInSeconds reports that the unit of the call option timeout is seconds, and not milliseconds.
 	TimeoutInSeconds bool
+	// MarksTimeouts reports that the timeout of a call which no callee got has the mark too, and no other timeout does.
+	MarksTimeouts bool
+	// DrainsPublications reports that what GOODBYE states about calls without an answer also holds for publications.
+	DrainsPublications bool
+	// MaxMessageSize is the size in bytes of the largest message that the router accepts, or 0 if that is not known.
+	MaxMessageSize int
 }
 
 // Announce adds the abilities to WELCOME.Details.
 func (a Abilities) Announce(details map[string]any) {
 	details[heartbeatsKey] = a.Heartbeats
 	details[marksRefusalsKey] = a.MarksRefusals
+	details[marksTimeoutsKey] = a.MarksTimeouts
+	details[drainsPublicationsKey] = a.DrainsPublications
+	if a.MaxMessageSize > 0 {
+		details[maxMessageSizeKey] = a.MaxMessageSize
+	}
 	details[timeoutUnitKey] = milliseconds
 	if a.TimeoutInSeconds {
 		details[timeoutUnitKey] = seconds
@@ -43,7 +58,17 @@ func Read(details wamp.Dict) Abilities {
 	heartbeats, _ := details.Bool(heartbeatsKey)
 	marks, _ := details.Bool(marksRefusalsKey)
 	unit, _ := details.Str(timeoutUnitKey)
-	return Abilities{Heartbeats: heartbeats, MarksRefusals: marks, TimeoutInSeconds: unit == seconds}
+	marksTimeouts, _ := details.Bool(marksTimeoutsKey)
+	drains, _ := details.Bool(drainsPublicationsKey)
+	size, _ := details.Uint(maxMessageSizeKey)
+	return Abilities{
+		Heartbeats:         heartbeats,
+		MarksRefusals:      marks,
+		TimeoutInSeconds:   unit == seconds,
+		MarksTimeouts:      marksTimeouts,
+		DrainsPublications: drains,
+		MaxMessageSize:     int(min(size, math.MaxInt)),
+	}
 }
 
 // Timeout returns the value of the call option timeout for a duration. It is rounded up, because 0 is no timeout.

@@ -3,6 +3,7 @@ package contract
 import (
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -33,6 +34,8 @@ func JobOf(p wamp.Payload) Job {
 type RunningJobs struct {
 	mu   sync.Mutex
 	jobs map[Job]struct{}
+	// renewalDue is when the request that follows the last answer should have been read.
+	renewalDue time.Time
 }
 
 // Set records whether a job has the lease.
@@ -58,4 +61,21 @@ func (r *RunningJobs) Has(job Job) bool {
 	defer r.mu.Unlock()
 	_, runs := r.jobs[job]
 	return runs
+}
+
+// NoteAnswer records that a request for a lease of some duration is answered now. A job that runs sends the next one at once.
+func (r *RunningJobs) NoteAnswer(duration time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.renewalDue = time.Now().Add(duration / 10)
+}
+
+// RenewalOverdue reports whether a job runs, and its next request should have been read by now. r may be nil.
+func (r *RunningJobs) RenewalOverdue() bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.jobs) > 0 && time.Now().After(r.renewalDue)
 }

@@ -4,6 +4,9 @@
 // connects again. A busy session is never idle by itself. So in an attempt its registrations are paused
 // until its invocations have ended, and its new calls are held until the open ones are answered. An
 // attempt that takes too long is undone, and repeated later.
+//
+// A stream can keep a session until the deadline. Its registrations serve on meanwhile, except those whose
+// calls are so long that the deadline would cut them. Such calls wait for the next session.
 package departure
 
 import (
@@ -23,8 +26,8 @@ const (
 	maxAttempt = 2 * time.Second
 	// rest is the least time between two attempts.
 	rest = 1500 * time.Millisecond
-	// lastAttempt is how long before the deadline the session gets no more work in any case.
-	lastAttempt = 2500 * time.Millisecond
+	// LastAttempt is how long before the deadline the session gets no more work in any case.
+	LastAttempt = 2500 * time.Millisecond
 )
 
 // Session is a session that is to end.
@@ -41,15 +44,17 @@ type Session interface {
 
 // Workload is the work of a registration.
 type Workload struct {
-	Open  []wamp.ID // invocations
-	Limit int       // of open invocations; 0 is none
-	Ended uint32    // counts invocations
+	Open   []wamp.ID // invocations
+	Limit  int       // of open invocations; 0 is none
+	Ended  uint32    // counts invocations
+	Latest Durations
 }
 
 // Departure is the state of one session. It is not safe for concurrent use.
 type Departure struct {
-	session Session
-	last    time.Time
+	session  Session
+	deadline time.Time
+	last     time.Time
 	// lastRest is when earlier attempts end at the latest, so that waiting calls are served before the last one.
 	lastRest time.Time
 	repeats  bool
@@ -65,9 +70,9 @@ type Departure struct {
 // New begins a departure. repeats is whether the client is known to repeat the calls that were held. For
 // other clients the first attempt holds none.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
-	last := deadline.Add(-min(lastAttempt, deadline.Sub(now)/2))
+	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
 	lastRest := last.Add(-min(longCall, last.Sub(now)/10))
-	return &Departure{session: s, last: last, lastRest: lastRest, repeats: repeats}
+	return &Departure{session: s, deadline: deadline, last: last, lastRest: lastRest, repeats: repeats}
 }
 
 // Step is called every few milliseconds until it reports true. Then the session has no open call, all
@@ -103,6 +108,7 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 			r.begin(w, now)
 		}
 		r.observe(w, now, d.last)
+		r.late = w.Latest.outlast(d.deadline.Sub(now) - longCall) // serve reviews the pauses only that often
 		d.registrations[id], anyLong = r, anyLong || r.oldest >= longCall
 	}
 	return anyLong
@@ -119,7 +125,7 @@ func (d *Departure) serve(now time.Time) {
 	}
 	d.review = now.Add(longCall)
 	for id, r := range d.registrations {
-		d.pause(id, r.slow || r.paused && len(r.seen) > 0 && r.oldest < maxPause && !now.Before(d.next))
+		d.pause(id, r.slow || r.late || r.paused && len(r.seen) > 0 && r.oldest < maxPause && !now.Before(d.next))
 	}
 }
 
@@ -138,7 +144,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 	// Open invocations may need the registrations that are idle, so these are paused later.
 	all := invocations == 0 || now.Sub(d.attempt) >= longCall/2
 	for id, r := range d.registrations {
-		d.pause(id, r.paused || len(r.seen) > 0 || all)
+		d.pause(id, r.paused || r.late || len(r.seen) > 0 || all)
 	}
 	// They may also need further calls. But a session that keeps calling itself always has invocations.
 	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)

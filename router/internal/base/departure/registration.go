@@ -13,6 +13,8 @@ type registration struct {
 	oldest time.Duration         // of the open ones
 	// slow means that further calls would probably be long too, and outlast the deadline.
 	slow bool
+	// late means the same, judged by its last calls that have ended.
+	late bool
 
 	// Only invocations that began after since show what further calls would take.
 	since       time.Time

@@ -44,9 +44,12 @@ func Payload(uri, text string) wamp.Payload {
 }
 
 // PassedOn returns the error that a caller gets for the error of a callee. A refusal that the callee has passed on
-// becomes wamp.error.runtime_error, because callers that know only the URI would repeat the call. Other errors
-// are returned unchanged.
+// becomes wamp.error.runtime_error, because callers that know only the URI would repeat the call. A timeout
+// only loses the mark. Other errors are returned unchanged.
 func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
+	if uri == wamp.ErrTimeout {
+		return uri, withoutMark(payload)
+	}
 	if !HasURI(uri) {
 		return uri, payload
 	}

@@ -12,9 +12,18 @@ import (
 // What happens to the new calls of a session.
 const (
 	callsPass uint32 = iota
+	// callsHeld holds them unless the session reads a long stream. The session could not end anyway then.
 	callsHeld
+	// allCallsHeld holds them without that exception, shortly before the session ends in any case.
+	allCallsHeld
 	callsDropped
 )
+
+// longStream is the age from which on a stream is not expected to end within an attempt of package departure.
+const longStream = 3 * time.Second
+
+// refusalsWait is the time for refusing the calls that were held. It applies also after the deadline.
+const refusalsWait = 200 * time.Millisecond
 
 // lastRequestsWait is the time for requests that wait behind the calls that are dropped.
 const lastRequestsWait = 500 * time.Millisecond
@@ -35,13 +44,19 @@ func (h *handler) retire(ctx context.Context) {
 		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
 		now = time.Now()
 	}
-	s := retiring{h.dealer, h}
+	s := retiring{h.dealer, h, deadline}
 	if d := departure.New(s, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
 		poll(ctx, func() bool { return d.Step(time.Now()) })
+	}
+	if ctx.Err() != nil && h.set.Refusing.Load() {
+		h.session.DrainTimedOut.Store(true)
 	}
 	h.newCalls.Store(callsDropped)
 	h.session.Wake()
 	h.withdraw()
+	refusing, stop := context.WithTimeout(context.WithoutCancel(ctx), refusalsWait)
+	defer stop()
+	poll(refusing, func() bool { return h.session.Waiting() == 0 })
 	ctx, cancel := context.WithTimeout(ctx, lastRequestsWait)
 	defer cancel()
 	poll(ctx, func() bool {
@@ -89,22 +104,34 @@ func poll(ctx context.Context, done func() bool) {
 // retiring implements departure.Session.
 type retiring struct {
 	*dealer.Client
-	handler *handler
+	handler  *handler
+	deadline time.Time
 }
 
 func (r retiring) Open() (calls, invocations int) {
 	waiting := r.handler.session.Waiting() // first, since a request moves on from there
 	calls, invocations = r.OpenCalls()
-	if r.handler.newCalls.Load() != callsHeld {
+	state := r.handler.newCalls.Load()
+	if state != callsHeld && state != allCallsHeld {
 		calls += waiting
 	}
 	return calls, invocations
 }
 
 func (r retiring) Hold(held bool) {
-	if h := r.handler; held {
+	h := r.handler
+	if held {
 		h.newCalls.CompareAndSwap(callsPass, callsHeld)
-	} else if h.newCalls.CompareAndSwap(callsHeld, callsPass) {
+		if time.Until(r.deadline) <= departure.LastAttempt {
+			h.newCalls.CompareAndSwap(callsHeld, allCallsHeld)
+		}
+	} else if h.newCalls.CompareAndSwap(callsHeld, callsPass) || h.newCalls.CompareAndSwap(allCallsHeld, callsPass) {
 		h.session.Wake()
 	}
+}
+
+// holdsCalls reports whether a new call has to wait because the session is about to end.
+func (h *handler) holdsCalls() bool {
+	state := h.newCalls.Load()
+	return state == allCallsHeld || state == callsHeld && !h.dealer.ReadsStream(longStream)
 }

@@ -11,7 +11,7 @@ import (
 
 // CallReady reports whether a new CALL can be handled now.
 func (h *handler) CallReady(*wamp.Message) bool {
-	return h.newCalls.Load() != callsHeld && h.dealer.Ready()
+	return !h.holdsCalls() && h.dealer.Ready()
 }
 
 // Renews reports whether a message renews a lease that the session has, and can be handled now.

@@ -1,0 +1,78 @@
+package calls_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The declared timeout is 30 s, and every caller gives up sooner.
+func TestHungCalleeOfImpatientCallers(t *testing.T) {
+	t.Parallel()
+	const second = time.Second
+	never := func(*wamptest.Client, *wamptest.Message) {}
+	for name, test := range map[string]struct {
+		every, patience time.Duration
+		// cancel is the mode of CANCEL, or empty if the calls have a timeout.
+		cancel string
+		handle func(*wamptest.Client, *wamptest.Message)
+		// ejectedAfter is 0 for a callee that stays.
+		ejectedAfter time.Duration
+	}{
+		"timeouts":                {every: second, patience: 10 * second, handle: never, ejectedAfter: 30 * second},
+		"CANCEL":                  {every: second, patience: 10 * second, cancel: "killnowait", handle: never, ejectedAfter: 30 * second},
+		"CANCEL that is answered": {every: second, patience: 10 * second, cancel: "kill", handle: never, ejectedAfter: 30 * second},
+		"five failures take time": {every: 10 * second, patience: 10 * second, handle: never, ejectedAfter: 50 * second},
+		"rare calls":              {every: 15 * second, patience: 4 * second, handle: never},
+		"given up at once":        {every: second, patience: 2 * second, handle: never},
+		"progressive results": {every: 5 * second, patience: 20 * second, cancel: "killnowait", handle: func(c *wamptest.Client, m *wamptest.Message) {
+			c.YieldOptions(m, map[string]any{"progress": true})
+		}},
+		"late answers": {every: second, patience: 5 * second, cancel: "skip", handle: func(c *wamptest.Client, m *wamptest.Message) {
+			time.AfterFunc(8*second, func() { c.Yield(m) })
+		}},
+		"one answer in twenty": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
+			if m.Request%20 == 0 {
+				c.Yield(m)
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			documents := routertest.OpenRealm + routertest.Procedure(suite.URI, "invoke: first, timeout: 30s, outlierDetection: {}")
+			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				callee := c.Join(0)
+				callee.On(wamp.Interrupt, func(m *wamptest.Message) { callee.Fail(m, wamp.ErrCanceled) })
+				mustRegister(t, callee, suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { test.handle(callee, m) })
+				mustRegister(t, c.Join(1), suite.URI, map[string]any{"invoke": "first"}, func(*wamptest.Message) {}) // the standby
+				caller := c.Join(1)
+				var ejectedAfter time.Duration
+				for elapsed := time.Duration(0); elapsed < 70*second && ejectedAfter == 0; elapsed += second {
+					if elapsed%test.every == 0 {
+						callAndGiveUp(caller, test.patience, test.cancel)
+					}
+					time.Sleep(second)
+					if len(ejected(c.Router(0))) > 0 {
+						ejectedAfter = elapsed + second
+					}
+				}
+				if ejectedAfter < test.ejectedAfter || ejectedAfter > test.ejectedAfter+2*second {
+					t.Errorf("ejected after %v, want %v", ejectedAfter, test.ejectedAfter)
+				}
+			})
+		})
+	}
+}
+
+func callAndGiveUp(caller *wamptest.Client, patience time.Duration, cancel string) {
+	if cancel == "" {
+		callWithin(caller, suite.URI, patience)
+		return
+	}
+	request, _ := caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
+	time.AfterFunc(patience, func() { caller.Cancel(request, map[string]any{"mode": cancel}) })
+}

@@ -1,0 +1,53 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// A stream keeps the only callee at a stopping router until the deadline. A long call that would be cut waits
+// for the callee's next session, and short calls go on.
+func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
+	t.Parallel()
+	const long = 15 * time.Second
+	documents := routertest.OpenRealm + routertest.Service("shop", "invoke: first")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		serve := func(callee *wamptest.Client) {
+			for uri, handle := range map[string]func(*wamptest.Message){
+				"shop.watch":  func(m *wamptest.Message) { callee.YieldOptions(m, map[string]any{"progress": true}) },
+				"shop.report": func(m *wamptest.Message) { time.AfterFunc(long, func() { callee.Yield(m) }) },
+				"shop.price":  func(m *wamptest.Message) { callee.Yield(m) },
+			} {
+				if _, err := callee.Register(uri, nil, handle); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		serve(c.Join(0))
+		caller := c.Join(2)
+		if _, err := caller.Call("shop.report"); err != nil {
+			t.Fatal(err)
+		}
+		caller.StartOptions("shop.watch", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
+		time.Sleep(time.Second)
+
+		drained := c.Drain(0)
+		time.Sleep(7 * time.Second)
+		report := c.Join(2).StartCall("shop.report")
+		for range 8 {
+			time.Sleep(time.Second)
+			began := time.Now()
+			if _, err := caller.Call("shop.price"); err != nil || time.Since(began) > 100*time.Millisecond {
+				t.Fatalf("a short call took %v: %v", time.Since(began), err)
+			}
+		}
+		<-drained
+		serve(c.Join(1))
+		if _, err := caller.Await(report); err != nil {
+			t.Errorf("the long call: %v", err)
+		}
+	})
+}

@@ -27,8 +27,8 @@ type Budget struct {
 	// takes from; see realms.go.
 	floor    atomic.Int64
 	realmCap *Budget
-	// ceiling is the use of the parent up to which the floor applies. 0 means always.
-	ceiling atomic.Int64
+	// ceiling is nil if the floor always applies.
+	ceiling atomic.Pointer[ceiling]
 
 	waiting atomic.Int32
 	mu      sync.Mutex
@@ -89,11 +89,6 @@ func (b *Budget) Take(bytes int) *Room {
 		}
 	}
 	return nil
-}
-
-func (b *Budget) belowCeiling(n int64) bool {
-	ceiling := b.ceiling.Load()
-	return ceiling == 0 || b.parent.Used()+n <= ceiling
 }
 
 // Force reserves bytes even beyond the limit, for what can neither wait nor be refused.

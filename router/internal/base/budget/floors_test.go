@@ -32,3 +32,38 @@ func TestFloorsOfRealmsThatAreAddedDoNotAddUp(t *testing.T) {
 		}
 	}
 }
+
+// The lists of the cluster are counted after a request was admitted, so a realm can hold more than its part.
+func TestFloorHoldsWhenAnotherRealmExceedsItsPart(t *testing.T) {
+	t.Parallel()
+	const limit = 16 << 20
+	router := NewWithReserve(limit, nil)
+	realms := NewRealms(router, NewWithReserve(limit/4*3, router))
+	realms.Serve(map[string]int64{"quiet": 0, "noisy": 0})
+	noisy := realms.Get("noisy")
+	noisy.Lasting.Force(limit)
+	noisy.Calls.Force(2 * limit)
+	realms.Serve(map[string]int64{"quiet": 0, "noisy": 0, "late": 0})
+
+	const floor = limit / 4 / 3
+	quiet := realms.Get("quiet")
+	if quiet.Lasting.Take(floor) != nil || quiet.Calls.Take(floor) != nil {
+		t.Error("a realm from the start does not get its floor")
+	}
+	if quiet.Lasting.Take(1) == nil {
+		t.Error("a realm gets more than its floor")
+	}
+	late := realms.Get("late")
+	if late.Lasting.Take(1) == nil {
+		t.Error("a new realm gets memory from a reserve that is used up")
+	}
+
+	noisy.Lasting.Give(limit)
+	if err := late.Lasting.Take(1); err != nil {
+		t.Fatal(err)
+	}
+	noisy.Lasting.Force(limit)
+	if late.Lasting.Take(1) != nil {
+		t.Error("the new realm has lost a floor that it once had")
+	}
+}

@@ -1,12 +1,14 @@
 package budget
 
-import "sync"
+import (
+	"maps"
+	"sync"
+)
 
 // A realm can use all the memory that is free. What it has taken cannot be taken back, so the share of each
 // other realm is a floor: below it, a realm gets memory even when the router's budget is used up. The floors of
-// all realms add up to a quarter of that budget for each kind, for which the container has room. Floors shrink
-// when realms are added, while the older realms keep what they took. So a floor applies only up to a ceiling for
-// all realms together. A cap is a second budget of one realm, from which every kind takes too.
+// all realms add up to a quarter of that budget for each kind, for which the container has room (ceiling.go).
+// A cap is a second budget of one realm, from which every kind takes too.
 
 // floorsPart is the fraction of the router's memory that the floors of one kind add up to.
 const floorsPart = 4
@@ -19,7 +21,7 @@ type Realms struct {
 
 	mu     sync.Mutex
 	byName map[string]*Realm
-	served int
+	served map[string]int64 // the caps of the realms that are served
 }
 
 // Realm is the memory of one realm on a router.
@@ -46,6 +48,8 @@ func (r *Realms) Get(name string) *Realm {
 		realm = &Realm{Cap: New(0, nil)}
 		realm.Calls = NewCapped(r.calls, realm.Cap)
 		realm.Lasting = &Share{of: r.router, all: r.lasting, bytes: NewCapped(r.lasting, realm.Cap)}
+		realm.Calls.ceiling.Store(undecided)
+		realm.Lasting.bytes.ceiling.Store(undecided)
 		r.byName[name] = realm
 		r.resize(realm)
 	}
@@ -58,7 +62,7 @@ func (r *Realms) Serve(caps map[string]int64) {
 		r.Get(name).Cap.SetLimit(limit)
 	}
 	r.mu.Lock()
-	r.served = len(caps)
+	r.served = maps.Clone(caps)
 	r.mu.Unlock()
 	r.Resize()
 }
@@ -67,20 +71,30 @@ func (r *Realms) Serve(caps map[string]int64) {
 func (r *Realms) Resize() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, realm := range r.byName {
+	var calls, lasting []*Budget
+	for name, realm := range r.byName {
 		r.resize(realm)
+		if _, served := r.served[name]; served {
+			calls = append(calls, realm.Calls)
+			lasting = append(lasting, realm.Lasting.bytes)
+		} else {
+			realm.Calls.ceiling.Store(undecided)
+			realm.Lasting.bytes.ceiling.Store(undecided)
+		}
 	}
+	reserve := r.router.Limit() / floorsPart
+	assureFloors(calls, r.calls.Limit()+r.calls.Limit()/reservePart, reserve)
+	assureFloors(lasting, r.router.Limit()/shareMost, reserve)
 }
 
 // resize sets the floors of a realm, and the part of its cap that calls may use. Called with mu held.
 func (r *Realms) resize(realm *Realm) {
-	floor := r.router.Limit() / floorsPart / int64(max(r.served, 2))
+	floor := r.router.Limit() / floorsPart / int64(max(len(r.served), 2))
 	realm.Lasting.bytes.floor.Store(floor)
-	if r.served < 2 {
+	if len(r.served) < 2 {
 		floor = 0 // the realm's own messages are all that its calls wait for
 	}
 	realm.Calls.floor.Store(floor)
-	realm.Calls.ceiling.Store(r.calls.Limit() + r.calls.Limit()/reservePart + r.router.Limit()/floorsPart)
 	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3) // the rest is for the callee that they wait for
 }
 

@@ -52,9 +52,8 @@ func (s *Share) Take(bytes int) error {
 		}
 	}
 	limit := s.of.Limit()
-	ceiling := limit/shareMost + limit/floorsPart
 	switch {
-	case limit == 0 || used <= s.bytes.floor.Load() && s.all.Used()+n <= ceiling:
+	case limit == 0 || used <= s.bytes.floor.Load() && s.bytes.belowCeiling(n):
 		s.bytes.Force(bytes)
 	case s.all.Used()+n > limit/shareMost, s.bytes.Take(bytes) != nil:
 		return ErrFull

@@ -1,6 +1,7 @@
 package tenants_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -39,6 +40,26 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 		}
 		if got, err := subscribeUntilRefused(c, 0, c.Join(0)); got < smallMemory/8*9/10 {
 			t.Errorf("the second realm got %d bytes: %v", got, err)
+		}
+	})
+}
+
+// The router admits a burst of requests before it has counted their entries in the cluster's lists.
+func TestRealmHasItsShareAfterABurstInAnother(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: twoRealms, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {
+		for replica := range 3 {
+			guest := join(t, c, replica, noisy)
+			for i := range 1500 {
+				guest.Start(&wamp.Message{Type: wamp.Subscribe, URI: fmt.Sprintf("com.%d.%d.%s", replica, i, strings.Repeat("x", 4000))})
+			}
+		}
+		time.Sleep(time.Second)
+		if used := c.Metrics(0).Sum("client_memory_bytes"); used < smallMemory/4*3 {
+			t.Skipf("the burst took only %v bytes", used)
+		}
+		if _, err := c.Join(0).Register("com.charge", nil, ignore); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -35,7 +35,8 @@ const (
 
 // Config says how a client connects. Addresses and Realm are needed.
 type Config struct {
-	// Addresses of routers or load balancers are tried in order, each for up to 10 s. The scheme is ws or wss for WebSocket
+	// Addresses of routers or load balancers are tried in order, each for up to 10 s. If one hangs for 2 s, or for half
+	// of the time that the context has left, the next one is tried beside it. The scheme is ws or wss for WebSocket
 	// ("ws://localhost:8080/ws"), tcp or tcps for RawSocket ("tcp://localhost:8080"), and unix or ws+unix for either
 	// over a Unix socket ("unix:///run/wamp.sock").
 	Addresses []string

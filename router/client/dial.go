@@ -18,9 +18,22 @@ type dialed struct {
 	err   error
 }
 
-// dial connects to the address with the index first. While that attempt hangs it begins others, at the
-// following addresses or, unless the client overtakes, again at the same one, and returns the first that succeeds. Behind a Service or a load
-// balancer, another attempt can reach another router. No attempt is given up early, so a slow line connects too.
+// headStart is how long an address keeps its precedence over the next one, in a client that does not overtake.
+const headStart = 2 * time.Second
+
+// headStartWithin returns headStart, or half of the time that ctx has left if that is shorter.
+func headStartWithin(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return headStart
+	}
+	return min(headStart, time.Until(deadline)/2)
+}
+
+// dial connects to the address with the index first. While that attempt hangs it begins others, and returns the first that
+// succeeds. A client that overtakes sends them to the following addresses. Any other client repeats the attempt at the same
+// address, where a load balancer can choose another router, and tries each following address after a head start. No attempt
+// is given up early, so a slow line connects too.
 func (c *Client) dial(ctx context.Context, first int) dialed {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	results := make(chan dialed)
@@ -30,13 +43,8 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 	finished := make(chan struct{})
 	defer close(finished)
 
-	next := first
 	pending := 0
-	begin := func() {
-		at := next
-		if c.overtakes {
-			next = (next + 1) % len(c.cfg.Addresses)
-		}
+	begin := func(at int) {
 		pending++
 		attempts.Go(func() {
 			result := c.dialAddress(ctx, at)
@@ -51,7 +59,19 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 		})
 	}
 
-	begin()
+	// latest is the last address that was begun, and fallback fires when its head start is over.
+	latest := first
+	var fallback <-chan time.Time
+	advance := func(to int) {
+		latest = to % len(c.cfg.Addresses)
+		begin(latest)
+		fallback = nil
+		if !c.overtakes && (latest+1)%len(c.cfg.Addresses) != first {
+			fallback = time.After(headStartWithin(ctx))
+		}
+	}
+
+	advance(first)
 	delay := c.cfg.RedialAfter
 	redial := time.NewTimer(delay)
 	defer redial.Stop()
@@ -64,12 +84,24 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 			}
 			failures[result.at] = result.err
 			pending--
-		case <-redial.C:
-			if ctx.Err() == nil {
-				begin()
-				delay += delay / 4 // an overloaded router gets few further connections
-				redial.Reset(delay)
+			if fallback != nil && result.at == latest && latest != first && ctx.Err() == nil {
+				advance(latest + 1)
 			}
+		case <-fallback:
+			if ctx.Err() == nil {
+				advance(latest + 1)
+			}
+		case <-redial.C:
+			if ctx.Err() != nil {
+				continue
+			}
+			if c.overtakes {
+				advance(latest + 1)
+			} else {
+				begin(first)
+			}
+			delay += delay / 4 // an overloaded router gets few further connections
+			redial.Reset(delay)
 		}
 	}
 	return dialed{at: first, err: errors.Join(failures...)}

@@ -3,6 +3,8 @@ package goclient_test
 import (
 	"context"
 	"net"
+	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -15,7 +17,7 @@ func TestSlowFirstAddress(t *testing.T) {
 		delay, redialAfter time.Duration
 		want               int
 	}{
-		"slow":        {delay: 3 * time.Second, want: 0},
+		"slow":        {delay: 1900 * time.Millisecond, want: 0},
 		"dead":        {delay: time.Hour, want: 1},
 		"RedialAfter": {delay: 3 * time.Second, redialAfter: time.Second, want: 1},
 	} {
@@ -26,6 +28,48 @@ func TestSlowFirstAddress(t *testing.T) {
 				cfg.NetDial = delayed(c, 0, test.delay)
 				if got := dial(t, cfg).Session().Address; got != cfg.Addresses[test.want] {
 					t.Errorf("connected to %s", got)
+				}
+			})
+		})
+	}
+}
+
+func TestDeadAddressesCostLittle(t *testing.T) {
+	for name, test := range map[string]struct {
+		addresses      []string
+		deadline, want time.Duration
+	}{
+		"one":              {[]string{"dead"}, time.Minute, 2 * time.Second},
+		"short deadline":   {[]string{"dead"}, time.Second, 500 * time.Millisecond},
+		"two":              {[]string{"dead", "dead"}, 5 * time.Second, 3500 * time.Millisecond},
+		"one that refuses": {[]string{"dead", "refusing"}, time.Minute, 2 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+				cfg := virtual(c, 0)
+				for i, host := range test.addresses {
+					cfg.Addresses = slices.Insert(cfg.Addresses, i, "ws://"+host+":80/ws")
+				}
+				cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
+					switch address {
+					case "dead:80":
+						<-ctx.Done()
+						return nil, ctx.Err()
+					case "refusing:80":
+						return nil, syscall.ECONNREFUSED
+					}
+					return c.NetDial(ctx, network, address)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), test.deadline)
+				defer cancel()
+				began := time.Now()
+				connected, err := client.Dial(ctx, cfg)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer connected.Close()
+				if took := time.Since(began); took.Round(100*time.Millisecond) != test.want {
+					t.Errorf("connecting took %v, want %v", took, test.want)
 				}
 			})
 		})

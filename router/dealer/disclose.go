@@ -62,7 +62,7 @@ func (cl *Client) callDetails(options wamp.Dict, disclose, passthru bool) wamp.D
 	w := wamp.StartDict(cl.session.Format(), cl.dict[:0])
 	cl.writeIdentity(&w, disclose)
 	for key, value := range options.All() {
-		if passthru && isPassthruAttribute(key) || isCustom(key) || key == transactionHash && !value.IsNull() {
+		if passthru && isPassthruAttribute(key) || isCustom(key) || key == transactionHash && isTransactionHash(value) {
 			w.Value(key, value)
 		}
 	}

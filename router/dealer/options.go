@@ -2,7 +2,6 @@ package dealer
 
 import (
 	"errors"
-	"fmt"
 	"math"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -38,7 +37,6 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 		case "enc_algo":
 			transparent = !value.IsNull()
 		case transactionHash:
-			err = checkTransactionHash(value)
 			custom = true
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
@@ -90,17 +88,11 @@ const (
 	maxTransactionHash = 256
 )
 
-// checkTransactionHash returns an error for a value that is not passed on; null counts as not given.
-// Autobahn|Python ends its session when it gets a value that is not a string.
-func checkTransactionHash(value wamp.Value) error {
+// isTransactionHash reports whether a value is passed on to the callee. Any other is dropped, because Autobahn|Python ends
+// its session when it gets a value that is not a string.
+func isTransactionHash(value wamp.Value) bool {
 	hash, ok := value.Str()
-	if !ok && !value.IsNull() {
-		return errors.New("option " + transactionHash + " must be a string, not " + value.Kind())
-	}
-	if len(hash) > maxTransactionHash {
-		return fmt.Errorf("option %s has %d bytes; the limit is %d", transactionHash, len(hash), maxTransactionHash)
-	}
-	return nil
+	return ok && len(hash) <= maxTransactionHash
 }
 
 func (cl *Client) flag(key string, value wamp.Value, flag cluster.CallFlags) error {

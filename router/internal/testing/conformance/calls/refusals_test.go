@@ -189,11 +189,6 @@ func TestTransactionHash(t *testing.T) {
 		}
 		caller := c.Join(2)
 		longest := strings.Repeat("a", 256)
-		for _, bad := range []any{longest + "a", 7, []any{"a"}} {
-			_, answer := caller.StartOptions("pay", map[string]any{"transaction_hash": bad}, nil)
-			expectError(t, answer, wamp.ErrInvalidArgument, nil)
-		}
-
 		caller.StartOptions("pay", map[string]any{"transaction_hash": longest}, nil)
 		original := wamptest.Details(wamptest.Receive(t, invocations))
 		first.Kill()
@@ -202,9 +197,11 @@ func TestTransactionHash(t *testing.T) {
 			t.Errorf("details of the call: %v, of its repeat: %v", original, repeat)
 		}
 
-		caller.StartOptions("pay", map[string]any{"transaction_hash": nil}, nil)
-		if hash, found := wamptest.Details(wamptest.Receive(t, invocations))["transaction_hash"]; found {
-			t.Errorf("null is passed on as %v", hash)
+		for _, dropped := range []any{nil, longest + "a", 7, []any{"a"}} {
+			caller.StartOptions("pay", map[string]any{"transaction_hash": dropped}, nil)
+			if hash, found := wamptest.Details(wamptest.Receive(t, invocations))["transaction_hash"]; found {
+				t.Errorf("%v is passed on as %v", dropped, hash)
+			}
 		}
 	})
 }

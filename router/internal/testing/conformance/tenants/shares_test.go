@@ -44,20 +44,21 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 	})
 }
 
-// The router admits a burst of requests before it has counted their entries in the cluster's lists.
-func TestRealmHasItsShareAfterABurstInAnother(t *testing.T) {
+// A router cannot refuse what others have admitted, so a realm can hold more than its part.
+func TestRealmHasItsShareWhenAnotherExceedsItsPart(t *testing.T) {
 	t.Parallel()
-	routertest.Run(t, routertest.Config{Replicas: 3, Documents: twoRealms, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {
-		for replica := range 3 {
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: twoRealms, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {
+		c.Split(1)
+		time.Sleep(10 * time.Second)
+		for replica := range 2 {
 			guest := join(t, c, replica, noisy)
-			for i := range 1500 {
-				guest.Start(&wamp.Message{Type: wamp.Subscribe, URI: fmt.Sprintf("com.%d.%d.%s", replica, i, strings.Repeat("x", 4000))})
+			var refusal error
+			for i := 0; refusal == nil; i++ {
+				_, refusal = guest.Subscribe(fmt.Sprintf("com.%d.%d.%s", replica, i, strings.Repeat("x", 4000)), ignore)
 			}
 		}
-		time.Sleep(time.Second)
-		if used := c.Metrics(0).Sum("client_memory_bytes"); used < smallMemory/4*3 {
-			t.Skipf("the burst took only %v bytes", used)
-		}
+		c.Heal()
+		c.Eventually("the realm exceeds its part", func() bool { return c.Metrics(0).Sum("client_memory_bytes") > smallMemory/5*4 })
 		if _, err := c.Join(0).Register("com.charge", nil, ignore); err != nil {
 			t.Error(err)
 		}

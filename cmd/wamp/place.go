@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -29,45 +30,59 @@ func (p *chooser) flags(root *cobra.Command) {
 	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
-// chosen returns the place to connect to. Flags come first, then the environment unless --context
-// is given, then the context.
+// chosen returns where to connect. Flags come first, then the environment unless --context is given, then the context.
 func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
+	saved, err := p.savedContext()
+	if err != nil {
+		return connection.Place{}, err
+	}
+	out := p.flagged
+	if !cmd.Flags().Changed("context") {
+		variables, err := p.variables(saved)
+		if err != nil {
+			return connection.Place{}, err
+		}
+		out = out.Over(variables)
+		if variables.Method != "" { // the environment has a whole log-in
+			saved.AuthID = ""
+		}
+	}
+	if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
+		saved.SecretFile = "" // it is that of another log-in
+	}
+	defaults := connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}
+	return out.Over(saved).Over(defaults), nil
+}
+
+// savedContext returns the selected context, which is empty if there is none.
+func (p *chooser) savedContext() (connection.Place, error) {
 	saved, err := load()
 	if err != nil {
 		return connection.Place{}, err
 	}
-	name := p.context
-	if name == "" {
-		name = saved.Current
+	name := cmp.Or(p.context, saved.Current)
+	selected, ok := saved.Contexts[name]
+	if !ok && name != "" {
+		return connection.Place{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
 	}
-	out := p.flagged
-	ownLogin := false // the environment has a whole log-in
-	if !cmd.Flags().Changed("context") {
-		variables, err := connection.FromEnvironment()
-		if err != nil {
-			return connection.Place{}, err
-		}
-		if out.Method != "" && out.Method != variables.Method || out.AuthID != "" && variables.Method == "anonymous" {
-			variables.Method = "" // the flags choose another log-in
-			variables.SecretFile = ""
-		}
-		out = out.Over(variables)
-		ownLogin = variables.Method != ""
+	return withFilesFound(selected), nil
+}
+
+// variables returns the settings of the environment that apply beside the flags and a context.
+func (p *chooser) variables(saved connection.Place) (connection.Place, error) {
+	variables, err := connection.FromEnvironment()
+	flagged := &p.flagged
+	// A shell may have the variables of a service, whose secret must not go to the address of a context. Likewise, the
+	// context's secret is not sent to another router for which the environment has a log-in.
+	elsewhere := variables.Method != "" && variables.IsApartFrom(&saved)
+	if saved.Method != "" && flagged.Method == "" && flagged.AuthID == "" && !elsewhere {
+		return variables.WithoutLogin(&saved), nil // an error concerns only the log-in
 	}
-	if name != "" {
-		below, ok := saved.Contexts[name]
-		if !ok {
-			return connection.Place{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
-		}
-		if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
-			below.SecretFile = "" // it is that of another log-in
-		}
-		if ownLogin {
-			below.AuthID = ""
-		}
-		out = out.Over(withFilesFound(below))
+	if flagged.Method != "" && flagged.Method != variables.Method || flagged.AuthID != "" && variables.Method == "anonymous" {
+		variables.Method = "" // the flags choose another log-in
+		variables.SecretFile = ""
 	}
-	return out.Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}), nil
+	return variables, err
 }
 
 // connect implements verbs.Connect.

@@ -32,6 +32,41 @@ func TestLoginFromTheEnvironment(t *testing.T) {
 	}
 }
 
+func TestLoginOfAContextWinsOverTheEnvironment(t *testing.T) {
+	address := start(t)
+	folder := t.TempDir()
+	for name, content := range map[string]string{"secret": "open sesame\n", "padded": " open sesame \t\r\n\n"} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Chdir(folder)
+	const (
+		own     = " --method wampcra --authid alice --secret-file secret"
+		service = "WAMP_AUTHID=alice WAMP_TICKET_FILE=padded"
+	)
+	for name, c := range map[string]struct{ context, variables, flags, want string }{
+		"own log-in":            {address + own, service, "", "alice all wampcra"},
+		"the same address":      {address + own, service + " WAMP_ADDRESS=" + address, "", "alice all wampcra"},
+		"invalid variables":     {address + own, "WAMP_AUTHMETHOD=password", "", "alice all wampcra"},
+		"a certificate":         {address + own, "WAMP_AUTHMETHOD=tls WAMP_AUTHID=bob", "", "alice all wampcra"},
+		"no log-in":             {address, service, "", "alice all ticket"},
+		"another router":        {"unix:///absent" + own, service + " WAMP_ADDRESS=" + address, "", "alice all ticket"},
+		"flags choose a log-in": {address + own, service, "--method ticket", "alice all ticket"},
+		"only another address":  {"unix:///absent" + own, "WAMP_ADDRESS=" + address, "", "alice all wampcra"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
+			exits(t, 0, "context set shop --realm closed --address "+c.context)
+			for variable := range strings.FieldsSeq(c.variables) {
+				name, value, _ := strings.Cut(variable, "=")
+				t.Setenv(name, value)
+			}
+			shows(t, "sessions "+c.flags, c.want)
+		})
+	}
+}
+
 func TestFilesOfAContextAreFoundFromAnyFolder(t *testing.T) {
 	start(t)
 	folder := t.TempDir()

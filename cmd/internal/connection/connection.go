@@ -95,12 +95,7 @@ func (p Place) Over(below Place) Place {
 
 // Config returns how a client connects to the place. ask returns the secret where no file is named.
 func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error) {
-	cfg = client.Config{Realm: p.Realm}
-	for address := range strings.SplitSeq(strings.Join(p.Addresses, ","), ",") {
-		if address = strings.TrimSpace(address); address != "" {
-			cfg.Addresses = append(cfg.Addresses, withScheme(address))
-		}
-	}
+	cfg = client.Config{Realm: p.Realm, Addresses: p.urls()}
 	if p.Serialization != "" {
 		if cfg.Serialization, err = wamp.ParseFormat(p.Serialization); err != nil {
 			return cfg, err
@@ -112,6 +107,16 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 	}
 	cfg.Login, err = p.Login(ask)
 	return cfg, err
+}
+
+// urls returns the addresses as a client takes them.
+func (p *Place) urls() (urls []string) {
+	for address := range strings.SplitSeq(strings.Join(p.Addresses, ","), ",") {
+		if address = strings.TrimSpace(address); address != "" {
+			urls = append(urls, withScheme(address))
+		}
+	}
+	return urls
 }
 
 // withScheme returns a WebSocket URL for HOST:PORT and for an HTTP URL, and other addresses unchanged.
@@ -183,7 +188,7 @@ func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 		return client.Certificate(p.AuthID), nil
 	case "ticket":
 		if p.SecretFile != "" { // it may change: tokens of Kubernetes do
-			return client.TicketFunc(p.AuthID, func() (string, error) { return readSecret(p.SecretFile) }), nil
+			return client.TicketFunc(p.AuthID, func() (string, error) { return readToken(p.SecretFile) }), nil
 		}
 		make = client.Ticket
 	case "wampcra":
@@ -221,6 +226,5 @@ func (p *Place) AdminToken() (string, error) {
 	if p.AdminTokenFile == "" {
 		return "", nil
 	}
-	token, err := readSecret(p.AdminTokenFile)
-	return strings.TrimSpace(token), err
+	return readToken(p.AdminTokenFile)
 }

@@ -42,6 +42,29 @@ func FromEnvironment() (Place, error) {
 	return p, nil
 }
 
+// WithoutLogin returns what is left of the environment's settings beside a context that has its own log-in. The context's
+// settings for TLS belong to that log-in.
+func (p Place) WithoutLogin(saved *Place) Place {
+	p.Method = ""
+	p.AuthID = ""
+	p.SecretFile = ""
+	p.CAFile = cmp.Or(saved.CAFile, p.CAFile)
+	p.ServerName = cmp.Or(saved.ServerName, p.ServerName)
+	if saved.CertFile != "" {
+		p.CertFile = ""
+		p.KeyFile = ""
+	}
+	return p
+}
+
+// IsApartFrom reports whether both places have addresses, and none in common.
+func (p *Place) IsApartFrom(other *Place) bool {
+	ours := p.urls()
+	theirs := other.urls()
+	common := slices.ContainsFunc(ours, func(url string) bool { return slices.Contains(theirs, url) })
+	return len(ours) > 0 && len(theirs) > 0 && !common
+}
+
 func listIn(variable string) []string {
 	return strings.Fields(strings.ReplaceAll(os.Getenv(variable), ",", " "))
 }

@@ -30,6 +30,12 @@ func readSecret(file string) (string, error) {
 	return secret, nil
 }
 
+// readToken reads a ticket or token without the white space around it, as routers and the packages for services do.
+func readToken(file string) (string, error) {
+	token, err := readSecret(file)
+	return strings.TrimSpace(token), err
+}
+
 // Terminal reports whether somebody can be asked for a secret.
 func Terminal(cmd *cobra.Command) bool {
 	f, ok := cmd.InOrStdin().(*os.File)

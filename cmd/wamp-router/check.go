@@ -28,8 +28,8 @@ Warnings name what is valid but leaves a resource not Ready, leaves a port unpro
 probably a mistake. With --strict they make the check fail. Documents of other kinds, such as a
 Deployment, are skipped.
 
-A value that Kubernetes refuses and a router can serve is an error with -f, and a warning with
---config alone.`,
+A value that Kubernetes refuses and a router can serve is a warning. With -f it is an error if a
+router would misread it, such as a fraction in place of a whole number.`,
 		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n  wamp-router check --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,9 +41,9 @@ A value that Kubernetes refuses and a router can serve is an error with -f, and 
 				return err
 			}
 			// With --config alone these are warnings: installed systemd units start a router only if that check passes.
-			refusedByKubernetes := docs.RefusedByKubernetes()
-			if len(documents) > 0 && len(refusedByKubernetes) > 0 {
-				return errors.Join(refusedByKubernetes...)
+			misread := docs.Misread()
+			if len(documents) > 0 && len(misread) > 0 {
+				return errors.Join(misread...)
 			}
 			if externalSecrets {
 				var external []string

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -11,12 +12,19 @@ import (
 func TestValuesThatKubernetesRefusesDoNotStopTheUnit(t *testing.T) {
 	const procedure = "---\napiVersion: wamp-operator.io/v1alpha1\nkind: WampProcedure\n"
 	const spec = "spec: {clusterRef: {name: wamp}, realm: realm1, uri: com.pay, invoke: random, "
-	for field, document := range map[string]string{
-		"spec.traffic[0].percent": "metadata: {name: pay}\n" + spec + "traffic: [{instances: canary, percent: 0.5}]}",
-		"spec.hold":               "metadata: {name: pay}\n" + spec + "hold: 500us}",
-		"metadata.name":           "metadata: {name: Pay_Now}\n" + spec + "}",
+	for _, c := range []struct {
+		field, document string
+		misread         bool
+	}{
+		{"spec.traffic[0].percent", "metadata: {name: pay}\n" + spec + "traffic: [{instances: canary, percent: 0.5}]}", true},
+		{"spec.traffic[0].percent", "metadata: {name: pay}\n" + spec + "traffic: [{instances: canary}]}", true},
+		{"spec.traffic[0].instances", "metadata: {name: pay}\n" + spec + "traffic: [{instances: no, percent: 1}]}", false},
+		{"spec.hold", "metadata: {name: pay}\n" + spec + "hold: 500us}", false},
+		{"spec.rotation", "metadata: {name: pay}\n" + spec + `rotation: ""}`, false},
+		{"metadata.name", "metadata: {name: get_user}\n" + spec + "}", false},
 	} {
-		documents := file(t, "wamp.yaml", realm+procedure+document)
+		field := c.field
+		documents := file(t, "wamp.yaml", realm+procedure+c.document)
 		configuration := file(t, "router.yaml", `{apiVersion: wamp-operator.io/v1alpha1, kind: RouterConfiguration,
   listen: "127.0.0.1:8080", admin: {listen: "127.0.0.1:8081"}, documents: ["`+documents+`"]}`)
 		var out bytes.Buffer
@@ -28,9 +36,10 @@ func TestValuesThatKubernetesRefusesDoNotStopTheUnit(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s: check --strict --config passed", field)
 		}
-		err = run(t.Context(), io.Discard, "check", "-f", documents)
-		if err == nil || !strings.Contains(err.Error(), field) {
-			t.Errorf("%s: check -f returned %v", field, err)
+		out.Reset()
+		err = run(t.Context(), &out, "check", "-f", documents)
+		if (err != nil) != c.misread || !strings.Contains(fmt.Sprint(out.String(), err), field) {
+			t.Errorf("%s: check -f printed %q, and returned %v", field, out.String(), err)
 		}
 	}
 }

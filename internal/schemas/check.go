@@ -15,6 +15,9 @@ type Violation struct {
 	Line    int
 	Path    string
 	Message string
+	// Misread reports that a router would serve something else than was written: it cuts off a fraction, takes a missing
+	// value for zero and an unknown word for the default, and keeps only one of two entries with the same key.
+	Misread bool
 }
 
 // Check returns the values in the metadata and the spec of a document that the API server refuses. It does not report
@@ -32,6 +35,12 @@ type checker struct{ found []Violation }
 
 func (c *checker) refuse(n *yaml.Node, path, format string, args ...any) {
 	c.found = append(c.found, Violation{Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
+}
+
+// misread is refuse for a value that a router would not serve as it is written.
+func (c *checker) misread(n *yaml.Node, path, format string, args ...any) {
+	c.refuse(n, path, format, args...)
+	c.found[len(c.found)-1].Misread = true
 }
 
 func resolved(n *yaml.Node) *yaml.Node {
@@ -99,13 +108,13 @@ func (c *checker) typed(n *yaml.Node, s *Schema, path string) any {
 		c.refuse(n, path, "%q is not a whole number or a text: write it in quotes", n.Value)
 		return nil
 	case have == "null":
-		c.refuse(n, path, "this is empty, and must be %s", typeNames[s.Type])
+		c.misread(n, path, "this is empty, and must be %s", typeNames[s.Type])
 		return nil
 	case s.Type == "string" && n.Kind == yaml.ScalarNode:
 		c.refuse(n, path, "%s is %s for Kubernetes: write it in quotes, %q", n.Value, typeNames[have], n.Value)
 		return nil
 	default:
-		c.refuse(n, path, "%q is not %s", n.Value, typeNames[s.Type])
+		c.misread(n, path, "%q is not %s", n.Value, typeNames[s.Type])
 		return nil
 	}
 	switch have {
@@ -144,7 +153,7 @@ func (c *checker) object(n *yaml.Node, s *Schema, path string) map[string]any {
 	for _, name := range s.Required {
 		property := s.Properties[name]
 		if values[name] == nil && property != nil && property.Default.IsZero() {
-			c.refuse(n, child(name), "this field is required")
+			c.misread(n, child(name), "this field is required")
 		}
 	}
 	if s.MaxProperties != nil && len(names) > *s.MaxProperties {
@@ -184,10 +193,13 @@ func (c *checker) list(n *yaml.Node, s *Schema, path string) []any {
 		}
 		key := s.keyOf(resolved(item))
 		first, twice := seen[key]
-		if twice {
-			c.refuse(item, at, "this repeats the entry %d", first)
-		} else {
+		switch {
+		case !twice:
 			seen[key] = i
+		case s.ListType == "set":
+			c.refuse(item, at, "this repeats the entry %d", first)
+		default:
+			c.misread(item, at, "this repeats the entry %d", first)
 		}
 	}
 	return items
@@ -211,7 +223,11 @@ func (c *checker) text(n *yaml.Node, s *Schema, path string) {
 	length := utf8.RuneCountInString(n.Value)
 	switch {
 	case s.Enum != nil && !slices.Contains(s.Enum, any(n.Value)):
-		c.refuse(n, path, "%q is not one of %v", n.Value, s.Enum)
+		report := c.misread
+		if n.Value == "" { // a router takes it for absent
+			report = c.refuse
+		}
+		report(n, path, "%q is not one of %v", n.Value, s.Enum)
 	case length < s.MinLength:
 		c.refuse(n, path, "this has %d characters: at least %d are required", length, s.MinLength)
 	case s.MaxLength != nil && length > *s.MaxLength:

@@ -44,8 +44,8 @@ type Documents struct {
 	Unknown []string
 	// advice is the part of Warnings with file and line.
 	advice []string
-	// refused is the result of RefusedByKubernetes.
-	refused []error
+	// refused and misread are the results of RefusedByKubernetes and Misread.
+	refused, misread []error
 }
 
 // LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder

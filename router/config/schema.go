@@ -8,8 +8,12 @@ import (
 )
 
 // RefusedByKubernetes returns the values in the documents that the API server would refuse, as *Problem. Earlier releases
-// served such documents, so a router serves them with a warning. wamp-router check -f fails.
+// served such documents, so a router serves them with a warning.
 func (d *Documents) RefusedByKubernetes() []error { return d.refused }
+
+// Misread returns those of RefusedByKubernetes that a router does not serve as they are written. wamp-router check -f
+// fails for them.
+func (d *Documents) Misread() []error { return d.misread }
 
 // checkSchema compares a document that a router can serve with the CRD of its kind. The operator's documents
 // come from the API server.
@@ -18,6 +22,10 @@ func (p *parser) checkSchema(f file, kind string, doc *yaml.Node) {
 		return
 	}
 	for _, v := range schemas.Check(kind, doc) {
-		p.docs.refused = append(p.docs.refused, &Problem{File: f.path, Line: v.Line, Path: v.Path, Message: v.Message + "; Kubernetes refuses this document"})
+		problem := &Problem{File: f.path, Line: v.Line, Path: v.Path, Message: v.Message + "; Kubernetes refuses this document"}
+		p.docs.refused = append(p.docs.refused, problem)
+		if v.Misread {
+			p.docs.misread = append(p.docs.misread, problem)
+		}
 	}
 }

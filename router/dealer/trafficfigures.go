@@ -1,8 +1,12 @@
 package dealer
 
 import (
+	"cmp"
 	"iter"
+	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/instances"
@@ -10,19 +14,74 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// A service may list thousands of procedures and dozens of entries. So a procedure gets counts for an entry only when a
+// callee of that entry registers it, and a service has room for a limited number of such counts. Further callees count in
+// the remainder of their service.
+const (
+	// leastCounts is enough for ten procedures with all entries that spec.traffic may have.
+	leastCounts = 650
+	// countsPerProcedure is the further room for each procedure.
+	countsPerProcedure = 4
+)
+
 // trafficFigures count the calls of a declared procedure at the callees here, by entry of spec.traffic. An entry keeps
 // its counts while its instances stay the same, also when callees leave or its percent changes.
 type trafficFigures struct {
+	group *trafficGroup
+	own   *countsByEntry
+}
+
+// trafficGroup is what the procedures with the same spec.traffic share.
+type trafficGroup struct {
 	traffic *registry.Traffic
-	// counts are by the instances of an entry. The key "" is for the callees that match no entry.
+	// entries has the instances of each entry, and "" for the callees that match none.
+	entries []string
+	// room is how many more counts of their own the procedures may get.
+	room      atomic.Int64
+	remainder *countsByEntry
+}
+
+// countsByEntry has counts by the instances of an entry. It is safe for concurrent use.
+type countsByEntry struct {
+	mu     sync.Mutex
 	counts map[string]*ServedCounts
-	// shared reports that several procedures have these figures, and succeeded that newer figures continue them.
-	// Only SetTraffic uses both.
-	shared, succeeded bool
+}
+
+// get returns the counts of an entry. If there are none, it adds them if mayAdd allows that, and otherwise returns nil.
+func (c *countsByEntry) get(entry string, mayAdd func() bool) *ServedCounts {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.counts[entry] == nil && mayAdd() {
+		if c.counts == nil {
+			c.counts = map[string]*ServedCounts{}
+		}
+		c.counts[entry] = &ServedCounts{}
+	}
+	return c.counts[entry]
+}
+
+// keep removes the counts of all other entries, and returns how many are left.
+func (c *countsByEntry) keep(entries []string) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.counts, func(entry string, _ *ServedCounts) bool { return !slices.Contains(entries, entry) })
+	return len(c.counts)
+}
+
+// noCounts stands for the counts of an entry that has had no callee. It is never modified.
+var noCounts ServedCounts
+
+func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts) bool) {
+	for _, entry := range entries {
+		counts := c.get(entry, func() bool { return false })
+		if !yield(entry, cmp.Or(counts, &noCounts)) {
+			return
+		}
+	}
 }
 
 // SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same pointer share
-// their counts. When it reports a change, call ApplyDeclared for every session of the realm.
+// their room for counts, and a remainder. When it reports a change, call ApplyDeclared for every session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
 	var before map[wamp.ID]*trafficFigures
 	last := d.traffic.Load()
@@ -35,21 +94,24 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 	}
 	changed = len(before) != len(declared)
 	now := make(map[wamp.ID]*trafficFigures, len(declared))
+	continued := map[*trafficGroup]bool{}
 	for traffic, ids := range sharing {
-		// Counts begin anew when they are shared and were not, or the other way round.
-		var old *trafficFigures
-		for _, id := range ids {
-			if before[id] != nil && before[id].shared == (len(ids) > 1) && !before[id].succeeded {
-				old = before[id]
-				old.succeeded = true
-				break
-			}
+		group := newTrafficGroup(traffic, len(ids))
+		at := slices.IndexFunc(ids, func(id wamp.ID) bool { return before[id] != nil && !continued[before[id].group] })
+		if at >= 0 {
+			old := before[ids[at]].group
+			continued[old] = true
+			group.remainder = old.remainder
+			group.remainder.keep(group.entries)
 		}
-		changed = changed || old == nil || !slices.Equal(old.traffic.Rules, traffic.Rules)
-		figures := newTrafficFigures(traffic, old)
-		figures.shared = len(ids) > 1
 		for _, id := range ids {
-			changed = changed || before[id] != old
+			figures := &trafficFigures{group: group, own: &countsByEntry{}}
+			old := before[id]
+			if old != nil {
+				figures.own = old.own
+				group.room.Add(-int64(old.own.keep(group.entries)))
+			}
+			changed = changed || old == nil || old.group.remainder != group.remainder || !slices.Equal(old.group.traffic.Rules, traffic.Rules)
 			now[id] = figures
 		}
 	}
@@ -57,17 +119,15 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 	return changed
 }
 
-// newTrafficFigures returns figures that continue the counts of old, which may be nil.
-func newTrafficFigures(traffic *registry.Traffic, old *trafficFigures) *trafficFigures {
-	figures := &trafficFigures{traffic: traffic, counts: map[string]*ServedCounts{}}
-	for _, rule := range append([]registry.TrafficRule{{}}, traffic.Rules...) {
-		if old != nil && old.counts[rule.Instances] != nil {
-			figures.counts[rule.Instances] = old.counts[rule.Instances]
-		} else {
-			figures.counts[rule.Instances] = &ServedCounts{}
-		}
+func newTrafficGroup(traffic *registry.Traffic, procedures int) *trafficGroup {
+	group := &trafficGroup{traffic: traffic, entries: []string{""}, remainder: &countsByEntry{}}
+	for _, rule := range traffic.Rules {
+		group.entries = append(group.entries, rule.Instances)
 	}
-	return figures
+	slices.Sort(group.entries)
+	group.entries = slices.Compact(group.entries)
+	group.room.Store(int64(leastCounts + countsPerProcedure*procedures))
+	return group
 }
 
 func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
@@ -83,13 +143,18 @@ func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
 func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)
-		if figures == nil {
-			return
+		if figures != nil {
+			figures.own.each(figures.group.entries, yield)
 		}
-		for pattern, counts := range figures.counts {
-			if !yield(pattern, counts) {
-				return
-			}
+	}
+}
+
+// TrafficRemainder is TrafficCounts for the calls that the service of a procedure could not count by procedure.
+func (d *Dealer) TrafficRemainder(id wamp.ID) iter.Seq2[string, *ServedCounts] {
+	return func(yield func(string, *ServedCounts) bool) {
+		figures := d.trafficOf(id)
+		if figures != nil {
+			figures.group.remainder.each(figures.group.entries, yield)
 		}
 	}
 }
@@ -101,11 +166,17 @@ func (cl *Client) entryCounts(id wamp.ID) *ServedCounts {
 		return nil
 	}
 	who := &cl.session.Identity
-	rule := figures.traffic.Match(who.Instance, instances.Principal(who.AuthID, who.Method, who.Provider))
-	if rule < 0 {
-		return figures.counts[""]
+	group := figures.group
+	entry := ""
+	rule := group.traffic.Match(who.Instance, instances.Principal(who.AuthID, who.Method, who.Provider))
+	if rule >= 0 {
+		entry = group.traffic.Rules[rule].Instances
 	}
-	return figures.counts[figures.traffic.Rules[rule].Instances]
+	own := figures.own.get(entry, func() bool { return group.room.Add(-1) >= 0 })
+	if own != nil {
+		return own
+	}
+	return group.remainder.get(entry, func() bool { return true })
 }
 
 // countForEntry counts a call that has ended, unless it was counted when it timed out. Called with mu held.

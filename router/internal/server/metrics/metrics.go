@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/login"
@@ -37,6 +38,9 @@ type Collector struct {
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
 	Problems    func() []view.Problem
+
+	// ownTraffic has the procedures of large services that had series of spec.traffic in the last scrape.
+	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
 }
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

@@ -57,10 +57,11 @@ func (r *Collector) collectProcedures(out *sink) {
 	for _, p := range declared {
 		collectCalls(p.sink(out), p.figures)
 	}
-	r.collectTraffic(out, declared)
+	collectLargeServices := r.collectTraffic(out, declared)
 	for _, p := range declared {
 		r.collectActiveChanges(p.sink(out), p.key)
 	}
+	collectLargeServices()
 }
 
 type declaredProcedure struct {
@@ -96,10 +97,15 @@ func collectCalls(of realmSink, f *dealer.Figures) {
 
 // histogram adds a histogram, which counts as the series of its classic form.
 func (s realmSink) histogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64) {
-	const infSumAndCount = 3
-	if s.admit(len(bounds) + infSumAndCount) {
+	if s.admit(histogramSeries(bounds)) {
 		s.all.out <- newHistogram(d, f, c, bounds, s.labels)
 	}
+}
+
+// histogramSeries returns the number of series of a histogram with classic buckets.
+func histogramSeries(bounds []float64) int {
+	const infSumAndCount = 3
+	return len(bounds) + infSumAndCount
 }
 
 // histogram is a native histogram that has classic buckets as well. Prometheus reads the native one

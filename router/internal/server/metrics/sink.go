@@ -69,10 +69,32 @@ func (s *sink) of(realm string, labels ...string) realmSink {
 type realmSink struct {
 	all    *sink
 	labels []string
+	// reserved reports that its series are counted already.
+	reserved bool
+}
+
+// with returns the sink with a further label.
+func (s realmSink) with(label string) realmSink {
+	s.labels = slices.Clip(append(s.labels, label))
+	return s
+}
+
+// reserve counts some series if the scrape has room for all of them, and returns the sink that takes them.
+func (s realmSink) reserve(series int) (realmSink, bool) {
+	s.reserved = s.take(series)
+	return s, s.reserved
 }
 
 // admit counts some series, and reports whether the scrape has room for them.
 func (s realmSink) admit(series int) bool {
+	if s.reserved || s.take(series) {
+		return true
+	}
+	s.all.omitted += series
+	return false
+}
+
+func (s realmSink) take(series int) bool {
 	realm := s.labels[0]
 	used, served := s.all.used[realm]
 	switch {
@@ -81,7 +103,6 @@ func (s realmSink) admit(series int) bool {
 	case series <= s.all.spare:
 		s.all.spare -= series
 	default:
-		s.all.omitted += series
 		return false
 	}
 	return true

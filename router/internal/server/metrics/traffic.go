@@ -1,13 +1,16 @@
 package metrics
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
 var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}
@@ -15,39 +18,135 @@ var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances
 var (
 	descEntryCalls = describe("traffic_calls_total", "Calls for each entry of spec.traffic, counted at the callee's router. The outcome is ok, timeout, or error if "+
 		"the callee answered with an error or was lost. The label instances is empty for callees that match no entry. "+
-		"The labels procedure and match are empty for a WampService that declares more than 10 procedures and patterns.", slices.Concat(ofEntry, []string{"outcome"})...)
+		"In a WampService that declares more than 10 procedures and patterns, a procedure gets series with its first call. Calls "+
+		"beyond the limit of series have empty labels procedure and match.", slices.Concat(ofEntry, []string{"outcome"})...)
 	descEntryTime = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", ofEntry...)
 )
 
 var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}
 
-// collectTraffic reports each entry from the start, so that the first error of a canary is an increase.
-func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) {
-	reported := map[string]bool{} // services that are counted as a whole
+// seriesPerEntry is the number of series of one entry of spec.traffic: three outcomes and a histogram.
+var seriesPerEntry = 3 + histogramSeries(answeredBounds)
+
+// entryTotals are the sums of some counts of one entry.
+type entryTotals struct {
+	failed, timedOut uint64
+	took             latency.Counts
+}
+
+// trafficTotals are by the instances of an entry.
+type trafficTotals map[string]*entryTotals
+
+func totalsOf(entries iter.Seq2[string, *dealer.ServedCounts]) trafficTotals {
+	totals := trafficTotals{}
+	totals.add(entries)
+	return totals
+}
+
+func (t trafficTotals) add(entries iter.Seq2[string, *dealer.ServedCounts]) {
+	for instances, counts := range entries {
+		if t[instances] == nil {
+			t[instances] = &entryTotals{}
+		}
+		t[instances].failed += counts.Failed.Load()
+		t[instances].timedOut += counts.TimedOut.Load()
+		counts.Times.AddTo(&t[instances].took) // last, so that it includes the failures
+	}
+}
+
+// report passes the series to a sink that has all labels but instances.
+func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
+	for _, instances := range slices.Sorted(maps.Keys(t)) {
+		of := out.with(instances)
+		sum := t[instances]
+		of.counter(descEntryCalls, sum.took.Count-sum.failed-sum.timedOut, dealer.OK.String())
+		of.counter(descEntryCalls, sum.failed, dealer.Failed.String())
+		of.counter(descEntryCalls, sum.timedOut, dealer.TimedOut.String())
+		of.histogram(descEntryTime, figures, &sum.took, answeredBounds)
+	}
+}
+
+// largeService is a service whose procedures get series of their own only as far as the scrape has room left. Its remainder
+// has all other calls, so that the sums by service are always right.
+type largeService struct {
+	id        string
+	remainder trafficTotals
+	// out has room for the remainder, and figures are those of its first procedure.
+	out     realmSink
+	figures *dealer.Figures
+}
+
+// calledProcedure is a procedure of a large service that has had calls.
+type calledProcedure struct {
+	key     cluster.ProcedureKey
+	figures *dealer.Figures
+	counts  iter.Seq2[string, *dealer.ServedCounts]
+	service *largeService
+}
+
+// collectTraffic reports each entry from the start, so that the first error of a canary is an increase. It returns
+// a function that reports the large services, and must be called after all other series.
+func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
+	services := map[string]*largeService{} // nil if the scrape has no room for it
+	var called []calledProcedure
 	for _, p := range declared {
 		d := r.Realms.Node.Declaration(p.key)
-		if d == nil || d.Traffic == nil || reported[d.Service] {
+		if d == nil || d.Traffic == nil {
 			continue
 		}
-		uri := p.key.URI
-		match := p.key.Match.String()
-		if r.Realms.CountsTrafficAsAWhole(d.Service) {
-			reported[d.Service] = true
-			uri = ""
-			match = ""
+		id := r.Realms.Node.ProcedureID(p.key)
+		counts := p.realm.Dealer.TrafficCounts(id)
+		if !r.Realms.IsLargeService(d.Service) {
+			totalsOf(counts).report(out.of(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.figures)
+			continue
 		}
-		entries := maps.Collect(p.realm.Dealer.TrafficCounts(r.Realms.Node.ProcedureID(p.key)))
-		for _, instances := range slices.Sorted(maps.Keys(entries)) {
-			of := out.of(p.key.Realm, d.Service, uri, match, instances)
-			counts := entries[instances]
-			failed := counts.Failed.Load()
-			timedOut := counts.TimedOut.Load()
-			var took latency.Counts
-			counts.Times.AddTo(&took) // last, so that it includes the failures
-			of.counter(descEntryCalls, took.Count-failed-timedOut, dealer.OK.String())
-			of.counter(descEntryCalls, failed, dealer.Failed.String())
-			of.counter(descEntryCalls, timedOut, dealer.TimedOut.String())
-			of.histogram(descEntryTime, p.figures, &took, answeredBounds)
+		service, known := services[d.Service]
+		if !known {
+			remainder := totalsOf(p.realm.Dealer.TrafficRemainder(id))
+			reserved, ok := out.of(p.key.Realm, d.Service, "", "").reserve(len(remainder) * seriesPerEntry)
+			if ok {
+				service = &largeService{id: d.Service, remainder: remainder, out: reserved, figures: p.figures}
+			} else {
+				out.omitted += len(remainder) * seriesPerEntry
+			}
+			services[d.Service] = service
+		}
+		if service != nil && realms.HasCalls(counts) {
+			called = append(called, calledProcedure{key: p.key, figures: p.figures, counts: counts, service: service})
 		}
 	}
+	return func() {
+		r.collectCalled(out, called)
+		for _, service := range services {
+			if service != nil {
+				service.remainder.report(service.out, service.figures)
+			}
+		}
+	}
+}
+
+// collectCalled reports the procedures that fit, and adds the others to their remainders. Those that had series in the last
+// scrape come first, because moving their calls to a remainder would look like new calls.
+func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
+	var before map[cluster.ProcedureKey]bool
+	if last := r.ownTraffic.Load(); last != nil {
+		before = *last
+	}
+	now := map[cluster.ProcedureKey]bool{}
+	for _, hadSeries := range []bool{true, false} {
+		for _, p := range called {
+			if before[p.key] != hadSeries {
+				continue
+			}
+			series := len(p.service.remainder) * seriesPerEntry
+			reserved, ok := out.of(p.key.Realm, p.service.id, p.key.URI, p.key.Match.String()).reserve(series)
+			if !ok {
+				p.service.remainder.add(p.counts)
+				continue
+			}
+			now[p.key] = true
+			totalsOf(p.counts).report(reserved, p.figures)
+		}
+	}
+	r.ownTraffic.Store(&now)
 }

@@ -90,7 +90,7 @@ type Set struct {
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
 
-	wholeServices atomic.Pointer[map[string]bool] // see CountsTrafficAsAWhole
+	largeServices atomic.Pointer[map[string]bool] // see IsLargeService
 }
 
 // principalKey identifies a principal of a realm.

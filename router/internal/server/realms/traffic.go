@@ -1,21 +1,37 @@
 package realms
 
 import (
+	"iter"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxCountedApart is how many procedures and patterns a service may declare for its spec.traffic to be counted for
-// each of them. A larger service is counted as a whole, so that counts grow with procedures plus entries, and not
-// with their product.
-const maxCountedApart = 10
+// maxSmallService is how many procedures and patterns a service may declare for all of them to report each entry of
+// spec.traffic from the start. In a larger service only those with calls do, so that reports do not grow with the product
+// of procedures and entries.
+const maxSmallService = 10
 
-// CountsTrafficAsAWhole reports whether all procedures of a service share their counts of spec.traffic.
-func (r *Set) CountsTrafficAsAWhole(service string) bool {
-	whole := r.wholeServices.Load()
-	return whole != nil && (*whole)[service]
+// IsLargeService reports whether the procedures of a service report spec.traffic only once they have had calls.
+func (r *Set) IsLargeService(service string) bool {
+	large := r.largeServices.Load()
+	return large != nil && (*large)[service]
+}
+
+// HasCalls reports whether any entry of spec.traffic has counted a call.
+func HasCalls(entries iter.Seq2[string, *dealer.ServedCounts]) bool {
+	var took latency.Counts
+	for _, counts := range entries {
+		counts.Times.AddTo(&took)
+		if took.Count > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // countTraffic makes the dealers count calls by the entries of spec.traffic.
@@ -28,7 +44,7 @@ func (r *Set) countTraffic(procedures []effective) {
 	}
 	byRealm := map[string]map[wamp.ID]*registry.Traffic{}
 	shared := map[*v1alpha1.WampService]*registry.Traffic{}
-	whole := map[string]bool{}
+	large := map[string]bool{}
 	for _, p := range procedures {
 		if len(p.Spec.Traffic.Shares()) == 0 {
 			continue
@@ -37,9 +53,9 @@ func (r *Set) countTraffic(procedures []effective) {
 		if rules == nil {
 			rules = countedRules(p.Spec.Traffic)
 		}
-		if sizes[p.service] > maxCountedApart {
+		if sizes[p.service] > maxSmallService {
 			shared[p.service] = rules
-			whole[p.service.ID()] = true
+			large[p.service.ID()] = true
 		}
 		if byRealm[p.Spec.Realm] == nil {
 			byRealm[p.Spec.Realm] = map[wamp.ID]*registry.Traffic{}
@@ -52,7 +68,7 @@ func (r *Set) countTraffic(procedures []effective) {
 			r.applyDeclared(realm)
 		}
 	}
-	r.wholeServices.Store(&whole)
+	r.largeServices.Store(&large)
 }
 
 // countedRules returns the entries without their percent, which does not matter for counting.

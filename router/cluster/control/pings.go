@@ -14,19 +14,13 @@ import (
 
 // The replica of a callee pings it when another replica asks, and answers when the callee has sent anything. A planned
 // handover needs a recent answer of its successor. A holder whose lease runs out is pinged too, and its session ends if it
-// stays silent. An older session of an instance that registers again is pinged so that a dead connection is noticed, but
-// it is never ended for its name: it may be a busy process of the same pod.
+// stays silent. namesakes.go has the pings of the older sessions of an instance.
 
 const (
 	// proofLife is how long an answer proves that a callee is alive. A ping is repeated after half of it.
 	proofLife = 500 * time.Millisecond
 	// proofMemory is how long the state of a session's pings is kept without use.
 	proofMemory = 6 * time.Second
-	// namesakeWait is how long a REGISTER with the policy single waits for a silent session of the same instance to end.
-	// It exceeds the default of failover.unreachableAfter.
-	namesakeWait = 4 * time.Second
-	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
-	maxNamesakes = 4
 
 	lapseReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
 )
@@ -35,8 +29,9 @@ const (
 type calleePing struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
-	// Unused is never set, and ignored. Members of link protocol 6 end a silent session for it.
-	Unused bool
+	// KeepsOut reports that another session of its instance is refused because of the policy single. Members of
+	// release 0.5.0 neither set nor read it.
+	KeepsOut bool
 }
 
 // calleeAlive answers a calleePing.
@@ -66,6 +61,8 @@ type proof struct {
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
+	// keepsOut is that of the latest ping.
+	keepsOut bool
 	// waiting are the elections that are woken at the answer.
 	waiting map[election.Key]struct{}
 }
@@ -76,6 +73,9 @@ type ping struct {
 	askers []*Peer // nil for this member itself
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
+	// keepsOut reports that a request had calleePing.KeepsOut. weighedAt is the last call of weighDoubt, or zero.
+	keepsOut  bool
+	weighedAt time.Time
 }
 
 func (m *Machine) proofOf(session wamp.ID) *proof {
@@ -93,7 +93,7 @@ func (m *Machine) proofOf(session wamp.ID) *proof {
 func (m *Machine) verdictOn(e *registry.Entry, key election.Key) election.Verdict {
 	p := m.proofOf(e.Session)
 	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
-		m.requestPing(e, p)
+		m.requestPing(e, p, false)
 	}
 	if !p.unansweredSince.IsZero() {
 		p.waiting[key] = struct{}{}
@@ -113,12 +113,13 @@ func (m *Machine) provedAlive(e *registry.Entry) bool {
 	return p != nil && m.Now.Sub(p.answeredAt) < proofLife
 }
 
-func (m *Machine) requestPing(e *registry.Entry, p *proof) {
+func (m *Machine) requestPing(e *registry.Entry, p *proof, keepsOut bool) {
 	p.sentAt = m.Now
+	p.keepsOut = keepsOut
 	if p.unansweredSince.IsZero() {
 		p.unansweredSince = m.Now
 	}
-	request := &calleePing{Session: e.Session}
+	request := &calleePing{Session: e.Session, KeepsOut: keepsOut}
 	switch peer := m.Peer(e.Member.ID); {
 	case peer == nil:
 		m.onCalleePing(nil, request)
@@ -140,6 +141,7 @@ func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
 	case !slices.Contains(started.askers, from):
 		started.askers = append(started.askers, from)
 	}
+	started.keepsOut = started.keepsOut || request.KeepsOut
 }
 
 // sessionHandle returns the handle of a session here that has a registration, or nil.
@@ -184,6 +186,7 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	if answered == nil {
 		return
 	}
+	answered.endDoubt()
 	askers := answered.askers
 	answered.askers = nil
 	if pinged || answered.dropAt.IsZero() {
@@ -226,6 +229,7 @@ func (m *Machine) expireProofs() {
 	}
 	var overdue []wamp.ID
 	for session, p := range liveness.pings {
+		m.weighDoubt(session, p)
 		// After a pause of this process, the answer may be waiting in the socket.
 		if !p.dropAt.IsZero() && !m.Now.Before(p.dropAt) && m.Now.Sub(m.failover.resumedAt) >= proofLife {
 			overdue = append(overdue, session)
@@ -240,83 +244,13 @@ func (m *Machine) expireProofs() {
 	}
 }
 
-// noteSession adds a session to those of its instance, or removes it.
-func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
-	f := &m.failover
-	if !added && info.Member == m.Self {
-		delete(f.liveness.pings, info.Session)
-		m.election.CloseSession(info.Session)
-	}
-	instance, named := info.Instance()
-	if !named {
-		return
-	}
-	sessions := slices.DeleteFunc(f.liveness.named[instance], func(session wamp.ID) bool { return session == info.Session })
-	if added {
-		// Sessions that share a name in large numbers are not all pinged.
-		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
-	}
-	f.liveness.named[instance] = sessions
-	if len(sessions) == 0 {
-		delete(f.liveness.named, instance)
-	}
-}
-
-// pingNamesakes pings the other sessions of the same instance that have the registration that a session asks for. It
-// reports whether one of them may still turn out to be dead.
-func (m *Machine) pingNamesakes(k registry.RecordKey, since time.Time) (undecided bool) {
-	info, ok := m.Table.Sessions.Get(k.Session)
-	if !ok {
-		return false
-	}
-	p, ok := m.Table.Find(k.Procedure())
-	if !ok {
-		return false
-	}
-	instance, named := info.Instance()
-	sessions := m.failover.liveness.named[instance]
-	if !named || len(sessions) < 2 {
-		return false
-	}
-	pinged := 0
-	for _, session := range sessions {
-		e := p.Callees().Find(func(e *registry.Entry) bool { return e.Session == session && !e.Left() })
-		if e == nil || session == k.Session {
-			continue
-		}
-		proof := m.proofOf(session)
-		answered := !proof.answeredAt.Before(since.Add(-proofLife / 5))
-		if !answered && proof.unansweredSince.IsZero() {
-			m.requestPing(e, proof)
-		}
-		undecided = undecided || !proof.unansweredSince.IsZero() && m.Now.Sub(since) < namesakeWait
-		pinged++
-		if pinged == maxNamesakes {
-			break
-		}
-	}
-	return undecided
-}
-
-// awaitsNamesake pings the namesakes of an ask, and reports whether the ask should wait for the result. That is so for
-// the policy single, where a dead session would cause a refusal.
-func (m *Machine) awaitsNamesake(a *pendingAsk) bool {
-	if !m.pingNamesakes(a.key, a.deadline.Add(-OwnerTimeout)) {
-		return false
-	}
-	d := m.Table.Declaration(a.key.Procedure())
-	if d != nil && d.Override {
-		return d.Invoke == registry.Single
-	}
-	return a.invoke == registry.Single
-}
-
 // noteInput handles that a session here has sent a request, which answers its ping.
 func (m *Machine) noteInput(session wamp.ID) {
 	p := m.failover.liveness.pings[session]
 	if p == nil {
 		return
 	}
+	p.endDoubt()
 	delete(m.failover.liveness.pings, session)
 	for _, asker := range p.askers {
 		m.answerPing(asker, session)

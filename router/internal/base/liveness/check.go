@@ -50,6 +50,9 @@ type check struct {
 	// settled reports that the callee has limits, and that the last sample showed no output, open call, ping or probe that
 	// awaits an answer.
 	settled bool
+	doubted doubted
+	// unreachable is the last argument of Callee.SetUnreachable.
+	unreachable bool
 }
 
 // run checks the callee once, and reports whether it needs another check.
@@ -82,28 +85,33 @@ func (c *check) run(elapsed time.Duration) bool {
 	}
 	replaceable := isTCP && !pending && c.callee.Replaceable()
 	if isTCP {
-		before := c.acks.unreachable
 		c.acks.observe(state, elapsed)
-		if c.acks.unreachable != before {
-			c.callee.SetUnreachable(c.acks.unreachable)
-		}
 		c.elicit(replaceable, elapsed)
 	}
-	if c.acks.unreachable {
+	answered := input || state.Received != c.received
+	c.weighDoubt(answered, elapsed)
+	c.setUnreachable(c.acks.unreachable || c.doubted.isUnreachable())
+	if c.unreachable {
 		c.callee.PassOver()
 	}
-	c.ping(input || state.Received != c.received, wasWoken, elapsed)
+	c.ping(answered, wasWoken, elapsed)
 	c.received = state.Received
 	if why := c.exceeded(); why != "" {
-		if !c.acks.unreachable {
-			c.callee.SetUnreachable(true) // other replicas report that as the cause of the take-over
-		}
+		c.setUnreachable(true) // other replicas report that as the cause of the take-over
 		c.conn.Drop(why)
 		return false
 	}
-	c.settled = c.limits != (Limits{}) && !unacknowledged && !c.pinged && !c.acks.waiting && !c.callee.Working()
-	return pending || replaceable || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
+	inDoubt := c.doubted.doubt != NoDoubt
+	c.settled = c.limits != (Limits{}) && !inDoubt && !unacknowledged && !c.pinged && !c.acks.waiting && !c.callee.Working()
+	return pending || replaceable || inDoubt || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
 		!c.state.CompareAndSwap(checked, resting)
+}
+
+func (c *check) setUnreachable(unreachable bool) {
+	if c.unreachable != unreachable {
+		c.unreachable = unreachable
+		c.callee.SetUnreachable(unreachable)
+	}
 }
 
 // needsNoSample reports whether the kernel has sent nothing since the last sample, and no ping is due. That saves most system
@@ -203,5 +211,5 @@ func (c *check) exceeded() string {
 	case c.pinged && c.quiet >= l.Unresponsive:
 		return fmt.Sprintf("the callee did not answer a ping within %v (failover.unresponsiveAfter)", l.Unresponsive)
 	}
-	return ""
+	return c.doubted.exceeded(c.limits)
 }

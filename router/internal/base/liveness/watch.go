@@ -41,13 +41,13 @@ func Of(conn any) Conn {
 type Callee interface {
 	// Limits returns the limits of its registrations.
 	Limits() Limits
-	// SetUnreachable is called when the host becomes unreachable, and when it answers again.
+	// SetUnreachable is called when the callee becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
 	// Working reports whether it has an open call.
 	Working() bool
 	// Replaceable reports whether it has an open call that PassOver would send to another callee.
 	Replaceable() bool
-	// PassOver is called at every check while the host is unreachable.
+	// PassOver is called at every check while the callee is unreachable.
 	PassOver()
 }
 
@@ -78,6 +78,7 @@ type Watch struct {
 	callee     Callee
 	state      atomic.Uint32
 	input      atomic.Bool // has arrived since the last check
+	doubt      atomic.Uint32
 	responsive atomic.Pointer[waiter]
 }
 

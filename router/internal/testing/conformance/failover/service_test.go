@@ -248,29 +248,6 @@ func TestFailingPreferredInstanceWaitsLonger(t *testing.T) {
 	})
 }
 
-// The former session of an instance is ended for its silence, and not for its name.
-func TestReturningInstanceReplacesItsGhost(t *testing.T) {
-	t.Parallel()
-	for _, invoke := range []string{"single", "first", "roundrobin"} {
-		t.Run(invoke, func(t *testing.T) {
-			withService(t, invoke, "failover: {unresponsiveAfter: 4s}", func(t *testing.T, s *standbyService) {
-				_, ghost := s.startOn("10.0.2.1", 0, "a")
-				if err := s.register(s.join(1, "a"), "twin", "svc.b"); (err != nil) != (invoke == "single") {
-					t.Errorf("beside a session that answers: %v", err)
-				}
-				time.Sleep(5 * time.Second)
-				s.answers(2, "a")
-				ghost.Pause()
-				returned := s.join(1, "a")
-				s.c.Eventually("the instance has registered again", func() bool { return s.register(returned, "returned") == nil })
-				time.Sleep(7 * time.Second)
-				s.answers(2, "returned")
-				s.answers(2, "returned")
-			})
-		})
-	}
-}
-
 func TestActiveCalleeHasTheLargestTermAfterAHeal(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")

@@ -1,0 +1,165 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// These tests keep the default timeouts where they can: with unresponsiveAfter, a silent session ends anyway. A paused host
+// still acknowledges TCP, as a proxy does.
+
+// expectOpen checks whether the router has kept a session.
+func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
+	s.t.Helper()
+	_, err := s.c.Join(2).Call("wamp.session.get", uint64(callee.ID))
+	if open := err == nil; open != want {
+		s.t.Errorf("the session is open: %t, want %t: %v", open, want, err)
+	}
+}
+
+func TestReturningInstanceReplacesItsGhost(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		invoke, fields string
+		// ended reports that the ghost keeps the instance out.
+		ended bool
+	}{
+		{"single", "", true},
+		{"single", "failover: {returnWithin: 10s}", true},
+		{"first", "", false},
+		{"first", "failover: {returnWithin: 10s}", false},
+		{"roundrobin", "", false},
+	} {
+		t.Run(c.invoke+" "+c.fields, func(t *testing.T) {
+			withStandbys(t, c.invoke, c.fields, "", func(t *testing.T, s *standbyService) {
+				old, host := s.startOn("10.0.2.1", 0, "a")
+				twin := s.join(1, "a")
+				if err := s.register(twin, "twin", "svc.b"); (err != nil) != (c.invoke == "single") {
+					t.Errorf("beside a session that answers: %v", err)
+				}
+				time.Sleep(15 * time.Second)
+				twin.Kill()
+				s.answers(2, "a")
+
+				host.Pause()
+				began := time.Now()
+				s.must(s.register(s.join(1, "a"), "returned"))
+				if took := time.Since(began); c.ended && took.Round(time.Second) != 10*time.Second {
+					t.Errorf("registering took %v", took)
+				}
+				time.Sleep(2 * time.Second)
+				s.answers(2, "returned")
+				s.answers(2, "returned")
+				time.Sleep(20 * time.Second)
+				s.expectOpen(old, !c.ended)
+			})
+		})
+	}
+}
+
+func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
+	withStandbys(t, "roundrobin", "", "", func(t *testing.T, s *standbyService) {
+		busy, host := s.startOn("10.0.2.1", 0, "a")
+		// A procedure that the other process does not want keeps nothing out.
+		_, err := busy.Register("own", nil, nil)
+		s.must(err)
+		host.Pause()
+		s.must(s.register(s.join(1, "a"), "twin"))
+		time.Sleep(20 * time.Second)
+		s.answers(2, "twin")
+		s.answers(2, "twin")
+
+		host.Resume()
+		time.Sleep(time.Second)
+		stop := s.load(0, 2)
+		time.Sleep(time.Second)
+		stop()
+		if len(s.order) < 2 {
+			t.Errorf("calls went only to %v", s.order)
+		}
+	})
+}
+
+func TestSilentSessionOfAnotherInstanceStays(t *testing.T) {
+	withStandbys(t, "single", "", "", func(t *testing.T, s *standbyService) {
+		silent, host := s.startOn("10.0.2.1", 0, "a")
+		host.Pause()
+		if s.register(s.join(1, "b"), "b") == nil {
+			t.Error("another instance has registered")
+		}
+		time.Sleep(20 * time.Second)
+		s.expectOpen(silent, true)
+	})
+}
+
+func TestSilentSessionStaysWhenItsNamesakeHasLeft(t *testing.T) {
+	withStandbys(t, "single", "", "", func(_ *testing.T, s *standbyService) {
+		silent, host := s.startOn("10.0.2.1", 0, "a")
+		host.Pause()
+		twin := s.join(1, "a")
+		time.AfterFunc(3*time.Second, twin.Kill)
+		_ = s.register(twin, "twin")
+		time.Sleep(20 * time.Second)
+		s.expectOpen(silent, true)
+		s.must(s.register(s.join(1, "a"), "returned"))
+	})
+}
+
+func TestExclusiveGhostWithAnOpenCallIsEnded(t *testing.T) {
+	withStandbys(t, "first", "idempotent: true, failover: {exclusive: true, finishWithin: 1m}", majorityOfThree, func(_ *testing.T, s *standbyService) {
+		old, host := s.startOn("10.0.2.1", 0, "a")
+		s.answers(2, "a")
+		host.Pause()
+		s.c.Join(2).StartCall("svc.a", 0)
+		s.must(s.register(s.join(1, "a"), "returned"))
+		time.Sleep(9 * time.Second)
+		s.expectOpen(old, true)
+		time.Sleep(2 * time.Second)
+		s.expectOpen(old, false)
+		s.answers(2, "returned")
+	})
+}
+
+func TestGhostIsGivenItsDeclaredTime(t *testing.T) {
+	withService(t, "single", "failover: {unresponsiveAfter: 60s}", func(t *testing.T, s *standbyService) {
+		old, host := s.startOn("10.0.2.1", 0, "a")
+		host.Pause()
+		if s.register(s.join(1, "a"), "returned") == nil {
+			t.Error("the instance has registered beside its silent session")
+		}
+		time.Sleep(20 * time.Second)
+		s.expectOpen(old, true)
+	})
+}
+
+func TestLeaseOfASilentNamesakeIsHonored(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"single", "first"} {
+		t.Run(invoke, func(t *testing.T) {
+			leased := routertest.Procedure("job", "invoke: "+invoke+", failover: {leaseDuration: 30s}")
+			withStandbys(t, "roundrobin", "", leased, func(t *testing.T, s *standbyService) {
+				holder, host := s.startOn("10.0.2.1", 0, "a")
+				options := map[string]any{"invoke": invoke}
+				_, err := holder.Register("job", options, nil)
+				s.must(err)
+				time.Sleep(time.Second)
+				_, err = holder.Call("wamp.service.lease", "job")
+				s.must(err)
+				host.Pause()
+				paused := time.Now()
+				twin := s.join(1, "a")
+				_, _ = twin.Register("job", options, nil) // refused with single
+				time.Sleep(25*time.Second - time.Since(paused))
+				s.expectOpen(holder, true)
+				if unreachable := s.c.Metrics(0).Sum("callees_unreachable_total"); unreachable != 0 {
+					t.Error("the holder counts as unreachable")
+				}
+				time.Sleep(10 * time.Second)
+				s.expectOpen(holder, false)
+			})
+		})
+	}
+}

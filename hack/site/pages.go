@@ -16,6 +16,9 @@ const repositoryURL = "https://github.com/wamp-operator/wamp-operator/blob/main/
 // link matches the end of a link or a picture in Markdown. Its groups are the target and the anchor with its #.
 var link = regexp.MustCompile(`\]\(([^)\s#]*)(#[^)\s]*)?\)`)
 
+// leadingComment matches a comment ahead of the first heading, which would keep MkDocs from using that heading as the title.
+var leadingComment = regexp.MustCompile(`(?s)\A<!--.*?-->\s*`)
+
 // site collects the files that MkDocs reads. All paths are those of the repository.
 type site struct {
 	repository fs.FS
@@ -65,9 +68,23 @@ func (s *site) convert() error {
 				return "](" + target + found[2] + ")"
 			})
 		}
-		s.files[page] = []byte(strings.Join(parts, "```"))
+		converted := leadingComment.ReplaceAllString(strings.Join(parts, "```"), "")
+		s.files[page] = []byte(converted + diagramScript(page, converted))
 	}
 	return errors.Join(errs...)
+}
+
+// diagramScript returns the HTML that loads the site's own copy of Mermaid, or "" for a page without a diagram. Without it,
+// the theme would load Mermaid from another host.
+func diagramScript(page, text string) string {
+	if !strings.Contains(text, "```mermaid") {
+		return ""
+	}
+	depth := strings.Count(page, "/")
+	if path.Base(page) != "README.md" { // any other page becomes a folder
+		depth++
+	}
+	return fmt.Sprintf("\n<script src=\"%smermaid.min.js\"></script>\n", strings.Repeat("../", depth))
 }
 
 // resolve returns the target that a link of a page has in the site. It adds a picture to files.

@@ -49,6 +49,19 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+func TestPageBeginsWithItsTitle(t *testing.T) {
+	if got := prepared(t, "<!-- generated -->\n# Start\n", "pages/docs/start.md"); got != "# Start\n" {
+		t.Errorf("the page is %q", got)
+	}
+}
+
+func TestDiagramLoadsTheScriptOfTheSite(t *testing.T) {
+	got := prepared(t, "```mermaid\nflowchart TD\n```\n", "pages/docs/start.md")
+	if !strings.Contains(got, `<script src="../../mermaid.min.js">`) {
+		t.Errorf("the page is %q", got)
+	}
+}
+
 func TestPictureIsCopied(t *testing.T) {
 	if got := prepared(t, "![a](page.png)", "pages/docs/page.png"); got != "picture" {
 		t.Errorf("the picture is %q", got)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -77,6 +78,9 @@ type waiter struct {
 	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read.
 	bind func(id wamp.ID)
 
+	// backlog is the size of the progressive results that progress has not returned from.
+	backlog atomic.Int64
+
 	mu        sync.Mutex
 	parts     []*Result
 	result    *Result
@@ -104,16 +108,16 @@ func (w *waiter) free() {
 }
 
 func (w *waiter) answered(s *session, m *wamp.Message, err error) bool {
+	if m != nil && progressing(m) {
+		w.addPart(s, m)
+		return true
+	}
 	w.mu.Lock()
 	switch {
 	case err != nil:
 		w.err, w.done = err, true
 	case m.Type == wamp.Error:
 		w.err, w.done = s.answerError(m), true
-	case progressing(m):
-		if w.progress != nil {
-			w.parts = append(w.parts, newResult(m))
-		}
 	case m.Type == wamp.Result:
 		w.result, w.done = newResult(m), true
 	case w.abandoned:
@@ -125,11 +129,15 @@ func (w *waiter) answered(s *session, m *wamp.Message, err error) bool {
 		w.done = true
 	}
 	w.mu.Unlock()
+	w.wake()
+	return true
+}
+
+func (w *waiter) wake() {
 	select {
 	case w.ready <- struct{}{}:
 	default:
 	}
-	return true
 }
 
 // wait waits for the end of a request. It returns the error that it ended in.
@@ -153,8 +161,9 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 		parts, done := w.parts, w.done
 		w.parts = nil
 		w.mu.Unlock()
-		for _, r := range parts {
-			w.progress(r)
+		if !w.deliver(ctx, parts) {
+			w.cancel(s, id, of)
+			return ctx.Err()
 		}
 		if done {
 			return w.err
@@ -224,7 +233,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
-	if s.conn.Full() {
+	if s.conn.Full() && o.uri != takeLease { // a stream may keep the connection full for longer than the lease lasts
 		if err := s.conn.WaitRoom(ctx); err != nil {
 			return 0, s.refused(err)
 		}
@@ -235,8 +244,15 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	if b.m.Payload, b.b, err = what.payload(s.format, b.b); err != nil {
 		return 0, err
 	}
-	if what.options != nil || what.progress != nil {
-		if b.m.Dict, err = what.dict(s); err != nil {
+	options := what.options
+	if o.what == wamp.Call || o.what == wamp.Publish {
+		options = withTrace(ctx, options)
+	}
+	if what.progress != nil {
+		options = merged(Options{"receive_progress": true}, options)
+	}
+	if options != nil {
+		if b.m.Dict, err = s.dict(options); err != nil {
 			return 0, err
 		}
 	}
@@ -246,14 +262,8 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	return s.request(b, r)
 }
 
-func (c *content) dict(s *session) (wamp.Dict, error) {
-	options := c.options
-	if c.progress != nil {
-		options = Options{"receive_progress": true}
-		for name, v := range c.options {
-			options[name] = v
-		}
-	}
+// dict encodes the options of a message.
+func (s *session) dict(options Options) (wamp.Dict, error) {
 	if d, ok := options["timeout"].(time.Duration); ok {
 		options = maps.Clone(options)
 		options["timeout"] = s.abilities.Timeout(d)

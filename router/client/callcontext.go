@@ -9,6 +9,9 @@ import (
 // callContext is the context of an invocation. It is a part of that, and has a channel only when somebody asks for it:
 // most handlers do not.
 type callContext struct {
+	// call has the details of the invocation.
+	call *Message
+
 	mu   sync.Mutex
 	done chan struct{}
 	err  error
@@ -17,7 +20,13 @@ type callContext struct {
 var _ context.Context = (*callContext)(nil)
 
 func (c *callContext) Deadline() (time.Time, bool) { return time.Time{}, false }
-func (c *callContext) Value(any) any               { return nil }
+
+func (c *callContext) Value(key any) any {
+	if key == (callKey{}) {
+		return c.call
+	}
+	return nil
+}
 
 func (c *callContext) Done() <-chan struct{} {
 	c.mu.Lock()

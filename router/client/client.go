@@ -70,7 +70,7 @@ type Config struct {
 	// the client connects again. Default 10 s; a negative value disables these pings.
 	KeepAlive time.Duration
 	// MaxMessageSize is the size in bytes of the largest message that the client sends. A larger call, event
-	// or result fails alone. Set it to the router's limit, which WebSocket does not announce. Default 16 MiB.
+	// or result fails alone. Default 16 MiB. If the router announces a lower limit in WELCOME, that one applies.
 	MaxMessageSize int
 
 	// OnConnect is called after each connection, the first included, when registrations and subscriptions
@@ -102,6 +102,8 @@ type Client struct {
 	running     sync.WaitGroup
 	live        atomic.Pointer[session]
 	waiters     sync.Pool
+	// jobFailed is set from the failure of a Service's job until the next request about the lease reports it.
+	jobFailed atomic.Bool
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when there is another session

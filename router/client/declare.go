@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -37,7 +38,7 @@ func (s *Service) declare(add func()) {
 }
 
 // Procedure declares a procedure. An error of the handler fails that call alone, and is logged unless it is an [*Error].
-// The first procedure names the WampService whose lease the jobs take.
+// The jobs take the lease of the first procedure that belongs to a WampService.
 func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
 	var all Options
 	for _, o := range options {
@@ -45,15 +46,13 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	}
 	handler = serviceHandler(handler)
 	s.declare(func() {
-		first := len(s.procedures) == 0
+		anchor := s.anchors.add()
 		bind := func(ctx context.Context) (*binding, error) {
 			r, err := s.client.Register(ctx, uri, handler, all)
 			if err != nil {
 				return nil, err
 			}
-			if first {
-				s.anchor.Store(r)
-			}
+			anchor.Store(r)
 			return &r.binding, nil
 		}
 		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})
@@ -72,7 +71,7 @@ func serviceHandler(handler Handler) Handler {
 		}
 		answer, chosen := errors.AsType[*Error](err)
 		_, invalid := errors.AsType[argumentError](err)
-		if !invalid && (!chosen || answer != nil && answer.notExecuted) {
+		if !invalid && (!chosen || answer != nil && (answer.notExecuted || answer.blamesCallee)) {
 			slog.Error("WAMP handler failed", "uri", call.Procedure, "error", err)
 		}
 		return result, err
@@ -120,30 +119,55 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 	for _, o := range options {
 		all = merged(all, o.Options())
 	}
+	latest := new(atomic.Pointer[Subscription])
 	bind := func(ctx context.Context) (*binding, error) {
 		sub, err := subscribe(ctx, all)
 		if err != nil {
 			return nil, err
 		}
+		latest.Store(sub)
 		return &sub.binding, nil
 	}
-	s.declare(func() { s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind}) })
+	s.declare(func() {
+		s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind})
+		s.subscribed = append(s.subscribed, latest)
+	})
 }
 
-// bindAll puts all declarations in place, and starts watchers that keep them there. It calls fail for a declaration that is
-// invalid. ctx has ended unless all are in place.
+// bindAll starts watchers that put all declarations in place and keep them there, the subscriptions first. They close
+// ready when all are in place, and call fail for a declaration that is invalid.
+//
+// bindAll returns when each procedure is registered or has been refused once, or ctx has ended. A refused procedure must
+// not keep the jobs from running: the routers may make this instance active without it.
 func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, watchers *sync.WaitGroup) {
+	var missing sync.WaitGroup
 	for _, declarations := range [][]declaration{s.subscriptions, s.procedures} {
+		missing.Wait()
+		missing.Add(len(declarations))
 		_ = inParallel(len(declarations), func(i int) error {
-			b, err := s.bindWithRetries(ctx, declarations[i])
-			if err != nil {
-				fail(err)
-				return err
-			}
-			watchers.Go(func() { fail(s.keepBound(ctx, declarations[i], b)) })
+			answered := make(chan struct{})
+			noteAnswer := sync.OnceFunc(func() { close(answered) })
+			watchers.Go(func() {
+				b, err := s.bindWithRetries(ctx, declarations[i], noteAnswer)
+				if err != nil {
+					fail(err)
+				}
+				noteAnswer()
+				missing.Done()
+				if err == nil {
+					fail(s.keepBound(ctx, declarations[i], b))
+				}
+			})
+			<-answered
 			return nil
 		})
 	}
+	watchers.Go(func() {
+		missing.Wait()
+		if ctx.Err() == nil {
+			close(s.ready)
+		}
+	})
 }
 
 // keepBound puts a declaration in place again each time that the router revokes it, until ctx ends or that fails.
@@ -160,14 +184,15 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 		s.client.report(fmt.Errorf("%s was revoked: %w", d.name, b.Err()))
 		pause(ctx, revokedPause)
 		var err error
-		b, err = s.bindWithRetries(ctx, d)
+		b, err = s.bindWithRetries(ctx, d, func() {})
 		if err != nil {
 			return err
 		}
 	}
 }
 
-func (s *Service) bindWithRetries(ctx context.Context, d declaration) (*binding, error) {
+// bindWithRetries requests a declaration until it is in place. It calls refused after each refusal that can end.
+func (s *Service) bindWithRetries(ctx context.Context, d declaration, refused func()) (*binding, error) {
 	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
 		b, err := d.bind(ctx)
 		if err == nil {
@@ -177,6 +202,7 @@ func (s *Service) bindWithRetries(ctx context.Context, d declaration) (*binding,
 			return nil, fmt.Errorf("%s: %w", d.name, err)
 		}
 		s.client.report(fmt.Errorf("%s was refused: %w", d.name, err))
+		refused()
 		pause(ctx, backoff)
 	}
 }

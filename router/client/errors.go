@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"runtime/debug"
 	"strings"
 
@@ -18,7 +19,8 @@ var (
 	// carried out is not known.
 	ErrLost = errors.New("the connection was lost before the answer came")
 	// ErrNotExecuted matches, with errors.Is, the error of a call that is known not to have been executed, so that any
-	// procedure can be called again. It matches the router's own refusals, and never the same URI in the error of a callee.
+	// procedure can be called again. It matches the router's own refusals and the timeout of a call that waited for a
+	// callee, and never the same URI in the error of a callee.
 	// Routers of other products do not mark their refusals.
 	ErrNotExecuted = errors.New("the call was not executed")
 )
@@ -54,6 +56,9 @@ type Error struct {
 	Kwargs map[string]any
 
 	notExecuted bool
+	// blamesCallee is set if a call has ended in this error, and routers count its URI as a failure of the callee.
+	// A handler that returns such an error has not failed in that way itself.
+	blamesCallee bool
 }
 
 // Is reports whether target is an [*Error] with the same URI, or is [ErrNotExecuted] and the call was not executed.
@@ -95,10 +100,30 @@ func newError(m *wamp.Message) error {
 func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)
-	if ok && m.Of == wamp.Call && s.abilities.MarksRefusals {
-		e.notExecuted = refusals.HasURI(e.URI) && e.Kwargs[refusals.Mark] == true
+	if !ok || m.Of != wamp.Call {
+		return err
 	}
+	e.blamesCallee = blamesCallee(e.URI)
+	markable := s.abilities.MarksRefusals && refusals.HasURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
+	e.notExecuted = markable && e.Kwargs[refusals.Mark] == true
 	return err
+}
+
+// blamesCallee reports whether outlier detection counts an answer with this error URI as a failure.
+func blamesCallee(uri string) bool { return uri == wamp.ErrTimeout || uri == wamp.ErrUnavailable }
+
+// timeoutError returns the error of a call whose time is over.
+func timeoutError(text string) *Error {
+	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, blamesCallee: true}
+}
+
+// asCause returns the answer of a handler whose own call has failed with e.
+func (e *Error) asCause() *Error {
+	kwargs := Kwargs{}
+	maps.Copy(kwargs, e.Kwargs)
+	delete(kwargs, refusals.Mark)
+	kwargs["cause"] = e.URI
+	return &Error{URI: runtimeError, Args: e.Args, Kwargs: kwargs}
 }
 
 // argumentError marks an error as the caller's fault.

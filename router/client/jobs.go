@@ -65,7 +65,9 @@ func (s *Service) runJobs(ctx context.Context, lease *Lease) {
 			}
 			running[j] = true
 			go func() {
-				j.run(ctx, lease)
+				if failed := j.run(ctx, lease); failed {
+					s.client.jobFailed.Store(true)
+				}
 				returned <- j
 			}()
 		}
@@ -85,7 +87,7 @@ func (s *Service) runJobs(ctx context.Context, lease *Lease) {
 }
 
 // run runs the job once, and sets when it is due again.
-func (j *job) run(ctx context.Context, lease *Lease) {
+func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	began := time.Now()
 	err := j.recovering(ctx, lease)
 	stopped := ctx.Err() != nil
@@ -94,7 +96,7 @@ func (j *job) run(ctx context.Context, lease *Lease) {
 		if !stopped {
 			j.due = time.Now().Add(jobRestartPause)
 		}
-		return
+		return false
 	}
 	if time.Since(began) > maxJobBackoff {
 		j.backoff = firstJobBackoff
@@ -102,6 +104,7 @@ func (j *job) run(ctx context.Context, lease *Lease) {
 	slog.Error("job failed", "job", j.name, "term", lease.Term, "retryIn", j.backoff, "error", err)
 	j.due = time.Now().Add(j.backoff)
 	j.backoff = min(2*j.backoff, maxJobBackoff)
+	return true
 }
 
 // recovering calls the job's function, and returns a panic as an error.

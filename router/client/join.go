@@ -56,6 +56,7 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	s.Session = Session{ID: uint64(welcome.ID), Address: address}
 	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")
 	s.abilities = abilities.Read(welcome.Dict)
+	s.handsOver = dealerHas(welcome.Dict, leaveFeature)
 	s.ctx, s.leave = context.WithCancel(c.ctx)
 	s.guard = newGuard(s.read, func() { s.conn.Flush(false) })
 	s.watchSilence(d)

@@ -54,51 +54,62 @@ func (i *Invocation) Term() uint64 {
 // If the registration ends first, it returns the registration's Err. It reports other errors to
 // Config.OnError, or else with log/slog, and goes on trying.
 func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Context, lease *Lease)) error {
-	return r.whileActive(ctx, job, func() time.Duration { return 0 })
+	once := func(s *session) error { return r.leaseOnce(ctx, s, job) }
+	return r.c.repeatLease(ctx, r, once, func() time.Duration { return 0 })
 }
 
-// whileActive is WhileActive for a job that needs no lease for the time that delay returns.
-func (r *Registration) whileActive(ctx context.Context, job func(context.Context, *Lease), delay func() time.Duration) error {
+// repeatLease calls once again and again, until ctx ends, the client is closed, or the registration ends, which may
+// be nil. The job needs no lease for the time that delay returns.
+func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*session) error, delay func() time.Duration) error {
 	reported := ""
 	for ctx.Err() == nil {
 		if wait := delay(); wait > 0 && !pause(ctx, wait) {
 			return nil
 		}
-		select {
-		case <-r.Done():
+		if r != nil && r.hasEnded() {
 			return r.Err()
-		default:
 		}
-		s, err := r.c.joined(ctx)
+		s, err := c.joined(ctx)
 		if errors.Is(err, ErrClosed) {
 			return err
 		}
 		if err == nil {
-			err = r.leaseOnce(ctx, s, job)
+			err = once(s)
 		}
 		if err == nil {
 			reported = ""
 			continue
 		}
-		refusal, ok := errors.AsType[*Error](err)
-		if !ok || refusal.URI == wamp.ErrUnavailable {
+		if !isLastingRefusal(err) {
 			pause(ctx, leaseRetry)
 			continue
 		}
+		refusal, _ := errors.AsType[*Error](err)
 		if refusal.URI != reported {
 			reported = refusal.URI
-			r.reportLease(fmt.Errorf("no lease for %s: %w", r.uri, err))
+			c.reportLease(err)
 		}
 		pause(ctx, refusalRetry)
 	}
 	return nil
 }
 
-func (r *Registration) reportLease(err error) {
-	if r.c.cfg.OnError == nil {
+// isLastingRefusal reports whether a request would fail again until the declarations or the permissions change.
+func isLastingRefusal(err error) bool {
+	refusal, ok := errors.AsType[*Error](err)
+	return ok && refusal.URI != wamp.ErrUnavailable
+}
+
+func (r *Registration) hasEnded() bool {
+	_, _, ended := r.place()
+	return ended
+}
+
+func (c *Client) reportLease(err error) {
+	if c.cfg.OnError == nil {
 		slog.Warn("background job cannot run", "error", err)
 	}
-	r.c.report(err)
+	c.report(err)
 }
 
 // grant is the result of wamp.service.lease.
@@ -121,7 +132,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 		return ctx.Err()
 	}
 	if err := r.ensure(s.ctx, s); err != nil { // not with ctx: a canceled REGISTER would be undone
-		return err
+		return fmt.Errorf("no lease for %s: %w", r.uri, err)
 	}
 	first, err := r.requestLease(ctx, s)
 	if first.Held && !first.Release && time.Now().Before(first.until) {
@@ -132,7 +143,10 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 		defer cancel()
 		_, _ = s.callMeta(releasing, releaseLease, r.uri, r.leaseArguments())
 	}
-	return err
+	if err != nil {
+		return fmt.Errorf("no lease for %s: %w", r.uri, err)
+	}
+	return nil
 }
 
 // runJob renews the lease until the job has returned. No request is sent afterwards, because one that follows the
@@ -184,11 +198,16 @@ func (r *Registration) requestLease(ctx context.Context, s *session) (grant, err
 	return answer, nil
 }
 
+// leaseArguments returns the keyword arguments of the next request about the lease.
 func (r *Registration) leaseArguments() Kwargs {
+	arguments := Kwargs{}
 	if match, ok := r.options["match"]; ok {
-		return Kwargs{"match": match}
+		arguments["match"] = match
 	}
-	return Kwargs{}
+	if r.c.jobFailed.Swap(false) {
+		arguments["failed"] = true
+	}
+	return arguments
 }
 
 // callMeta calls a meta procedure about a registration, in this session alone.

@@ -40,7 +40,7 @@ func callLocally(ctx context.Context, handler Handler, outer *Invocation, proced
 		ctx, cancel = context.WithTimeout(ctx, what.call.Timeout)
 		defer cancel()
 	}
-	details := Options{}
+	details := withTrace(ctx, Options{})
 	setOption(details, "_term", outer.Term())
 	setOption(details, "transaction_hash", what.call.TransactionHash)
 	call := &Invocation{Procedure: procedure, s: outer.s}
@@ -64,11 +64,11 @@ func callLocally(ctx context.Context, handler Handler, outer *Invocation, proced
 // localError returns what a caller gets for the error of a handler, which has run.
 func localError(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {
-		return &Error{URI: wamp.ErrTimeout}
+		return timeoutError("no result within the timeout")
 	}
 	e := toAnswer(err, ctx.Err())
 	if refusals.HasURI(e.URI) && e.Kwargs[refusals.Mark] != nil {
 		return &Error{URI: wamp.ErrRuntime, Args: e.Args}
 	}
-	return &Error{URI: e.URI, Args: e.Args, Kwargs: e.Kwargs}
+	return &Error{URI: e.URI, Args: e.Args, Kwargs: e.Kwargs, blamesCallee: blamesCallee(e.URI)}
 }

@@ -24,7 +24,8 @@ type Kwargs map[string]any
 type Options map[string]any
 
 // Progress takes the progressive results of a call, in their order. It stands among the arguments of a call, which asks
-// for such results then. It runs in the goroutine that called.
+// for such results then. It runs in the goroutine that called. If it is slow, a client without other work slows the
+// stream down. In any other client, the call fails with [ErrCanceled] when more than 64 MiB of results wait.
 type Progress func(*Result)
 
 // Message has the arguments of a result, an event or an invocation. Returned by a [Handler], or alone as

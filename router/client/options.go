@@ -9,6 +9,7 @@ import (
 // CallOptions are the options of a call. They stand among its arguments.
 type CallOptions struct {
 	// Timeout limits the whole call, with its repeats and the wait for a connection. Zero leaves that to the context.
+	// If the router does not report the timeout, the call ends a quarter of Timeout later, and at most a second.
 	Timeout time.Duration
 	// Retry repeats the call, with a back-off, while the router refuses it: see [ErrNotExecuted]. Repeats end at Timeout or
 	// at the context's deadline, and without either after 10 s.

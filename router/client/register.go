@@ -12,7 +12,9 @@ import (
 
 // Handler answers the calls of a procedure. Several run at once. It returns one value, [Args] for several results, or nil
 // for none; [Kwargs] may be among them. An [*Error] reaches the caller as it is, any other error as
-// wamp.error.runtime_error with its text. The context ends when the call is canceled, and when the connection is lost.
+// wamp.error.runtime_error with its text. So does the timeout or refusal of the handler's own call.
+// The context ends when the call is canceled, and when the connection is lost. Calls and publications with that
+// context continue the call's trace.
 // A panic fails only that call and is logged with log/slog.
 type Handler func(ctx context.Context, call *Invocation) (any, error)
 
@@ -127,6 +129,7 @@ func (s *session) invoked(m *wamp.Message) bool {
 	}
 	i := &Invocation{Procedure: r.uri, s: s, id: m.Request, of: r}
 	i.fill(m)
+	i.ctx.call = &i.Message
 	s.serving.put(i.id, i)
 	s.mu.Unlock()
 	if i.details.Raw != nil {
@@ -223,7 +226,7 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 		return err
 	}
 	if what.options != nil {
-		if b.m.Dict, err = what.dict(s); err != nil {
+		if b.m.Dict, err = s.dict(what.options); err != nil {
 			return err
 		}
 	}
@@ -242,6 +245,9 @@ func toAnswer(err, canceled error) *Error {
 	var e *Error
 	switch {
 	case errors.As(err, &e):
+		if e.blamesCallee {
+			e = e.asCause()
+		}
 	case canceled != nil && errors.Is(err, context.Canceled):
 		e = &Error{URI: wamp.ErrCanceled}
 	case errors.As(err, new(argumentError)):

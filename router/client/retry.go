@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,6 +20,8 @@ const (
 	// firstRetryPause and maxRetryPause bound the back-off between two attempts of a call.
 	firstRetryPause = 20 * time.Millisecond
 	maxRetryPause   = 500 * time.Millisecond
+	// maxTimeoutGrace bounds how long a call waits beyond its Timeout for the router's error.
+	maxTimeoutGrace = time.Second
 )
 
 // errCallTimeout is the cause of a context that has ended at CallOptions.Timeout.
@@ -32,6 +36,9 @@ type attempts struct {
 
 	// timeoutAt is the end of CallOptions.Timeout, or zero.
 	timeoutAt time.Time
+	// patient is the context in which a call waits for a router that marks timeouts. It ends a little after
+	// timeoutAt, because only the router's error shows whether a callee got the call. It is nil without a Timeout.
+	patient context.Context
 	// mayHaveRun is set once an attempt has ended in anything but a refusal.
 	mayHaveRun bool
 	// streamed is set once a progressive result was delivered. A repeat would deliver it again.
@@ -50,17 +57,24 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 	}
 	a.what.call = nil
 	a.what.options = merged(a.options.options(), what.options)
+	endPatience := func() {}
+	if a.options.Timeout > 0 {
+		a.timeoutAt = time.Now().Add(a.options.Timeout)
+		var cancel, cancelPatient context.CancelFunc
+		a.patient, cancelPatient = context.WithDeadline(ctx, a.timeoutAt.Add(min(a.options.Timeout/4, maxTimeoutGrace)))
+		defer cancelPatient()
+		ctx, cancel = context.WithDeadlineCause(ctx, a.timeoutAt, errCallTimeout)
+		defer cancel()
+		endPatience = func() { context.AfterFunc(ctx, cancelPatient) }
+	}
 	if what.progress != nil {
 		a.what.progress = func(part *Result) {
+			if !a.streamed {
+				endPatience() // the router's timeout begins anew with each result
+			}
 			a.streamed = true
 			what.progress(part)
 		}
-	}
-	if a.options.Timeout > 0 {
-		a.timeoutAt = time.Now().Add(a.options.Timeout)
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadlineCause(ctx, a.timeoutAt, errCallTimeout)
-		defer cancel()
 	}
 	result, err := a.run(ctx)
 	if err != nil {
@@ -83,7 +97,7 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 	for {
 		s, err := a.c.joined(connecting)
 		if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
-			return nil, &Error{URI: wamp.ErrTimeout, Args: []any{"not connected to a router"}}
+			return nil, timeoutError("not connected to a router")
 		}
 		if err != nil {
 			return nil, err
@@ -115,9 +129,17 @@ func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
 	if !a.timeoutAt.IsZero() {
 		a.what.options["timeout"] = max(time.Until(a.timeoutAt), time.Millisecond)
 	}
-	w, err := s.ask(ctx, order{what: wamp.Call, uri: a.procedure}, &a.what, nil)
+	waiting := ctx
+	if a.patient != nil && s.abilities.MarksTimeouts {
+		waiting = a.patient
+	}
+	w, err := s.ask(waiting, order{what: wamp.Call, uri: a.procedure}, &a.what, nil)
 	if err != nil {
-		a.mayHaveRun = a.mayHaveRun || !errors.Is(err, errGone) && !errors.Is(err, ErrNotExecuted)
+		unsent := errors.Is(err, errGone) || errors.Is(err, transport.ErrTooLarge)
+		a.mayHaveRun = a.mayHaveRun || !unsent && !errors.Is(err, ErrNotExecuted)
+		if errors.Is(err, waiting.Err()) {
+			return nil, cmp.Or(ctx.Err(), err)
+		}
 		return nil, err
 	}
 	defer w.free()
@@ -126,7 +148,7 @@ func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
 
 // mayRepeat reports whether the call may be sent again after an attempt in a session has ended in err.
 func (a *attempts) mayRepeat(s *session, err error) bool {
-	if !a.options.Retry || a.streamed {
+	if !a.options.Retry || a.streamed || errors.Is(err, ErrTimeout) {
 		return false
 	}
 	if errors.Is(err, ErrNotExecuted) {
@@ -145,7 +167,7 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 // finalError returns the error for the caller. It matches ErrNotExecuted only if no attempt may have run.
 func (a *attempts) finalError(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(ctx), errCallTimeout) {
-		err = &Error{URI: wamp.ErrTimeout, Args: []any{fmt.Sprintf("no result within %v", a.options.Timeout)}}
+		err = timeoutError(fmt.Sprintf("no result within %v", a.options.Timeout))
 	}
 	answer, ok := errors.AsType[*Error](err)
 	if ok {

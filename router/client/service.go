@@ -26,8 +26,8 @@ type Service struct {
 	// invalid is the error of the configuration, which Run returns.
 	invalid error
 	ready   chan struct{}
-	// anchor is the latest registration of the first procedure. Jobs take the lease of its WampService.
-	anchor atomic.Pointer[Registration]
+	// anchors are the procedures in the order of their declaration.
+	anchors anchors
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
 
@@ -36,7 +36,9 @@ type Service struct {
 	started       bool
 	procedures    []declaration
 	subscriptions []declaration
-	jobs          []*job
+	// subscribed has the latest subscription of each declaration.
+	subscribed []*atomic.Pointer[Subscription]
+	jobs       []*job
 	// handlers are those of the procedures that are no pattern, by URI.
 	handlers map[string]Handler
 	// closing is set when the handlers have finished. No call is added to calls from then on.
@@ -141,7 +143,8 @@ func (s *Service) Main() {
 }
 
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
-// jobs finish, releases the lease, unregisters, waits for running handlers and open calls, and returns nil.
+// jobs finish, releases the lease, serves on until a standby has taken over, unregisters, waits for running handlers and
+// open calls, and returns nil.
 //
 // A registration or subscription that the router refuses or revokes is logged and requested again. Run returns an error only
 // for an invalid configuration, URI or option, and if the client is closed. A service runs only once.
@@ -177,12 +180,9 @@ func (s *Service) serve(parent context.Context) error {
 		fail(err)
 	}
 	s.bindAll(ctx, fail, &watchers)
-	if ctx.Err() == nil {
-		close(s.ready)
-	}
-	for ctx.Err() == nil && len(s.jobs) > 0 {
-		_ = s.anchor.Load().whileActive(ctx, s.runJobs, s.untilNextJob) // a watcher handles the end of the registration
-		pause(ctx, leaseRetry)
+	if len(s.jobs) > 0 {
+		once := func(on *session) error { return s.anchors.leaseOnce(ctx, on, s.runJobs) }
+		_ = s.client.repeatLease(ctx, nil, once, s.untilNextJob) // it fails only if the client is closed
 	}
 	select {
 	case <-ctx.Done():
@@ -195,8 +195,9 @@ func (s *Service) serve(parent context.Context) error {
 	return context.Cause(ctx)
 }
 
-// finish unregisters, and waits for the handlers and then for the service's own calls.
+// finish hands over, unregisters, and waits for the handlers and then for the service's own calls.
 func (s *Service) finish(ctx context.Context) {
+	s.client.handOver(ctx)
 	s.unregistered.Store(true)
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
 		s.client.report(err)
@@ -205,4 +206,9 @@ func (s *Service) finish(ctx context.Context) {
 	s.closing = true
 	s.mu.Unlock()
 	s.calls.Wait()
+	for _, latest := range s.subscribed {
+		if sub := latest.Load(); sub != nil {
+			sub.logUnhandled()
+		}
+	}
 }

@@ -32,6 +32,8 @@ type session struct {
 	silence *silenceWatch // nil if Config.SilenceTimeout does not apply
 	// abilities are those that the router has announced.
 	abilities abilities.Abilities
+	// handsOver reports that the router has the procedure wamp.service.leave.
+	handsOver bool
 	format    wamp.Format
 	guard     *guard
 	answers   kind // of functions that take answers
@@ -116,12 +118,16 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 	return s.last, nil
 }
 
-// checkSize returns an error for a message above Config.MaxMessageSize. A router would close the
+// checkSize returns an error for a message above Config.MaxMessageSize or the router's limit. A router would close the
 // connection because of it, and so fail every other call too.
 func (s *session) checkSize(m *wamp.Message) error {
 	const envelope = 40 // type, ids and separators
-	if n := m.Payload.Size() + len(m.Dict.Raw) + len(m.URI) + envelope; n > s.c.cfg.MaxMessageSize {
-		return fmt.Errorf("%w: %d bytes, limit %d", transport.ErrTooLarge, n, s.c.cfg.MaxMessageSize)
+	limit := s.c.cfg.MaxMessageSize
+	if s.abilities.MaxMessageSize > 0 {
+		limit = min(limit, s.abilities.MaxMessageSize)
+	}
+	if n := m.Payload.Size() + len(m.Dict.Raw) + len(m.URI) + envelope; n > limit {
+		return fmt.Errorf("%w: %d bytes, limit %d", transport.ErrTooLarge, n, limit)
 	}
 	return nil
 }

@@ -2,14 +2,19 @@ package client
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// mostEvents is how many events may wait for the function that takes them.
-const mostEvents = 1 << 16
+// mostEvents and mostEventBytes bound the events that wait for the function that takes them.
+const (
+	mostEvents     = 1 << 16
+	mostEventBytes = 128 << 20
+)
 
 // Event is an event of a topic.
 type Event struct {
@@ -27,8 +32,13 @@ type Subscription struct {
 
 	queue   sync.Mutex
 	events  []*Event
+	bytes   int // of events
 	running bool
 	dropped uint64
+	// logged is the part of dropped that has been logged with its number.
+	logged uint64
+	// unhandled counts the events that the handler has not returned from, also those that have left events.
+	unhandled atomic.Int64
 
 	following *following // nil unless it is of Follow
 }
@@ -89,7 +99,8 @@ func (s *session) asks(key string, n int) {
 	}
 }
 
-// Dropped returns how many events were dropped because 65536 others waited for the function that takes them.
+// Dropped returns how many events were dropped because 65536 others, or 128 MiB, waited for the function that
+// takes them. Drops are also logged with log/slog.
 func (sub *Subscription) Dropped() uint64 {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
@@ -129,11 +140,16 @@ func (sub *Subscription) add(e *Event) {
 	if sub.following != nil && !sub.track(e) {
 		return
 	}
-	if len(sub.events) >= mostEvents {
+	if len(sub.events) >= mostEvents || sub.bytes >= mostEventBytes {
+		if sub.dropped == sub.logged {
+			slog.Warn("dropping WAMP events because their handler is too slow", "topic", sub.uri, "waiting", sub.unhandled.Load())
+		}
 		sub.dropped++
 		sub.queueGap()
 		return
 	}
+	sub.bytes += e.size()
+	sub.unhandled.Add(1)
 	sub.enqueue(e)
 }
 
@@ -152,7 +168,9 @@ func (sub *Subscription) run() {
 		sub.queue.Lock()
 		events := sub.events
 		sub.events = spare[:0]
+		sub.bytes = 0
 		if len(events) == 0 {
+			sub.logDropped()
 			sub.running, sub.events = false, nil
 			sub.queue.Unlock()
 			return
@@ -176,5 +194,24 @@ func (sub *Subscription) deliver(e *Event) {
 		sub.following.onGap()
 		return
 	}
+	defer sub.unhandled.Add(-1)
 	sub.handler(e)
+}
+
+// logDropped logs the number of the events that were dropped since the last time. Called with queue held.
+func (sub *Subscription) logDropped() {
+	if sub.dropped > sub.logged {
+		slog.Warn("WAMP events were dropped because their handler was too slow", "topic", sub.uri, "dropped", sub.dropped-sub.logged)
+		sub.logged = sub.dropped
+	}
+}
+
+// logUnhandled logs the events that the end of the process would lose.
+func (sub *Subscription) logUnhandled() {
+	sub.queue.Lock()
+	defer sub.queue.Unlock()
+	sub.logDropped()
+	if n := sub.unhandled.Load(); n > 0 {
+		slog.Warn("WAMP service has stopped before its events were handled", "topic", sub.uri, "events", n)
+	}
 }

@@ -1,6 +1,10 @@
 package client
 
-import "github.com/wamp-operator/wamp-operator/router/wamp"
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 const (
 	leastSlots = 16
@@ -75,16 +79,23 @@ func (t *table[V]) take(id wamp.ID) (v V, ok bool) {
 	return v, true
 }
 
-// empty removes everything and returns it.
-func (t *table[V]) empty() (all []V) {
+// all yields the values, in no order.
+func (t *table[V]) all(yield func(V) bool) {
 	for i := range t.slots {
-		if t.slots[i].id != 0 {
-			all = append(all, t.slots[i].v)
+		if t.slots[i].id != 0 && !yield(t.slots[i].v) {
+			return
 		}
 	}
 	for _, v := range t.rest {
-		all = append(all, v)
+		if !yield(v) {
+			return
+		}
 	}
+}
+
+// empty removes everything and returns it.
+func (t *table[V]) empty() []V {
+	all := slices.Collect(t.all)
 	*t = table[V]{}
 	return all
 }

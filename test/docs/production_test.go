@@ -42,6 +42,7 @@ func TestRolesOfTheManifestForProduction(t *testing.T) {
 	}{
 		{"service", auth.Register, "com.example.greet", true},
 		{"service", auth.Publish, "com.example.greeting", true},
+		{"service", auth.Call, "com.example.greet", true},
 		{"service", auth.Subscribe, "wamp.service.on_active", true},
 		{"caller", auth.Call, "com.example.greet", true},
 		{"caller", auth.Register, "com.example.greet", false},

@@ -125,6 +125,19 @@ func TestTimeoutOfACall(t *testing.T) {
 	})
 }
 
+func TestTimeoutWithoutAnInstanceIsNotExecuted(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		caller := dial(t, virtual(c, 0))
+		for _, timeout := range []time.Duration{time.Second, 10 * time.Second} { // the latter is also the hold
+			began := time.Now()
+			_, err := caller.Call(t.Context(), "com.billing.charge", client.CallOptions{Retry: true, Timeout: timeout})
+			if !errors.Is(err, client.ErrNotExecuted) || (time.Since(began)-timeout).Abs() > 50*time.Millisecond {
+				t.Errorf("timeout %v: after %v: %v", timeout, time.Since(began), err)
+			}
+		}
+	})
+}
+
 func TestTypedOptions(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		own := dial(t, virtual(c, 0))

@@ -95,6 +95,41 @@ func TestServiceStopsAtOnce(t *testing.T) {
 	})
 }
 
+// The instance serves on while its long call runs out, so short calls do not wait for that.
+func TestServiceHandsOverBeforeItUnregisters(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		var stops []func()
+		for i, name := range []string{"one", "two"} {
+			service := newService(c, name, i)
+			service.Procedure("com.billing.work", client.Func(func(_ context.Context, _ *client.Invocation, takes time.Duration) (string, error) {
+				time.Sleep(takes)
+				return name, nil
+			}))
+			stops = append(stops, startService(t, service))
+		}
+		caller := dial(t, virtual(c, 2))
+		long := make(chan error, 1)
+		caller.Go(t.Context(), func(_ *client.Result, err error) { long <- err }, "com.billing.work", 18*time.Second)
+		stopped := make(chan struct{})
+		defer func() { <-stopped }()
+		time.AfterFunc(2*time.Second, func() {
+			defer close(stopped)
+			stops[0]()
+		})
+		var last *client.Result
+		for end := time.Now().Add(22 * time.Second); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
+			var err error
+			last, err = caller.Call(t.Context(), "com.billing.work", 0, client.CallOptions{Timeout: 9 * time.Second})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := receive(t, long); err != nil || last.Args()[0] != "two" {
+			t.Errorf("the last call went to %v, and the long one ended with %v", last.Args(), err)
+		}
+	})
+}
+
 func TestOwnCallOfAStoppingService(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		var stops []func()
@@ -109,16 +144,19 @@ func TestOwnCallOfAStoppingService(t *testing.T) {
 			})
 			stops = append(stops, startService(t, service))
 		}
-		time.AfterFunc(time.Second, stops[0])
 		caller := dial(t, virtual(c, 2))
-		for _, want := range []string{"one in the same term: true", "two in the same term: true"} {
-			result, err := caller.Call(t.Context(), "com.billing.outer")
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := result.Args()[0]; got != want {
-				t.Errorf("got %q, want %q", got, want)
-			}
+		for i, name := range []string{"one", "two"} { // the second has no successor, and unregisters at once
+			answers := make(chan string, 1)
+			caller.Go(t.Context(), func(result *client.Result, err error) {
+				if err != nil {
+					answers <- err.Error()
+					return
+				}
+				answers <- fmt.Sprint(result.Args()[0])
+			}, "com.billing.outer")
+			time.Sleep(time.Second)
+			stops[i]()
+			expectEvents(t, answers, name+" in the same term: true")
 		}
 	})
 }
@@ -198,6 +236,31 @@ func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
 			c.Restart(0)
 		}
 	})
+}
+
+// Only one of the instances can register the procedure that the manifest does not list.
+func TestJobBesideAnUnlistedProcedure(t *testing.T) {
+	for _, procedures := range [][]string{{"com.new.export", "com.billing.pay"}, {"com.billing.pay", "com.new.export"}} {
+		routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+			events := make(chan string, 10)
+			for i, name := range []string{"one", "two"} {
+				service := newService(c, name, i)
+				for _, uri := range procedures {
+					service.Procedure(uri, echo)
+				}
+				service.Job(reportingJob(name, events))
+				ended := make(chan error)
+				go func() { ended <- service.Run(t.Context()) }()
+				t.Cleanup(func() { <-ended })
+				time.Sleep(time.Second)
+			}
+			expectEvents(t, events, "one begins")
+			if _, err := dial(t, virtual(c, 2)).Call(t.Context(), "wamp.registration.switchover", "com.billing.pay"); err != nil {
+				t.Fatal(err)
+			}
+			expectEvents(t, events, "one ends", "two begins")
+		})
+	}
 }
 
 func TestServiceFailsWithAnInvalidProcedure(t *testing.T) {

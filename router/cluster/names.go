@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -53,17 +52,11 @@ func (r *Realm) FindPublicID(public wamp.ID) (wamp.ID, bool) {
 	return p.ID, true
 }
 
-// NewSubscriptionID returns the public id for a new subscription: that of the other subscribers, else a new one. It
-// returns 0 instead of a new id while a replica could not learn it.
+// NewSubscriptionID returns the public id for a new subscription: that of the other subscribers, else a new one.
 func (r *Realm) NewSubscriptionID(match registry.Match, topic string) wamp.ID {
 	t, ok := r.node.table.Topics.Find(r.key(match, topic))
 	if ok {
 		return t.ID
-	}
-	for _, m := range r.node.table.AllMembers() {
-		if m != r.node.self && m.Connected.Load() && m.Protocol.Load() < control.ProtocolNames {
-			return 0
-		}
 	}
 	return wamp.RandomID()
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
@@ -126,7 +126,7 @@ func Start(c Config) (*Node, error) {
 		c.Fabric = fabric.Sockets{}
 	}
 	if c.speaks == (member.Versions{}) {
-		c.speaks = member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol}
+		c.speaks = member.Versions{Least: protocol.Oldest, Most: protocol.Current}
 	}
 	d := &driver{}
 	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: randomBelow, Pending: c.Host.Pending}))

@@ -65,7 +65,7 @@ type nodeLink struct {
 
 // Send implements peer.Link.
 func (l *nodeLink) Send(f *wire.Frame) bool {
-	f.SetNameFor(l.table, l.Version())
+	f.AddName(l.table)
 	return l.SendFrame(f.Via, wire.Size(f), func(dst []byte) ([]byte, error) { return wire.Append(dst, f), nil })
 }
 

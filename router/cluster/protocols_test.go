@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
@@ -58,25 +58,25 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
-		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 4})
+		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 5})
 		time.Sleep(founding.JoinWait)
 		if !old.Joined() || old.Waiting() != "" {
 			t.Fatalf("the first replica is not ready: %s", old.Waiting())
 		}
 		var young []*Node
 		for number := range 2 { // which can speak with each other
-			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol})
+			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
 			for _, n := range young {
-				if why := n.Waiting(); n.Joined() || !strings.Contains(why, "speaks version 4") {
+				if why := n.Waiting(); n.Joined() || !strings.Contains(why, "speaks version 5") || !strings.Contains(why, "must go to 0.4.0 first") {
 					t.Errorf("%s: joined %v, waiting: %s", n.Member(), n.Joined(), why)
 				}
 			}
 			for who, log := range map[string]*logged{"the old one": oldLog, "the new one": log} {
 				names := []string{old.Member(), n.Member()}
 				if log != oldLog {
-					names[0] = "speaks version 4" // memberlist does not report the name of the older member
+					names[0] = "speaks version 5" // memberlist does not report the name of the older member
 				}
 				for _, name := range names {
 					if got := strings.Count(log.String(), "refused a router"); got == 0 || got > len(young) || !strings.Contains(log.String(), name) {
@@ -110,7 +110,7 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(2)
-		speaks := []member.Versions{{Least: 3, Most: 5}, {Least: wire.OldestProtocol, Most: wire.Protocol}, {Least: wire.OldestProtocol, Most: wire.Protocol + 1}}
+		speaks := []member.Versions{{Least: 5, Most: 6}, {Least: protocol.Oldest, Most: protocol.Current}, {Least: protocol.Oldest, Most: protocol.Current + 1}}
 		var nodes []*Node
 		for i, p := range speaks {
 			n, _ := startSpeaking(t, net, 1+i, p)
@@ -142,8 +142,8 @@ func TestNextReleaseMayDropTheOldestProtocol(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
-		current, _ := startSpeaking(t, net, 1, member.Versions{Least: wire.OldestProtocol, Most: wire.Protocol})
-		next, _ := startSpeaking(t, net, 2, member.Versions{Least: wire.Protocol, Most: wire.Protocol + 1})
+		current, _ := startSpeaking(t, net, 1, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
+		next, _ := startSpeaking(t, net, 2, member.Versions{Least: protocol.Current, Most: protocol.Current + 1})
 		time.Sleep(founding.JoinWait)
 		nodes := []*Node{current, next}
 		for _, n := range nodes {

@@ -155,15 +155,15 @@ func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[regist
 	return all
 }
 
-// ElectsServices reports whether all replicas have a release with services, leases and drained instances.
-func (n *Node) ElectsServices() bool {
-	n.core.Lock()
-	defer n.core.Unlock()
-	return n.m.ElectsServices()
-}
+// ElectsServices reports true.
+//
+// Deprecated: Every supported release elects services.
+func (n *Node) ElectsServices() bool { return true }
 
-// ElectsServices is Node.ElectsServices.
-func (r *Realm) ElectsServices() bool { return r.node.ElectsServices() }
+// ElectsServices reports true.
+//
+// Deprecated: Every supported release elects services.
+func (r *Realm) ElectsServices() bool { return true }
 
 // ListedProcedures returns the procedures that a service names by their exact URI.
 func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.ProcedureKey) {

@@ -1,7 +1,6 @@
 package meta
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,18 +18,16 @@ type command struct {
 	Do      string
 	Reason  string
 	Message string
-	// With Named, Match and URI name the registration or subscription. Replicas of link protocol 5 have only ID,
-	// the hash of that name.
-	Named bool
+	// Match and URI name the registration or subscription.
 	Match wamp.Match
 	URI   string
-	ID    wamp.ID
 }
 
+// encode returns the command as a message. Earlier releases read Match and URI only if "named" is true.
 func (o *command) encode() []byte {
 	return wamp.MustDict(wamp.CBOR, map[string]any{
-		"do": o.Do, "reason": o.Reason, "message": o.Message, "id": uint64(o.ID),
-		"named": o.Named, "match": uint64(o.Match), "uri": o.URI,
+		"do": o.Do, "reason": o.Reason, "message": o.Message,
+		"named": true, "match": uint64(o.Match), "uri": o.URI,
 	}).Raw
 }
 
@@ -39,12 +36,9 @@ func decodeCommand(message []byte) (o command) {
 	o.Do, _ = d.Str("do")
 	o.Reason, _ = d.Str("reason")
 	o.Message, _ = d.Str("message")
-	id, _ := d.Uint("id")
-	o.ID = wamp.ID(id)
 	match, _ := d.Uint("match")
 	o.Match = wamp.Match(match)
 	o.URI, _ = d.Str("uri")
-	o.Named, _ = d.Bool("named")
 	return o
 }
 
@@ -69,13 +63,10 @@ func (m *Meta) Message(id wamp.ID, message []byte) {
 	case doMove:
 		m.move(id)
 	case doRevoke:
-		if o.Named {
-			o.ID = m.procedureID(s.Realm, o.Match, o.URI)
-		}
-		callee.Revoke(o.ID, o.Reason)
+		callee.Revoke(m.procedureID(s.Realm, o.Match, o.URI), o.Reason)
 	case doUnsubscribe:
 		for _, g := range subscriber.Grants() {
-			if o.Named && g.Match == o.Match && g.URI == o.URI || !o.Named && cluster.SubscriptionID(s.Realm, g.Match, g.URI) == o.ID {
+			if g.Match == o.Match && g.URI == o.URI {
 				subscriber.Revoke(subscriber.GivenID(g.Match, g.URI), o.Reason)
 			}
 		}

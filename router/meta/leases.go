@@ -61,10 +61,6 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 // leasedService returns the service with a name. Among several, only those count that the caller is an instance of.
 func (m *Meta) leasedService(a *arguments, name string) (leaseTarget, error) {
 	target := leaseTarget{asNamed: fmt.Sprintf("a procedure of a service %.300q with invoke single, first or last", name)}
-	err := m.checkElected(name)
-	if err != nil {
-		return target, err
-	}
 	found := m.servicesNamed(name)
 	if len(found) > 1 {
 		found = slices.DeleteFunc(found, func(id string) bool { return !m.isInstance(a, id) })

@@ -27,7 +27,7 @@ func (n *nobody) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.
 func TestOrdersForNobody(t *testing.T) {
 	peers := &nobody{}
 	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: peers})
-	o := command{Do: doRevoke, ID: wamp.MaxID, Reason: "com.example.x", Message: "y"}
+	o := command{Do: doRevoke, URI: "com.example.", Match: cluster.Prefix, Reason: "com.example.x", Message: "y"}
 	if got := decodeCommand(o.encode()); got != o {
 		t.Errorf("%+v travels as %+v", o, got)
 	}

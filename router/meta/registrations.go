@@ -132,7 +132,7 @@ func (m *Meta) remove(registration, callee wamp.ID, reason string) bool {
 	if !ok {
 		return false
 	}
-	o := command{Do: doRevoke, Named: true, Match: p.Match, URI: p.URI, ID: p.Hash(), Reason: reason}
+	o := command{Do: doRevoke, Match: p.Match, URI: p.URI, Reason: reason}
 	return m.realm.SendToSession(callee, o.encode())
 }
 

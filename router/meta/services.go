@@ -20,7 +20,6 @@ const onServiceActive = "wamp.service.on_active"
 type serviceRealm interface {
 	ServiceOf(match cluster.Match, uri string) string
 	Services() []string
-	ElectsServices() bool
 	Followers(service string) []cluster.ProcedureInfo
 	Lease(request control.LeaseRequest, done func(control.Leased))
 	ReleaseLease(procedure cluster.ProcedureKey, session wamp.ID)
@@ -56,10 +55,6 @@ func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
 	case 0:
 		return 0, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
 	case 1:
-		err := m.checkElected(found[0])
-		if err != nil {
-			return 0, err
-		}
 		return m.procedureID(a.caller.Realm, cluster.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
 	}
 	return 0, a.ambiguousService()
@@ -76,17 +71,6 @@ func (m *Meta) servicesNamed(name string) []string {
 
 func (a *arguments) ambiguousService() error {
 	return a.invalid("service", "is the name of services in several namespaces: use namespace/name")
-}
-
-// checkElected returns an error if the routers do not elect services. It is the same for every name.
-func (m *Meta) checkElected(name string) error {
-	realm, ok := m.realm.(serviceRealm)
-	if !ok || realm.ElectsServices() {
-		return nil
-	}
-	return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
-		"a router of the cluster is older than 0.4.0, so each procedure of the service %.300s has its own active callee; "+
-			"name a procedure instead of the service, or upgrade all routers", name)}
 }
 
 // publishElection publishes the result of an election. For a service it also publishes on_active for each of its

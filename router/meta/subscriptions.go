@@ -110,7 +110,7 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	o := command{Do: doUnsubscribe, Named: true, Match: s.Match, URI: s.Topic, ID: cluster.SubscriptionID(a.caller.Realm, s.Match, s.Topic), Reason: reason}
+	o := command{Do: doUnsubscribe, Match: s.Match, URI: s.Topic, Reason: reason}
 	if !slices.Contains(s.Sessions, subscriber) || !m.evictStream(subscriber) && !m.realm.SendToSession(subscriber, o.encode()) {
 		return result{}, &cluster.Error{URI: m.notAMember(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}

@@ -218,10 +218,10 @@ func (m *Machine) collectTurns(slots *registry.SlotSet, add func(procedureRef, r
 	}
 }
 
-func (m *Machine) turnRecords(to *Peer, slots *registry.SlotSet) []turnRecord {
+func (m *Machine) turnRecords(slots *registry.SlotSet) []turnRecord {
 	var turns []turnRecord
 	m.collectTurns(slots, func(id procedureRef, t registry.Turn) {
-		turns = append(turns, turnRecord{Procedure: id.to(to), Epoch: t.Epoch, Seq: t.Seq, Stamp: t.Stamp})
+		turns = append(turns, turnRecord{Procedure: id, Epoch: t.Epoch, Seq: t.Seq, Stamp: t.Stamp})
 	})
 	return turns
 }
@@ -242,13 +242,10 @@ func (m *Machine) becomeOwner(c *pendingClaim) {
 			continue
 		}
 		m.maxStamp = max(m.maxStamp, t.Stamp)
-		p, ok := m.findProcedure(id)
+		p, ok := m.Table.Find(id.name)
 		if !ok {
 			m.saveTurn(id, t)
 			continue
-		}
-		if c.turns[procedureRef{name: p.Key}].After(t) || c.turns[procedureRef{hash: p.ID}].After(t) {
-			continue // members of different protocols have each reported a turn
 		}
 		if m.Table.Flaw.Is(registry.FlawRotationReset) {
 			t.Stamp = 0
@@ -283,7 +280,7 @@ func (m *Machine) onSeal(p *Peer, s *seal) {
 			m.claiming.slots.Remove(id) // this member must not start to deal after it has answered
 		}
 	})
-	reply := &sealed{Claim: s.Claim, Turns: m.turnRecords(p, &s.Slots)}
+	reply := &sealed{Claim: s.Claim, Turns: m.turnRecords(&s.Slots)}
 	m.startFence(&pendingSeal{to: p.ID, slots: s.Slots, reply: reply})
 }
 
@@ -352,7 +349,7 @@ func (m *Machine) onClaim(p *Peer, c *claim) {
 		}
 		m.promiseTo(p, slot, c.Epoch)
 	})
-	reply.Turns = m.turnRecords(p, &c.Slots)
+	reply.Turns = m.turnRecords(&c.Slots)
 	m.FlushOwn()
 	reply.Version = m.Own.Version
 	m.Send(p, reply)

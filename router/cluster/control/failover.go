@@ -27,8 +27,6 @@ func (m *Machine) NoteRevoked(procedure registry.ProcedureKey, session wamp.ID) 
 // CheckElection returns an error if an invariant of the election does not hold. Tests call it between steps.
 func (m *Machine) CheckElection() error { return m.election.Check() }
 
-func (p *Peer) supportsServices() bool { return p.Protocol.Load() >= election.ProtocolServices }
-
 // failoverState is what a machine keeps beside its election.
 type failoverState struct {
 	watches map[wamp.ID]*watch
@@ -82,7 +80,6 @@ func (m *Machine) summarizeMembers() election.Members {
 			}
 		}
 		s.Hash += registry.Score(p.Hash+state, 0)
-		s.Older = s.Older || p.Live() && !p.supportsServices()
 		s.CutOff = s.CutOff && !p.Up.Load()
 	}
 	s.CutOff = s.CutOff || !m.Table.HasLease(m.Now) && !m.isMajority(reached)
@@ -92,14 +89,10 @@ func (m *Machine) summarizeMembers() election.Members {
 // runElection lets the election act on the inputs of the step, and reports changes of active callees.
 func (m *Machine) runElection() {
 	members := m.summarizeMembers()
-	before := m.failover.members
-	if members != before {
+	if members != m.failover.members {
 		m.failover.members = members
 		m.election.SetMembers(members)
 		m.touchAll()
-	}
-	if members.Older != before.Older {
-		m.applyDeclarations(m.Table.Declarations())
 	}
 	m.election.Run()
 	m.observeDirty()
@@ -117,7 +110,7 @@ func (m *Machine) performElection() {
 	for _, e := range out.Messages {
 		to := m.Peer(e.To.ID)
 		if to != nil {
-			m.sendAfterTransfer(to, electionMessage(to, e.Message))
+			m.sendAfterTransfer(to, electionMessage(e.Message))
 		}
 	}
 	for _, a := range out.Grants {

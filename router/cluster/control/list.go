@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -166,14 +165,9 @@ func (m *Machine) FlushOwn() {
 	}
 	l.Flushed, l.add, l.remove = l.Version, nil, nil
 	d.encode() // once for all receivers
-	withoutIDs := sync.OnceValue(d.withoutPublicIDs)
 	for _, p := range m.Peers {
-		switch {
-		case !p.greeted:
-		case p.supportsNames():
+		if p.greeted {
 			m.sendAfterTransfer(p, d)
-		default:
-			m.sendAfterTransfer(p, withoutIDs())
 		}
 	}
 }

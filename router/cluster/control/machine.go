@@ -313,7 +313,7 @@ func (m *Machine) handle(p *Peer, msg Message) {
 	case *revoke:
 		m.onRevoke(msg)
 	case *voteRequest:
-		m.election.Receive(p.Member, m.decodeRequest(msg))
+		m.election.Receive(p.Member, decodeRequest(msg))
 	case *vote:
 		m.onVote(p, msg)
 	case *switchoverAsk:

@@ -2,7 +2,6 @@ package control
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/fxamacker/cbor/v2"
@@ -13,19 +12,14 @@ import (
 
 // ProtocolNames is the first link protocol in which messages and frames have the name of a procedure, and
 // records have public ids.
+//
+// Deprecated: Every supported protocol version has names.
 const ProtocolNames = 6
 
-// supportsNames reports whether the member has ProtocolNames.
-func (p *Peer) supportsNames() bool { return p.Protocol.Load() >= ProtocolNames }
+// procedureRef is the name of a procedure in a message. It is encoded as an array.
+type procedureRef struct{ name registry.ProcedureKey }
 
-// procedureRef identifies a procedure in a message. Exactly one of its fields is set: the hash for and from
-// members without ProtocolNames, else the name. It is encoded as a number or as an array.
-type procedureRef struct {
-	name registry.ProcedureKey
-	hash wamp.ID
-}
-
-// encodedName is the encoding of a procedureRef with a name.
+// encodedName is the encoding of a procedureRef.
 type encodedName struct {
 	_     struct{} `cbor:",toarray"`
 	Realm string
@@ -33,36 +27,18 @@ type encodedName struct {
 	URI   string
 }
 
-func (r procedureRef) named() bool { return r.name != registry.ProcedureKey{} }
-
-func (r procedureRef) slot() registry.SlotID {
-	if r.named() {
-		return registry.SlotOf(r.name.Hash())
-	}
-	return registry.SlotOf(r.hash)
-}
-
-// to returns the reference in the form that a member can decode.
-func (r procedureRef) to(p *Peer) procedureRef {
-	if r.named() && !p.supportsNames() {
-		return procedureRef{hash: r.name.Hash()}
-	}
-	return r
-}
+func (r procedureRef) slot() registry.SlotID { return registry.SlotOf(r.name.Hash()) }
 
 // MarshalCBOR implements cbor.Marshaler.
 func (r procedureRef) MarshalCBOR() ([]byte, error) {
-	if r.named() {
-		return cbor.Marshal(encodedName{Realm: r.name.Realm, Match: r.name.Match, URI: r.name.URI})
-	}
-	return cbor.Marshal(r.hash)
+	return cbor.Marshal(encodedName{Realm: r.name.Realm, Match: r.name.Match, URI: r.name.URI})
 }
 
 // UnmarshalCBOR implements cbor.Unmarshaler.
 func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	const majorTypeUnsigned = 0
 	if len(b) > 0 && b[0]>>5 == majorTypeUnsigned {
-		return decoding.Unmarshal(b, &r.hash)
+		return nil // the hash in a rotation that the sender has saved for a router of release 0.3.0; it names no procedure
 	}
 	var name encodedName
 	if err := decoding.Unmarshal(b, &name); err != nil {
@@ -72,16 +48,8 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	return nil
 }
 
-// findProcedure returns the procedure that a message refers to.
-func (m *Machine) findProcedure(r procedureRef) (*registry.Procedure, bool) {
-	if r.named() {
-		return m.Table.Find(r.name)
-	}
-	return m.Table.Procedures.Get(r.hash)
-}
-
 // choosePublicID returns the public id for a further callee of a procedure: that of the other callees, or a new
-// one. It returns 0, which stands for the hash, while a member could not learn a new id.
+// one.
 func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) wamp.ID {
 	if oldest := v.Find(func(e *registry.Entry) bool { return !e.Left() }); oldest != nil {
 		return oldest.PublicID
@@ -89,21 +57,17 @@ func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) w
 	if len(given) > 0 {
 		return given[0].publicID
 	}
-	if slices.ContainsFunc(m.Peers, func(p *Peer) bool { return p.Linked && !p.supportsNames() }) {
-		return 0
-	}
 	return wamp.ID(m.random(int64(wamp.MaxID))) + 1
 }
 
-// granted returns the grant of a registration. The public id is in Text, which members without ProtocolNames read only
-// with an error. They would reject a further field.
+// granted returns the grant of a registration. The public id is in Text, since members would reject a further field.
 func granted(stamp uint64, invoke registry.Policy, publicID wamp.ID) *grant {
 	return &grant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }
 
 // publicID returns the public id in the grant of a registration, or 0.
 func (g *grant) publicID() wamp.ID {
-	id, _ := strconv.ParseUint(g.Text, 10, 64) // Text is empty from an owner without ProtocolNames
+	id, _ := strconv.ParseUint(g.Text, 10, 64)
 	return wamp.ID(id)
 }
 
@@ -129,17 +93,4 @@ func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, befo
 	}
 	m.emit(MetaEvent{Kind: RegistrationDeleted, Realm: p.Key.Realm, Session: e.Key.Session, URI: p.Key.URI, Match: p.Key.Match, ID: before})
 	m.emitProcedure(RegistrationCreated, p, e)
-}
-
-// withoutPublicIDs returns the change for members without ProtocolNames.
-func (d *RecordsChange) withoutPublicIDs() *RecordsChange {
-	previous := &RecordsChange{From: d.From, To: d.To, Add: slices.Clone(d.Add), Remove: d.Remove}
-	clearPublicIDs(previous.Add)
-	return previous
-}
-
-func clearPublicIDs(records []registry.Record) {
-	for i := range records {
-		records[i].PublicID = 0
-	}
 }

@@ -141,8 +141,8 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 		}
 	}
 	m.Send(p, greet)
-	for _, message := range m.election.Greeting(p.Member) {
-		m.Send(p, electionMessage(p, message))
+	for _, message := range m.election.Greeting() {
+		m.Send(p, electionMessage(message))
 	}
 	for _, q := range m.Peers {
 		if q != p {

@@ -120,14 +120,12 @@ func (m *Machine) requestPing(e *registry.Entry, p *proof, keepsOut bool) {
 		p.unansweredSince = m.Now
 	}
 	request := &calleePing{Session: e.Session, KeepsOut: keepsOut}
-	switch peer := m.Peer(e.Member.ID); {
-	case peer == nil:
+	peer := m.Peer(e.Member.ID)
+	if peer == nil {
 		m.onCalleePing(nil, request)
-	case peer.supportsServices():
-		m.Send(peer, request)
-	default: // its release cannot tell
-		m.onCalleeAlive(e.Session)
+		return
 	}
+	m.Send(peer, request)
 }
 
 func (m *Machine) onCalleePing(from *Peer, request *calleePing) {

@@ -27,18 +27,15 @@ func (m *Machine) saveRotation(p *registry.Procedure) {
 
 // restoreRotation restores the saved rotation of a procedure that has got its first callee.
 func (m *Machine) restoreRotation(p *registry.Procedure) {
-	for _, id := range [...]procedureRef{{name: p.Key}, {hash: p.ID}} {
-		r, ok := m.savedRotations[id]
-		if !ok {
-			continue
-		}
-		m.forgetRotation(id)
-		p.RotationMu.Lock()
-		if id.named() || p.Rotation == nil || r.Last().After(p.Rotation.Last()) {
-			p.Rotation = new(r.Rotation)
-		}
-		p.RotationMu.Unlock()
+	id := procedureRef{name: p.Key}
+	r, ok := m.savedRotations[id]
+	if !ok {
+		return
 	}
+	m.forgetRotation(id)
+	p.RotationMu.Lock()
+	defer p.RotationMu.Unlock()
+	p.Rotation = new(r.Rotation)
 }
 
 // expireRotations removes old rotations.

@@ -155,5 +155,7 @@ func (m *Machine) retryDeferred() {
 	}
 }
 
-// ElectsServices reports whether all members have a release with services, leases and drained instances.
-func (m *Machine) ElectsServices() bool { return !m.failover.members.Older }
+// ElectsServices reports true.
+//
+// Deprecated: Every supported release elects services.
+func (m *Machine) ElectsServices() bool { return true }

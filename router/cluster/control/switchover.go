@@ -33,7 +33,7 @@ type Switched struct {
 type switchoverAsk struct {
 	Number  uint64
 	Request Switchover
-	// Procedure replaces Request.Registration, the id at the sender. Members without ProtocolNames omit it.
+	// Procedure replaces Request.Registration, the id at the sender.
 	Procedure *registry.ProcedureKey
 }
 
@@ -101,7 +101,7 @@ func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uin
 // CancelSwitchover gives up a switchover, unless the active callee has handed over already. Its done is still called.
 func (m *Machine) CancelSwitchover(number uint64) {
 	for _, r := range m.failover.requests {
-		if r.number == number && r.peer.supportsServices() {
+		if r.number == number {
 			m.Send(r.peer, &switchoverCancel{Number: number})
 		}
 	}

@@ -37,9 +37,6 @@ func (m *Machine) sendWholeList(p *Peer) {
 func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member) {
 	l := f.list
 	l.Records = append(l.Records, t.Registrations(self)...)
-	if !f.to.supportsNames() {
-		clearPublicIDs(l.Records)
-	}
 	slices.SortFunc(l.Records, func(a, b registry.Record) int { return registry.CompareKeys(b.Key, a.Key) })
 	l.encoded = l.append(nil)
 	l.Records = nil

@@ -32,32 +32,27 @@ func (*electionNews) kind() MessageKind { return kindElectionNews }
 
 func (*leaseAck) kind() MessageKind { return kindLeaseAck }
 
-// electionMessage returns a message of the election in the form that a member can decode.
-func electionMessage(to *Peer, message election.Message) Message {
+// electionMessage returns a message of the election as it is encoded.
+func electionMessage(message election.Message) Message {
 	switch message := message.(type) {
 	case *election.VoteRequest:
-		return encodeRequest(to, message)
+		return encodeRequest(message)
 	case *election.Vote:
-		return &vote{Request: *encodeRequest(to, &message.Request), Granted: message.Granted, Binding: message.Binding, Ended: message.Ended}
+		return &vote{Request: *encodeRequest(&message.Request), Granted: message.Granted, Binding: message.Binding, Ended: message.Ended}
 	case *election.News:
 		return (*electionNews)(message)
 	}
 	return (*leaseAck)(message.(*election.LeaseAck))
 }
 
-func encodeRequest(to *Peer, r *election.VoteRequest) *voteRequest {
-	return &voteRequest{Procedure: procedureRef{name: r.Election}.to(to), Stamp: r.Stamp, Term: r.Term}
+func encodeRequest(r *election.VoteRequest) *voteRequest {
+	return &voteRequest{Procedure: procedureRef{name: r.Election}, Stamp: r.Stamp, Term: r.Term}
 }
 
-func (m *Machine) decodeRequest(r *voteRequest) *election.VoteRequest {
-	key := r.Procedure.name
-	p, ok := m.findProcedure(r.Procedure)
-	if ok {
-		key = p.Key
-	}
-	return &election.VoteRequest{Election: key, Stamp: r.Stamp, Term: r.Term}
+func decodeRequest(r *voteRequest) *election.VoteRequest {
+	return &election.VoteRequest{Election: r.Procedure.name, Stamp: r.Stamp, Term: r.Term}
 }
 
 func (m *Machine) onVote(from *Peer, v *vote) {
-	m.election.Receive(from.Member, &election.Vote{Request: *m.decodeRequest(&v.Request), Granted: v.Granted, Binding: v.Binding, Ended: v.Ended})
+	m.election.Receive(from.Member, &election.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.Binding, Ended: v.Ended})
 }

@@ -14,12 +14,8 @@ const kindBeat byte = 0
 // beatSize is the size of the kind and two times.
 const beatSize = 1 + 8 + 8
 
-// A heartbeat of a replica that is short of CPU has one more byte, beatSlow. protocolSlowBeats is the first
-// version of the protocol that knows it.
-const (
-	beatSlow          byte = 1
-	protocolSlowBeats int  = 6
-)
+// beatSlow is the additional byte in the heartbeat of a replica that is short of CPU.
+const beatSlow byte = 1
 
 var errBeat = errors.New("heartbeat has a wrong length or a time in the future")
 

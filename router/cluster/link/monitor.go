@@ -65,7 +65,6 @@ func (l *Link) monitor(throttled func() bool, silences chan bool) error {
 			l.noteReceived()
 		}
 		slow := starved.observe(now, late) || throttled != nil && throttled()
-		slow = slow && l.Version() >= protocolSlowBeats
 		if slow != announced || now.Sub(lastBeat) > HeartbeatInterval-CheckInterval/2 {
 			if err := l.sendBeat(&via, slow); err != nil {
 				return err

@@ -37,17 +37,15 @@ func (c *kernelConn) TCPState() (state socket.TCPState) {
 func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 	const never = time.Minute
 	for name, test := range map[string]struct {
-		protocol               int
 		throttled, relayed     bool
 		acknowledges, receives bool
 		patience               time.Duration
 	}{
-		"paused":                     {protocol: 6, acknowledges: true},
-		"throttled":                  {protocol: 6, throttled: true, acknowledges: true, patience: slowPatience},
-		"throttled, and host lost":   {protocol: 6, throttled: true},
-		"throttled, behind a relay":  {protocol: 6, throttled: true, acknowledges: true, relayed: true},
-		"throttled, older protocol":  {protocol: 5, throttled: true, acknowledges: true},
-		"this side's reader is late": {protocol: 5, acknowledges: true, receives: true, patience: never},
+		"paused":                     {acknowledges: true},
+		"throttled":                  {throttled: true, acknowledges: true, patience: slowPatience},
+		"throttled, and host lost":   {throttled: true},
+		"throttled, behind a relay":  {throttled: true, acknowledges: true, relayed: true},
+		"this side's reader is late": {acknowledges: true, receives: true, patience: never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -56,7 +54,6 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 				sender, observer := linkPair(func(c net.Conn) net.Conn {
 					return &kernelConn{deafConn{Conn: c, deaf: &deaf}, stop, test.acknowledges, test.receives}
 				})
-				sender.control.protocol = test.protocol
 				if test.relayed {
 					observer.RelayedBy = "c"
 				}

@@ -25,7 +25,7 @@ func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 }
 
 // FindPublic returns the procedure that has a public id. It also accepts the hash of the name, which is
-// the public id at replicas of link protocol 5.
+// the public id of a procedure that was first registered beside a router of release 0.3.0.
 func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 	if p, ok := t.byPublicID.Get(id); ok {
 		return p, true

@@ -8,6 +8,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -20,7 +21,7 @@ type pipe struct {
 	parsed  wire.Frame
 }
 
-func (*pipe) Version() int { return wire.Protocol }
+func (*pipe) Version() int { return protocol.Current }
 
 func (*pipe) Full() bool { return false }
 

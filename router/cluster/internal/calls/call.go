@@ -146,7 +146,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	}
 	deal := wire.Deal{Key: r.skip.Key}
 	r.toRequest(&deal.Request, p)
-	if p != nil && p.Callees().Divided() && owner.Protocol.Load() >= wire.ProtocolPositions {
+	if p != nil && p.Callees().Divided() {
 		r.group(p.Callees())
 		deal.Position = r.trafficPosition
 	}
@@ -155,7 +155,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		x.noteQuestion(r.procedure, owner)
 	} else {
 		noteOwner(p, owner)
-		deal.Listed = owner.Protocol.Load() >= wire.ProtocolListed
+		deal.Listed = true
 	}
 	x.beginSend(r, &deal.Request, owner, true)
 	f := peer.NewFrame()

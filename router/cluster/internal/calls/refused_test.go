@@ -7,6 +7,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -50,7 +51,7 @@ func (r *refusing) AfterFunc(d time.Duration, f func()) {
 	r.timers[at] = append(r.timers[at], f)
 }
 
-func (r *refusing) Version() int { return wire.Protocol }
+func (r *refusing) Version() int { return protocol.Current }
 
 func (r *refusing) Full() bool { return false }
 

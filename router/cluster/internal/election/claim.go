@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
@@ -121,7 +122,7 @@ func (m *Machine) beginClaim(c *candidate) {
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
 		// An edit may have made the successor incomplete after it was named. Routers of link protocol 6 do not say so.
-		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < ProtocolScopes
+		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
 		t.Cause = m.host.Cause(c.key, c.list, c.entry)

@@ -60,7 +60,7 @@ func (m *Machine) describe(c *candidate) {
 // drains reports whether the declarations of this router give an instance no calls.
 func (m *Machine) drains(key Key, instance, authID string) bool {
 	d := m.table.Declaration(key)
-	return d != nil && !m.members.Older && d.Traffic.Drains(instance, authID)
+	return d != nil && d.Traffic.Drains(instance, authID)
 }
 
 // isUnelected reports whether the policy alone chooses the active callee of a procedure.

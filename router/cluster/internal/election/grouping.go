@@ -6,6 +6,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
@@ -70,7 +71,7 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 
 func (m *Machine) readServices() map[Key]*service {
 	all := map[Key]*service{}
-	if m.members.Older || m.table.Flaw.Is(flaw.SplitService) {
+	if m.table.Flaw.Is(flaw.SplitService) {
 		return all
 	}
 	for key, d := range m.table.Declarations() {
@@ -412,7 +413,7 @@ func (m *Machine) awaitsPartnerJob(c *candidate) bool {
 // callbacks, that ends after half of finishWithin.
 func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	works := func(t *tenure) bool {
-		publishesIdle := t.member == m.self || t.member.Protocol.Load() >= ProtocolScopes
+		publishesIdle := t.member == m.self || t.member.Protocol.Load() >= protocol.Scopes
 		return t.Phase.Holds() && !t.Idle && publishesIdle && t.member.Up.Load()
 	}
 	if c.pool || m.now.Sub(c.phaseSince) >= c.finishWithin()/2 {

@@ -329,7 +329,7 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 // grant renews the lease for a request if it may, and returns the answer that the request would get. final is false while
 // that answer must not be sent, because the renewal waits for the other routers.
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
-	exclusive := c.list.Exclusive && !m.members.Older && (!m.isPool(c.key) || m.needsMajority(c.list))
+	exclusive := c.list.Exclusive && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
 	// The callee counts the lease from its request. A job that began this late would lose it before the first renewal.
 	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
@@ -388,11 +388,6 @@ func (m *Machine) isConfirmed(c *candidate, serial uint64) bool {
 	knowing := 1
 	for _, acked := range c.acks {
 		if acked >= serial {
-			knowing++
-		}
-	}
-	for _, peer := range m.host.Peers() {
-		if m.members.Older && peer.Up.Load() && peer.Protocol.Load() < ProtocolServices {
 			knowing++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -88,10 +89,10 @@ func (m *Machine) publishLease(election Key, l *lease, confirm bool) {
 	m.storeLease(election, l)
 	for _, peer := range m.host.Peers() {
 		version := peer.Protocol.Load()
-		if version < ProtocolServices || !peer.Connected.Load() {
+		if !peer.Connected.Load() {
 			continue
 		}
-		hasScope := renews && version >= ProtocolScopes && slices.Contains(old.sentTo, linkTo(peer))
+		hasScope := renews && version >= protocol.Scopes && slices.Contains(old.sentTo, linkTo(peer))
 		news := m.newsOf(election, l, !hasScope)
 		news.Confirm = confirm
 		l.sentTo = append(l.sentTo, linkTo(peer))
@@ -117,7 +118,7 @@ func (m *Machine) forwardLease(to *registry.Member, t *territory) {
 	if l == nil || !m.now.Before(l.until) { // two routers would keep it alive for each other, from tick to tick
 		return
 	}
-	if to.Protocol.Load() < ProtocolServices || slices.Contains(l.sentTo, linkTo(to)) || m.table.Flaw.Is(flaw.NoLeaseForwarding) {
+	if slices.Contains(l.sentTo, linkTo(to)) || m.table.Flaw.Is(flaw.NoLeaseForwarding) {
 		return
 	}
 	l.sentTo = append(l.sentTo, linkTo(to))

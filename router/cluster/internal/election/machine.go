@@ -62,8 +62,6 @@ const (
 type Members struct {
 	// Hash covers the links to each router, and whether the router is reachable, stops, or confirms heartbeats.
 	Hash uint64
-	// Older reports that a router has a release without services. Each procedure is then its own election.
-	Older bool
 	// CutOff reports that this router is alone or without a majority.
 	CutOff bool
 }
@@ -197,7 +195,7 @@ func (m *Machine) SetTime(now time.Time) {
 // SetRules replaces the rules. They apply from the next [Machine.Declare] on.
 func (m *Machine) SetRules(rules contract.Rules) { m.rules = rules }
 
-// SetMembers passes the state of the other routers. [Machine.Declare] must follow if Older has changed.
+// SetMembers passes the state of the other routers.
 func (m *Machine) SetMembers(members Members) {
 	if members != m.members {
 		m.members = members

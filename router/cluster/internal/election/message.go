@@ -7,14 +7,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The versions of the link protocol that concern the election.
-const (
-	// ProtocolServices is the first version with services, leases, pings of callees and drained instances.
-	ProtocolServices = 6
-	// ProtocolScopes is the first version whose tenures have a scope, so that a renewal need not repeat it.
-	ProtocolScopes = 7
-)
-
 // Message is a *VoteRequest, *Vote, *News or *LeaseAck. Messages between two routers arrive in order, behind the changes
 // of the sender's list, or the link breaks.
 type Message interface{ isMessage() }
@@ -82,12 +74,9 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 }
 
 // Greeting returns what a router with new links may have missed. It must be sent ahead of the list.
-func (m *Machine) Greeting(to *registry.Member) (messages []Message) {
+func (m *Machine) Greeting() (messages []Message) {
 	if m.endedTerm != 0 {
 		messages = append(messages, &Vote{Ended: m.endedTerm})
-	}
-	if to.Protocol.Load() < ProtocolServices {
-		return messages
 	}
 	all := map[Key]*News{}
 	for key, l := range m.leases.byElection {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/btree"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -45,7 +46,7 @@ func (s *stage) member(at, of, run int) *registry.Member {
 	m := s.members[[3]int{at, of, run}]
 	if m == nil {
 		m = registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", of, run)), fmt.Sprint("r", of))
-		m.Protocol.Store(ProtocolScopes)
+		m.Protocol.Store(protocol.Scopes)
 		s.members[[3]int{at, of, run}] = m
 	}
 	return m
@@ -262,7 +263,7 @@ func (r *router) send(to int, p *packet) {
 
 // greet sends what a new link begins with.
 func (r *router) greet(to int) {
-	for _, message := range r.machine.Greeting(r.peer(to)) {
+	for _, message := range r.machine.Greeting() {
 		r.send(to, &packet{message: message})
 	}
 	list := &packet{whole: true}

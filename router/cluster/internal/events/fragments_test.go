@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -36,7 +37,7 @@ func newEnd(c Config) *end {
 
 func (e *end) Full() bool                     { return false }
 func (e *end) WaitRoom(context.Context) error { return nil }
-func (e *end) Version() int                   { return wire.Protocol }
+func (e *end) Version() int                   { return protocol.Current }
 func (e *end) Events() *Link                  { return e.link }
 
 func (e *end) Send(f *wire.Frame) bool {

@@ -49,8 +49,7 @@ func windowedLink(m *registry.Member) (*Link, bool) {
 	if !ok {
 		return nil, false
 	}
-	l := carrier.Events()
-	return l, l.link.Version() >= wire.ProtocolWindows
+	return carrier.Events(), true
 }
 
 // send sends an event, as a wire.Keep if kept is true. It reports false if there is no link.

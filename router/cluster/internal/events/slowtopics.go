@@ -39,7 +39,7 @@ type slowReport uint8
 const (
 	noneSlow slowReport = iota
 	someSlow            // and others keep up
-	allSlow             // also what routers of link protocol 5 and older report
+	allSlow
 )
 
 // reportOf returns the report of a router that has a slow subscriber.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -63,7 +64,7 @@ func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 // countingLink counts the frames that are sent on it.
 type countingLink struct{ frames int }
 
-func (*countingLink) Version() int { return wire.Protocol }
+func (*countingLink) Version() int { return protocol.Current }
 
 func (*countingLink) Full() bool { return false }
 

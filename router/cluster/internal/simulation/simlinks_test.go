@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -415,7 +416,7 @@ func (l *simLink) pass(a simArrival) {
 }
 
 // Version implements core.Link.
-func (l *simLink) Version() int { return wire.Protocol }
+func (l *simLink) Version() int { return protocol.Current }
 
 // SendMessage implements core.Link.
 func (l *simLink) SendMessage(m control.Message) { l.say(l.from.encode(m)) }
@@ -448,7 +449,7 @@ func (l *simLink) Send(f *wire.Frame) bool {
 	if s.sent != nil {
 		s.sent(l, f)
 	}
-	f.SetNameFor(l.from.m.Table, wire.Protocol)
+	f.AddName(l.from.m.Table)
 	b := wire.Append(nil, f)
 	l.deliver(&l.frames, nil, func() {
 		var f wire.Frame

@@ -61,7 +61,7 @@ type Standing struct {
 	// and while an older callee has the same one.
 	Instance string `cbor:"4,keyasint,omitempty"`
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
-	// Principal is the role and the authid in Identity. Replicas of link protocol 5 do not set it.
+	// Principal is the role and the authid in Identity.
 	Principal string `cbor:"40,keyasint,omitempty"`
 	// Rank is higher for callees that are preferred more. Settled reports that failbackAfter is over.
 	Rank    int  `cbor:"6,keyasint,omitempty"`

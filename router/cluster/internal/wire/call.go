@@ -207,7 +207,7 @@ type Routed struct {
 	Number uint64
 	// To is the router that gets the Turn.
 	To uint64
-	// Callee is for traces. It is 0 from a router of protocol 5.
+	// Callee is for traces.
 	Callee uint64
 }
 

@@ -16,8 +16,7 @@ type Event struct {
 	// Options are the PUBLISH.Options that the receiver must apply.
 	Options wamp.Dict
 	Payload wamp.Payload
-	// Header is the zero value on a link without ProtocolWindows.
-	Header fanout.Header
+	Header  fanout.Header
 	// Fragmented reports that the bytes of Payload were sent ahead as [Fragment]. The first ArgsSize of them are the
 	// arguments, and the rest the keyword arguments.
 	Fragmented bool
@@ -126,7 +125,7 @@ func (f *Frame) Delivered() Delivered {
 type Slow struct {
 	Realm string
 	Topic string
-	// OthersKeepUp reports that the sender also has subscribers that are not slow. Protocol 5 never sets it.
+	// OthersKeepUp reports that the sender also has subscribers that are not slow.
 	OthersKeepUp bool
 }
 

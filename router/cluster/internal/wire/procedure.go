@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -9,8 +8,7 @@ import (
 // Procedure identifies the procedure that a frame concerns.
 //
 // An id is local to a router; see registry/names.go. So the sender adds the name to a frame that has only the id,
-// and the receiver replaces the id by its own. Routers without control.ProtocolNames get and send the id alone,
-// which for them is the hash of the name.
+// and the receiver replaces the id by its own.
 type Procedure struct {
 	ID wamp.ID
 	// Name is the zero value if it is not known.
@@ -35,12 +33,9 @@ func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
 	return found, true
 }
 
-// SetNameFor adds or removes the name of the frame's procedure, as a link with this version needs it.
-func (f *Frame) SetNameFor(table *registry.Table, version int) {
-	switch {
-	case version < control.ProtocolNames:
-		f.procedure.Name = registry.ProcedureKey{}
-	case f.procedure.ID != 0 && !f.procedure.Named():
+// AddName adds the name of the frame's procedure, unless the frame has it.
+func (f *Frame) AddName(table *registry.Table) {
+	if f.procedure.ID != 0 && !f.procedure.Named() {
 		f.procedure.Name, _ = table.KeyOf(f.procedure.ID)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
@@ -28,13 +29,9 @@ type example struct {
 }
 
 // examples returns messages of every kind, as they are sent on a link with a protocol version.
-func examples(protocol int) []example {
-	procedure := Procedure{ID: 0x22}
-	var position uint16
-	if protocol >= 6 {
-		procedure.Name = registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: "com."}
-		position = 9
-	}
+func examples(version int) []example {
+	procedure := Procedure{ID: 0x22, Name: registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: "com."}}
+	const position = 9
 	details := wamp.Dict{Format: wamp.MessagePack, Raw: []byte{0x80}}
 	payload := wamp.Payload{Format: wamp.JSON, Args: []byte("[1]"), Kwargs: []byte(`{"a":2}`)}
 	request := Request{
@@ -101,7 +98,7 @@ func examples(protocol int) []example {
 		{"fragment", Fragment{Realm: "realm1", Total: 0x11, Bytes: []byte("[1"), Header: fanout.Header{Position: 0x66, Queued: true}}, 6},
 		{"fragmented event", Event{Realm: "realm1", Topic: "com.news", Fragmented: true, ArgsSize: 0x33}, 6},
 	}
-	return slices.DeleteFunc(all, func(e example) bool { return e.since > protocol })
+	return slices.DeleteFunc(all, func(e example) bool { return e.since > version })
 }
 
 // content returns the typed content of a frame, or nil if its kind is unknown.
@@ -123,8 +120,8 @@ const lastWithOtherFrames = 6
 
 // golden returns the bytes of the examples by their names. They were written by the encoder of the release that
 // introduced the protocol, and must never change.
-func golden(t testing.TB, protocol int) map[string][]byte {
-	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", min(protocol, lastWithOtherFrames)))
+func golden(t testing.TB, version int) map[string][]byte {
+	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", min(version, lastWithOtherFrames)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,13 +137,13 @@ func golden(t testing.TB, protocol int) map[string][]byte {
 }
 
 func TestGoldenBytes(t *testing.T) {
-	for protocol := OldestProtocol; protocol <= Protocol; protocol++ {
-		want := golden(t, protocol)
-		if len(want) != len(examples(protocol)) {
-			t.Errorf("protocol %d has %d examples and %d golden frames", protocol, len(examples(protocol)), len(want))
+	for version := protocol.Oldest; version <= protocol.Current; version++ {
+		want := golden(t, version)
+		if len(want) != len(examples(version)) {
+			t.Errorf("protocol %d has %d examples and %d golden frames", version, len(examples(version)), len(want))
 		}
-		for _, e := range examples(protocol) {
-			t.Run(fmt.Sprintf("%d/%s", protocol, e.name), func(t *testing.T) {
+		for _, e := range examples(version) {
+			t.Run(fmt.Sprintf("%d/%s", version, e.name), func(t *testing.T) {
 				if got := encode(e.message); !bytes.Equal(got, want[e.name]) {
 					t.Errorf("encoded as\n%x, want\n%x", got, want[e.name])
 				}
@@ -168,7 +165,7 @@ func TestGoldenBytes(t *testing.T) {
 
 func TestEveryKindHasAnExample(t *testing.T) {
 	missing := maps.Clone(kindNames)
-	for _, e := range examples(Protocol) {
+	for _, e := range examples(protocol.Current) {
 		delete(missing, e.message.Frame().Kind)
 	}
 	if len(missing) > 0 {
@@ -179,20 +176,12 @@ func TestEveryKindHasAnExample(t *testing.T) {
 func TestRefusalKeepsTheKeyUnlessItIsOfATurn(t *testing.T) {
 	for name, want := range map[string]uint64{"refused call": 0x77, "refused deal": 0x77, "refused turn": 0} {
 		var f Frame
-		if err := Parse(golden(t, Protocol)[name], &f); err != nil {
+		if err := Parse(golden(t, protocol.Current)[name], &f); err != nil {
 			t.Fatal(err)
 		}
 		if got := f.Refused().Key; got != want {
 			t.Errorf("%s: the key is %#x, want %#x", name, got, want)
 		}
-	}
-}
-
-func TestOlderLinksGetNoName(t *testing.T) {
-	f := examples(Protocol)[0].message.Frame()
-	f.SetNameFor(registry.New(), OldestProtocol)
-	if got, want := Append(nil, &f), golden(t, OldestProtocol)["call"]; !bytes.Equal(got, want) {
-		t.Errorf("encoded as\n%x, want\n%x", got, want)
 	}
 }
 
@@ -255,17 +244,15 @@ func checkBytes(t *testing.T, b []byte) {
 }
 
 func FuzzFrame(f *testing.F) {
-	for protocol := OldestProtocol; protocol <= Protocol; protocol++ {
-		for _, e := range examples(protocol) {
-			f.Add(encode(e.message))
-		}
+	for _, e := range examples(protocol.Current) {
+		f.Add(encode(e.message))
 	}
 	f.Fuzz(checkBytes)
 }
 
 func TestDamagedFrames(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
-	for _, e := range examples(Protocol) {
+	for _, e := range examples(protocol.Current) {
 		whole := encode(e.message)
 		for size := range whole {
 			if Parse(whole[:size], &Frame{}) == nil {

@@ -14,7 +14,7 @@
 // window is full, the publishers of that realm wait, and no others.
 //
 // An inline event has at most 256 subscribers and 256 KiB for all of them. A window is about 2 MiB or 260,000
-// deliveries. Routers of link protocol 5 have no windows, so all events from and to them are inline.
+// deliveries.
 //
 // # Order
 //

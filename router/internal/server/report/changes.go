@@ -149,7 +149,7 @@ func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registr
 		info, listed := node.Procedure(key)
 		callees[subject] = info.Callees
 		// The election of a service lists each instance once. Without one, all procedures must be read.
-		if key.IsService() && (!listed || !node.ElectsServices()) {
+		if key.IsService() && !listed {
 			unelected = append(unelected, key)
 		}
 	}

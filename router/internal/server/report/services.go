@@ -16,8 +16,6 @@ import (
 var _ admin.ServiceSource = (*Reporter)(nil)
 
 const (
-	olderRouters = "A router of the cluster is older than 0.4.0. Until it is replaced, each procedure has its own active callee " +
-		"and term, leases and drained instances do not hold, and that router applies none of the service's settings."
 	notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
 	barredRole   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
 )
@@ -116,9 +114,6 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	state.Procedures = len(procedures)
 	state.ActiveChanges = r.activeChanges(key)
 	state.Lease = r.leaseState(key)
-	if !node.ElectsServices() {
-		state.Limitations = append(state.Limitations, olderRouters)
-	}
 	if state.Exclusive && node.MaySplit() {
 		state.Limitations = append(state.Limitations, notExclusive)
 	}
@@ -157,7 +152,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 		state.Instances = append(state.Instances, described)
 	}
 	state.Comparisons = sets.comparisons()
-	missing := covered.missing(procedures, len(serving) == 0 || !node.ElectsServices())
+	missing := covered.missing(procedures, len(serving) == 0)
 	state.MissingCount = len(missing)
 	state.Missing = missing[:min(len(missing), v1alpha1.MaxMissingProcedures)]
 	return state

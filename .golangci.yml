@@ -49,6 +49,27 @@ linters:
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/link, desc: the protocol knows no connections}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/membership, desc: the protocol knows no connections}
             - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/wire, desc: the protocol knows no frames}
+        tenure: # who may hold knows nothing of who should
+          files: ["**/router/cluster/internal/election/tenure/*.go", "!$test"]
+          list-mode: strict
+          allow:
+            - cmp$
+            - errors$
+            - fmt$
+            - maps$
+            - slices$
+            - strings$
+            - time$
+            - github.com/fxamacker/cbor/v2
+            - github.com/google/btree
+            - github.com/wamp-operator/wamp-operator/api/v1alpha1$
+            - github.com/wamp-operator/wamp-operator/internal/services$
+            - github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol$
+            - github.com/wamp-operator/wamp-operator/router/cluster/internal/standing$
+            - github.com/wamp-operator/wamp-operator/router/cluster/member$
+            - github.com/wamp-operator/wamp-operator/router/cluster/registry$
+            - github.com/wamp-operator/wamp-operator/router/internal/base/flaw$
+            - github.com/wamp-operator/wamp-operator/router/wamp$
         link: # frames are opaque to links
           files: ["**/router/cluster/link/*.go", "**/router/cluster/membership/*.go"]
           deny:

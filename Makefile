@@ -40,6 +40,7 @@ export RAPID_SEED = $(TEST_SEED)
 CONFORMANCE := ./router/internal/testing/conformance
 SIMULATION := ./router/cluster/internal/simulation
 ELECTION := ./router/cluster/internal/election
+TENURE := $(ELECTION)/tenure
 ORACLE := ./router/internal/testing/oracle
 
 # packages returns the packages of this module that match some patterns, as relative paths.
@@ -136,7 +137,7 @@ RACE_SAMPLED = ./controllers/envtest ./router/cluster $(addprefix $(CONFORMANCE)
 RACE_SAMPLE := FromClusterToCallees StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
 	DeclaredConcurrency SubscriberThatStopsReading
-RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) ./router/config/convert ./router/wamp,$(call packages,./router/... ./controllers/... ./cmd/...))
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) ./router/config/convert ./router/wamp,$(call packages,./router/... ./controllers/... ./cmd/...))
 
 .PHONY: test-race
 test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
@@ -151,7 +152,7 @@ test-race-long: kube-tool ## Run all tests of router, controllers and commands w
 
 .PHONY: test-flaws
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
-	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) $(ELECTION) -run Flaw
+	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE) -run Flaw
 
 .PHONY: test-seeds
 test-seeds: ## Run the seeds of test/seeds.txt, which once found a fault

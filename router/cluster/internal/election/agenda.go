@@ -1,12 +1,12 @@
 package election
 
 import (
-	"cmp"
 	"container/heap"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -86,9 +86,13 @@ func (m *Machine) setTimer(at time.Time, key Key, session wamp.ID) {
 
 // wakeAt derives a candidate again at the first tick from a time on.
 func (m *Machine) wakeAt(c *candidate, at time.Time) {
-	if c.wakesAt.IsZero() || at.Before(c.wakesAt) {
-		c.wakesAt = at
-		m.setTimer(at, c.key, c.entry.Session)
+	m.wakeSeatAt(c.seat, seatKey{c.key, c.entry.Session}, at)
+}
+
+func (m *Machine) wakeSeatAt(s *seat, key seatKey, at time.Time) {
+	if s.wakesAt.IsZero() || at.Before(s.wakesAt) {
+		s.wakesAt = at
+		m.setTimer(at, key.election, key.session)
 	}
 }
 
@@ -175,7 +179,7 @@ func (m *Machine) Tick() {
 		el := m.elections[t.key]
 		switch {
 		case t.session == 0:
-			m.expireLease(t.key)
+			m.ledger.Expire(t.key)
 			if el != nil && el.compareAt.Equal(t.at) {
 				m.enqueue(el)
 			}
@@ -314,6 +318,7 @@ func (m *Machine) reconcile(el *election) {
 	}
 	if !el.queued && len(el.seats) == 0 && !m.needsState(el.key) {
 		delete(m.elections, el.key)
+		m.ledger.Forget(el.key)
 	}
 }
 
@@ -338,9 +343,7 @@ func (m *Machine) needsState(key Key) bool {
 	return list.Held && !follows || m.failoverOf(key) != nil && m.ServiceFor(key) == ""
 }
 
-func compareKeys(a, b Key) int {
-	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
-}
+func compareKeys(a, b Key) int { return tenure.CompareKeys(a, b) }
 
 // sortedKeys returns the keys of a map in a fixed order, so that simulations are reproducible.
 func sortedKeys[V any](byKey map[Key]V) []Key {

@@ -10,6 +10,11 @@ import (
 
 var noTime time.Time
 
+type seatKey struct {
+	election Key
+	session  wamp.ID
+}
+
 // seat is what only its own router knows about a record.
 type seat struct {
 	phase      Phase
@@ -33,8 +38,6 @@ type seat struct {
 	standsInFor *Key
 	// cause is what the claim reports once it has won.
 	cause standing.Cause
-	// claimedAt is when the claim began to collect votes, in whichever term. It is zero while the claim waits.
-	claimedAt time.Time
 	// stepsBack reports that the holder has unregistered and registered again, which costs it the first place.
 	stepsBack bool
 	// cutOffEnded is when the router of the holder met the others again.
@@ -47,7 +50,6 @@ type seat struct {
 
 	name
 	permission
-	ballot
 	leaseSeat
 }
 

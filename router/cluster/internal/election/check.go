@@ -5,21 +5,16 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Check returns an error if an invariant of this router does not hold. Tests call it between steps. It reads all state.
 func (m *Machine) Check() error {
-	errs := []error{m.violation}
+	errs := []error{m.violation, m.ledger.Check()}
 	for _, key := range sortedKeys(m.elections) {
 		errs = append(errs, m.checkElection(m.elections[key]))
-	}
-	for _, key := range sortedKeys(m.territories.byElection) {
-		for _, t := range m.territories.byElection[key] {
-			errs = append(errs, m.checkTerritory(t))
-		}
 	}
 	return errors.Join(errs...)
 }
@@ -36,14 +31,14 @@ func (m *Machine) checkElection(el *election) error {
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		t := m.tenureOf(el.key, e)
-		if (t == nil) != (e.Standing().Phase == standing.Standby) || t != nil && t.Tenure != e.Standing().Tenure {
+		record, t := m.ledger.TenureOf(tenure.Seat{Election: el.key, Session: e.Session}, e.Member)
+		if (t == nil) != (e.Standing().Phase == standing.Standby) || record.Tenure != e.Standing().Tenure {
 			return fmt.Errorf("%s: the tenure of session %d differs from its record", el.key.URI, e.Session)
 		}
 		if e.Member != m.self {
 			continue
 		}
-		err := m.checkSeat(el, e)
+		err := errors.Join(m.checkSeat(el, e), m.checkOneTerm(record, t))
 		if err != nil {
 			return fmt.Errorf("%s: session %d: %w", el.key.URI, e.Session, err)
 		}
@@ -89,35 +84,21 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	}
 	key := serviceKey(procedure, id)
 	candidacy := m.list(key).FindSession(m.self, e.Session)
-	if candidacy != nil && candidacy.Standing().Phase.Holds() && !m.tenureOf(key, candidacy).territory.scope.contains(procedure) {
+	if candidacy != nil && candidacy.Standing().Phase.Holds() && !m.territoryOf(key, candidacy).Scope().Contains(procedure) {
 		return fmt.Errorf("it gets calls through %s, whose scope lacks the procedure", id)
 	}
 	return nil
 }
 
-// checkTerritory verifies the index, and that a session has no two terms for one procedure.
-func (m *Machine) checkTerritory(t *territory) error {
-	switch {
-	case len(t.tenures) == 0 && t.lease == nil:
-		return fmt.Errorf("%s: a territory is empty", t.election.URI)
-	case t.lease != nil && (t.lease != m.leases.byElection[t.election] || t.lease.territory != t):
-		return fmt.Errorf("%s: the lease of a territory is not in the table", t.election.URI)
+// checkOneTerm verifies that the session of a tenure has no second term for one of its procedures. t is nil for a standby.
+func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.Territory) error {
+	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
+	if !isActive(own) {
+		return nil
 	}
-	active := map[wamp.ID]*tenure{}
-	for _, own := range t.tenures {
-		if own.member == m.self && own.Phase.Holds() && own.Term != 0 {
-			active[own.session] = own
-		}
-	}
-	for _, other := range t.overlaps {
-		if !slices.Contains(other.overlaps, t) {
-			return fmt.Errorf("%s overlaps %s, but not the reverse", t.election.URI, other.election.URI)
-		}
-		for _, second := range other.tenures {
-			first := active[second.session]
-			if first != nil && first != second && second.Phase.Holds() && second.Term != 0 {
-				return fmt.Errorf("session %d holds both %s and %s", second.session, t.election.URI, other.election.URI)
-			}
+	for _, other := range m.ledger.Overlapping(t.Election(), own.Scope) {
+		if other != t && other.Has(isActive) {
+			return fmt.Errorf("it also holds %s", other.Election().URI)
 		}
 	}
 	return nil

@@ -118,7 +118,7 @@ func (m *Machine) describeUndeclared(c *candidate) {
 }
 
 // mayMissLeases reports whether a majority without this router may be granting leases.
-func (m *Machine) mayMissLeases() bool { return m.members.CutOff && !m.isMajority(1) }
+func (m *Machine) mayMissLeases() bool { return m.members.CutOff && !m.ledger.IsMajority(1) }
 
 func outlastsDeclaration(c *candidate) bool {
 	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == HandedOver) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -96,8 +97,8 @@ func (m *Machine) readServices() map[Key]*service {
 		}
 	}
 	for _, s := range all {
-		s.scope = newScope(s.scope.Procedures, s.scope.Patterns)
-		s.encoded = s.scope.encode()
+		s.scope = tenure.NewScope(s.scope.Procedures, s.scope.Patterns)
+		s.encoded = s.scope.Encode()
 		slices.SortFunc(s.listed, compareKeys)
 	}
 	return all
@@ -192,9 +193,9 @@ func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 
 // electionHeldBy returns the election in which a session is the holder for a procedure, or the zero value.
 func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
-	for _, t := range m.overlapping(procedure, "") {
-		if slices.ContainsFunc(t.tenures, func(own *tenure) bool { return own.session == session && own.Phase.Holds() }) {
-			return t.election
+	for _, t := range m.ledger.Overlapping(procedure, "") {
+		if t.Has(func(own tenure.Record) bool { return own.Session == session && own.Phase.Holds() }) {
+			return t.Election()
 		}
 	}
 	return Key{}
@@ -215,7 +216,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 	if s.Service != "" {
 		candidacy := m.list(serviceKey(c.key, s.Service)).FindSession(m.self, c.entry.Session)
 		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !alone {
-			waitFor(m.tenureOf(serviceKey(c.key, s.Service), candidacy).territory, c)
+			waitFor(m.territoryOf(serviceKey(c.key, s.Service), candidacy), c)
 			return
 		}
 		if candidacy != nil {
@@ -229,8 +230,8 @@ func (m *Machine) deriveGroup(c *candidate) {
 	key := serviceKey(c.key, wanted)
 	candidacy := m.list(key).FindSession(m.self, c.entry.Session)
 	if candidacy != nil && candidacy.Standing().Phase.Holds() {
-		held := m.tenureOf(key, candidacy).territory
-		if !held.scope.contains(c.key) {
+		held := m.territoryOf(key, candidacy)
+		if !held.Scope().Contains(c.key) {
 			waitFor(held, c)
 			if c.former != nil && m.isVacant(c.key) {
 				c.standsInFor = &key
@@ -339,8 +340,8 @@ func (m *Machine) regroup(c *candidate) {
 	}
 	// A record cannot join a service in which its session still has a tenure, and would be without one until that ends.
 	for _, t := range m.partners(c) {
-		if slices.ContainsFunc(t.tenures, func(partner *tenure) bool { return partner.session == session }) {
-			m.agenda.moving = append(m.agenda.moving, seatKey{t.election, session})
+		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
+			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
 		}
 	}
 	m.resign(c)
@@ -380,14 +381,14 @@ func (m *Machine) targetsOf(c *candidate) []Key {
 // partners returns the territories that are merged with the procedures of an outdated tenure, so that both have to end
 // before the next term. Their jobs stop before any of them pauses, and they finish their calls together. Otherwise a call
 // of one could wait for a procedure of another, which waits for that call.
-func (m *Machine) partners(c *candidate) (found []*territory) {
+func (m *Machine) partners(c *candidate) (found []*tenure.Territory) {
 	if !m.isOutdated(c) {
 		return nil
 	}
-	own := m.tenureOf(c.key, c.entry).territory
+	own := m.territoryOf(c.key, c.entry)
 	for _, target := range m.targetsOf(c) {
-		for _, t := range m.overlapping(target, m.declaredScope(target)) {
-			if !slices.Contains(own.overlaps, t) {
+		for _, t := range m.ledger.Overlapping(target, m.declaredScope(target)) {
+			if !own.Overlaps(t) {
 				found = append(found, t)
 			}
 		}
@@ -400,26 +401,26 @@ func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
 	if m.now.Sub(c.runOut.since) >= partnerPatience*c.finishWithin() {
 		return false
 	}
-	runsOut := func(t *tenure) bool { return t.RunsOut && t.session != c.entry.Session && t.member.Up.Load() }
-	return slices.ContainsFunc(m.partners(c), func(t *territory) bool { return slices.ContainsFunc(t.tenures, runsOut) })
+	runsOut := func(t tenure.Record) bool { return t.RunsOut && t.Session != c.entry.Session && t.Member.Up.Load() }
+	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(runsOut) })
 }
 
 // awaitsPartnerJob reports whether a regrouping serves on, because the job of a partner has not stopped.
 func (m *Machine) awaitsPartnerJob(c *candidate) bool {
-	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *territory) bool { return t.lease != nil })
+	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Leased() })
 }
 
 // awaitsPartnerCalls reports whether a regrouping keeps its tenure, because a partner may still have to call it. As for other
 // callbacks, that ends after half of finishWithin.
 func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
-	works := func(t *tenure) bool {
-		publishesIdle := t.member == m.self || t.member.Protocol.Load() >= protocol.Scopes
-		return t.Phase.Holds() && !t.Idle && publishesIdle && t.member.Up.Load()
+	works := func(t tenure.Record) bool {
+		publishesIdle := t.Member == m.self || t.Member.Protocol.Load() >= protocol.Scopes
+		return t.Phase.Holds() && !t.Idle && publishesIdle && t.Member.Up.Load()
 	}
 	if c.pool || m.now.Sub(c.phaseSince) >= c.finishWithin()/2 {
 		return false
 	}
-	return slices.ContainsFunc(m.partners(c), func(t *territory) bool { return slices.ContainsFunc(t.tenures, works) })
+	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(works) })
 }
 
 // ElectionOf returns the election that decides for the registration of a session of this router.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -48,7 +49,7 @@ type change struct {
 // hold makes one step of a holder.
 func (m *Machine) hold(c *candidate) {
 	m.deriveCutOff(c)
-	if !m.keepsMajority(c) && !c.next.Left && c.phase != Finishing {
+	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
 		c.next.Cause = standing.Recovered
 		m.regroup(c)
 		return
@@ -132,7 +133,7 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		return change{cause: standing.InstanceDrained}, true
 	case s.Term == 0: // it may hold the procedure only in order to hand it over
 		return change{regroups: true}, !s.Switching && !s.Drained
-	case s.Term < c.election.largestTerm && !m.hasRival(m.tenureOf(c.key, c.entry), m.needsMajority(c.list)):
+	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()):
 		// Another callee was active on the other side of a split. A fence would refuse this term for ever.
 		return change{regroups: true, cause: standing.Recovered}, true
 	}
@@ -300,7 +301,7 @@ func (m *Machine) mayProceed(c *candidate, next change) bool {
 func (m *Machine) mayPause(c *candidate, next change) bool {
 	switch {
 	case m.awaitsJob(c):
-		waitFor(m.ownLease(c).territory, c)
+		waitFor(m.ownLease(c), c)
 		return false
 	case next.regroups:
 		m.poll(c)
@@ -400,18 +401,18 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 // another finishWithin. Where the policy chooses the callee, a handover pauses no call, and waits only for those with a term.
 func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
-	scope := scopeOfProcedure(c.key)
-	t := m.tenureOf(c.key, c.entry)
+	scope := tenure.ScopeOf(c.key)
+	t := m.territoryOf(c.key, c.entry)
 	switch {
 	case t != nil:
-		scope = t.territory.scope
+		scope = t.Scope()
 	case m.declared[c.key] != nil:
 		scope = m.declared[c.key].scope
 	}
 	switch callee := c.entry.Handle.(type) {
 	case contract.ServiceCallee:
 		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
-			return scope.contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
+			return scope.Contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
 		}, ended)
 	case contract.WorkingCallee:
 		work = callee.Unfinished(c.procedure.ID, ended)

@@ -7,12 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the requests of callees for the lease. leasetable.go has what routers know about it.
+// This file has the requests of callees for the lease. Package tenure decides whether they may have it.
 
 const (
 	// defaultLeaseDuration applies where the declaration has none.
@@ -54,8 +55,6 @@ type leaseSeat struct {
 	// told has the last answer to each job that runs. A job is known by the procedure that its requests name. A callee has
 	// several in one election when its services were merged, and they share the lease.
 	told map[Key]Grant
-	// acks has the last serial that each router has acknowledged, by its stable name: two runs of it count once.
-	acks map[string]uint64
 	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
 	endsAt time.Time
 	// duration is that of the last renewal.
@@ -68,9 +67,9 @@ type leaseRequest struct {
 	done              func(Grant)
 	duration          time.Duration
 	askedAt, answerBy time.Time
-	// term, serial and renewedAt are those of the renewal that the request has caused; zero before that.
-	term, serial uint64
-	renewedAt    time.Time
+	// renewal is the one that the request has caused, at renewedAt; zero before that.
+	renewal   tenure.Renewal
+	renewedAt time.Time
 	// awaitsAcks reports that the answer is due, and waits for the routers to acknowledge that renewal.
 	awaitsAcks bool
 }
@@ -139,7 +138,7 @@ func (m *Machine) serveNow(c *candidate) {
 // goesFirst reports whether the lease requests of a seat are served ahead of the agenda: its job runs, or may begin. The
 // rest of a handover waits for its turn, since that work would delay the renewals of other services.
 func (m *Machine) goesFirst(key Key, session wamp.ID, s *seat) bool {
-	return s.phase == Active || s.phase.holds() && m.leases.byElection[key].isHeldBy(session)
+	return s.phase == Active || s.phase.holds() && m.hasLease(key, session)
 }
 
 // deriveHolder derives a holder ahead of the agenda until its record is up to date, which serves its lease requests. So a
@@ -166,9 +165,9 @@ func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 // takes the lease again.
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
-	if !m.leases.byElection[elections[0]].isHeldBy(session) {
-		for _, t := range m.overlapping(procedure, "") {
-			elections = append(elections, t.election)
+	if !m.hasLease(elections[0], session) {
+		for _, t := range m.ledger.Overlapping(procedure, "") {
+			elections = append(elections, t.Election())
 		}
 	}
 	named := m.sessions[session].hasNamed(procedure)
@@ -179,14 +178,7 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 		maps.DeleteFunc(c.told, func(job Key, _ Grant) bool { return ends(job) })
 	}
 	for _, key := range elections {
-		l := m.leases.byElection[key]
-		if !l.isHeldBy(session) {
-			continue
-		}
-		maps.DeleteFunc(l.jobs, func(job Key, until time.Time) bool { return ends(job) || !m.now.Before(until) })
-		if len(l.jobs) == 0 {
-			m.publishLease(key, &lease{session: session, term: l.term, until: l.until}, false)
-		}
+		m.ledger.Release(tenure.Seat{Election: key, Session: session}, ends)
 	}
 }
 
@@ -210,20 +202,11 @@ func (m *Machine) Retire(id wamp.ID) (leased bool) {
 		}
 	}
 	for key := range s.seats {
-		if m.leases.byElection[key].isHeldBy(id) {
+		if m.hasLease(key, id) {
 			return true
 		}
 	}
 	return false
-}
-
-// ownLease returns the lease of a candidate if it lasts, else nil.
-func (m *Machine) ownLease(c *candidate) *lease {
-	l := m.leases.byElection[c.key]
-	if !l.isHeldBy(c.entry.Session) {
-		return nil
-	}
-	return l
 }
 
 // mustStop reports whether the job of a holder is asked to stop.
@@ -239,28 +222,14 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 		return false
 	case told.Held && told.Term != c.next.Term: // the job of the former term has to stop first
 		return false
-	case c.backed && !m.table.Backed(c.binding, m.now), !m.mayRunJob(c, procedure):
+	case !m.mayRunJob(c, procedure):
 		return false
-	case m.overlapsOtherLease(c), m.ownLease(c) == nil && m.awaitsIncumbents(c, procedure):
+	case !m.ledger.MayRenew(c.id()), m.ownLease(c) == nil && m.awaitsIncumbents(c, procedure):
 		return false
 	case !m.mustStop(c):
 		return true
 	}
 	return m.ownLease(c) != nil && told.Held && !m.isOverdue(c)
-}
-
-// overlapsOtherLease reports whether a lease of another session overlaps the tenure of a holder, as after a split.
-func (m *Machine) overlapsOtherLease(c *candidate) bool {
-	if m.table.Flaw.Is(flaw.IgnoredLease) {
-		return false
-	}
-	for _, t := range m.overlapping(c.key, c.next.Scope) {
-		if t.lease != nil && t.lease.session != c.entry.Session {
-			waitFor(t, c)
-			return true
-		}
-	}
-	return false
 }
 
 // isOverdue reports whether the time of a job to stop is over, so that renewals end.
@@ -335,76 +304,39 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
 	}
-	if r.serial == 0 {
+	if r.renewal == (tenure.Renewal{}) {
 		if !m.mayLease(c, r.Procedure) {
 			return grant, true
 		}
-		r.serial = m.renewLease(c, r.Procedure, r.duration)
-		r.term = c.next.Term
+		c.endsAt = m.now.Add(r.duration)
+		c.duration = r.duration
+		r.renewal = m.ledger.Renew(c.id(), r.Procedure, r.duration)
 		r.renewedAt = m.now
 	}
-	if m.ownLease(c) == nil || !c.phase.holds() || c.next.Term != r.term || !m.mayRunJob(c, r.Procedure) {
+	if !m.ledger.Stands(c.id(), r.renewal) || !m.mayRunJob(c, r.Procedure) {
 		return grant, true
 	}
-	confirmed := m.isConfirmed(c, r.serial)
-	if !confirmed && m.now.Sub(r.renewedAt) >= min(voteWait, r.duration/4) {
-		r.serial = 0 // the renewal is sent again, since a link may have lost it
+	confirmed := m.ledger.Confirmed(c.id(), r.renewal)
+	if !confirmed && m.now.Sub(r.renewedAt) >= min(tenure.VoteWait, r.duration/4) {
+		r.renewal = tenure.Renewal{} // the renewal is sent again, since a link may have lost it
 	}
 	if !confirmed && m.now.Sub(r.askedAt) >= r.duration {
 		return grant, true
 	}
 	grant.Held = true
-	grant.Term = r.term
+	grant.Term = c.next.Term
 	grant.Recalled = m.mustStop(c)
 	return grant, confirmed
 }
 
-// renewLease makes the lease of a holder last for a duration from now, and returns the serial of that change.
-func (m *Machine) renewLease(c *candidate, job Key, duration time.Duration) uint64 {
-	c.endsAt = m.now.Add(duration)
-	c.duration = duration
-	l := &lease{session: c.entry.Session, term: c.next.Term, until: c.endsAt.Add(leaseMargin(duration))}
-	old := m.ownLease(c)
-	if old != nil && old.until.After(l.until) { // the duration was longer then
-		l.until = old.until
-	}
-	if old != nil {
-		l.jobs = old.jobs
-	}
-	if l.jobs == nil {
-		l.jobs = map[Key]time.Time{}
-	}
-	l.jobs[job] = l.until
-	l.territory = m.tenureOf(c.key, c.entry).territory
-	m.publishLease(c.key, l, m.needsMajority(c.list))
-	return l.serial
-}
-
-// isConfirmed reports whether enough routers know a renewal, and the holder still has their votes.
-func (m *Machine) isConfirmed(c *candidate, serial uint64) bool {
-	if !m.needsMajority(c.list) {
-		return true
-	}
-	knowing := 1
-	for _, acked := range c.acks {
-		if acked >= serial {
-			knowing++
-		}
-	}
-	return (m.isMajority(knowing) || m.table.Flaw.Is(flaw.UnconfirmedLease)) && m.table.Backed(c.binding, m.now)
-}
-
 func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
+	m.ledger.OnLeaseAck(from, ack)
 	el := m.elections[ack.Election]
 	if el == nil || el.seats[ack.Session] == nil {
 		return
 	}
 	s := el.seats[ack.Session]
-	if s.acks == nil {
-		s.acks = map[string]uint64{}
-	}
-	s.acks[from.Replica] = max(s.acks[from.Replica], ack.Serial)
-	if !slices.ContainsFunc(s.requests, func(r *leaseRequest) bool { return r.serial != 0 && r.awaitsAcks }) {
+	if !slices.ContainsFunc(s.requests, func(r *leaseRequest) bool { return r.renewal != tenure.Renewal{} && r.awaitsAcks }) {
 		return
 	}
 	c := m.lookUp(ack.Election, ack.Session)

@@ -4,10 +4,10 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -92,7 +92,6 @@ type Machine struct {
 	rules  contract.Rules
 
 	now     time.Time
-	started time.Time
 	members Members
 
 	// declared has the services in the declarations of this router.
@@ -104,16 +103,13 @@ type Machine struct {
 	// refusals has, for sessions of this router, the procedures that they could not register with the policy single.
 	refusals map[wamp.ID]map[Key]refusal
 	// sessions has the sessions of this router that have a seat or are about to end.
-	sessions    map[wamp.ID]*session
-	territories territories
-	leases      leaseTable
+	sessions map[wamp.ID]*session
+	// ledger has the votes, terms and leases.
+	ledger      *tenure.Ledger
 	switchovers []*switchover
 	// runOuts has the run-outs of sessions of this router.
 	runOuts map[wamp.ID]*runOut
 	agenda  agenda
-
-	// maxTerm is at least every term that this router has seen. endedTerm is the largest one that it has seen end.
-	maxTerm, endedTerm uint64
 
 	cache cache
 	// violation is the first change of phase that is not legal; see Check.
@@ -137,8 +133,6 @@ type election struct {
 	seats map[wamp.ID]*seat
 	// tenured has the sessions whose seat is not in phase Standby.
 	tenured map[wamp.ID]struct{}
-	// largestTerm is the largest term in which a candidate is known to have been active.
-	largestTerm uint64
 	// places has the places of instances that were lost with their router, by identity.
 	places map[uint64]RememberedPlace
 	// history is empty unless the election is that of a service.
@@ -171,25 +165,23 @@ type session struct {
 
 // New returns the machine of a router that knows no records.
 func New(host Host, table *registry.Table, self *registry.Member, logger *slog.Logger) *Machine {
-	return &Machine{
+	m := &Machine{
 		host: host, table: table, self: self, logger: logger,
-		elections:   map[Key]*election{},
-		rosters:     map[Key]map[wamp.ID]*roster{},
-		refusals:    map[wamp.ID]map[Key]refusal{},
-		sessions:    map[wamp.ID]*session{},
-		runOuts:     map[wamp.ID]*runOut{},
-		territories: newTerritories(),
-		leases:      leaseTable{byElection: map[Key]*lease{}},
+		elections: map[Key]*election{},
+		rosters:   map[Key]map[wamp.ID]*roster{},
+		refusals:  map[wamp.ID]map[Key]refusal{},
+		sessions:  map[wamp.ID]*session{},
+		runOuts:   map[wamp.ID]*runOut{},
 	}
+	m.ledger = tenure.New(ledgerHost{m}, table, self)
+	return m
 }
 
 // SetTime begins a step, and sets its time.
 func (m *Machine) SetTime(now time.Time) {
 	m.now = now
 	m.agenda.derived = 0
-	if m.started.IsZero() {
-		m.started = now
-	}
+	m.ledger.SetTime(now)
 }
 
 // SetRules replaces the rules. They apply from the next [Machine.Declare] on.
@@ -301,15 +293,6 @@ func (m *Machine) list(key Key) *registry.CalleeList {
 // needsMajority reports whether the holder of a list gets calls only while a majority of the routers backs it.
 func (m *Machine) needsMajority(list *registry.CalleeList) bool {
 	return list.Exclusive && m.table.Quorum.Load() != 0
-}
-
-func (m *Machine) isMajority(routers int) bool {
-	quorum := m.table.Quorum.Load()
-	return int64(2*routers) > quorum || (m.table.Flaw.Is(flaw.HalfIsMajority) && int64(2*routers) == quorum)
-}
-
-func (m *Machine) send(to *registry.Member, message Message) {
-	m.Out.Messages = append(m.Out.Messages, Envelope{To: to, Message: message})
 }
 
 // add adds a value to a set, which may be nil.

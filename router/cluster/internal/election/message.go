@@ -3,13 +3,14 @@ package election
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Message is a *VoteRequest, *Vote, *News or *LeaseAck. Messages between two routers arrive in order, behind the changes
 // of the sender's list, or the link breaks.
-type Message interface{ isMessage() }
+type Message any
 
 // Envelope is a message with its receiver.
 type Envelope struct {
@@ -17,19 +18,12 @@ type Envelope struct {
 	Message Message
 }
 
-// VoteRequest asks for a vote for the tenure in a record.
-type VoteRequest struct {
-	Election    Key
-	Stamp, Term uint64
-}
-
-// Vote answers a VoteRequest. Binding reports that it counts for a majority. Ended is the largest term that the sender
-// knows to have ended. A vote with only that field follows each greeting, so that terms outlive the routers that saw them.
-type Vote struct {
-	Request          VoteRequest
-	Granted, Binding bool
-	Ended            uint64
-}
+// The messages that package tenure defines.
+type (
+	VoteRequest = tenure.VoteRequest
+	Vote        = tenure.Vote
+	LeaseAck    = tenure.LeaseAck
+)
 
 // News has what the records do not say about an election. The names of its fields are part of the protocol.
 type News struct {
@@ -37,33 +31,33 @@ type News struct {
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
 	Places      []RememberedPlace `cbor:",omitempty"`
-	// Session, Term and Serial identify a change of the lease. Serial is 0 if there is no lease, and Remaining if it was
-	// released. Scope is empty in a renewal whose receiver has it.
+	// The other fields are those of a tenure.LeaseNews. Serial is 0 if there is no lease.
 	Session      wamp.ID
 	Term, Serial uint64
 	Remaining    time.Duration
 	Scope        Scope
-	// Confirm asks for a LeaseAck.
-	Confirm bool
+	Confirm      bool
 }
 
-// LeaseAck acknowledges a renewal. The names of its fields are part of the protocol.
-type LeaseAck struct {
-	Election Key
-	Session  wamp.ID
-	Serial   uint64
+func newsOf(l *tenure.LeaseNews) *News {
+	return &News{
+		Election: l.Election, Session: l.Session, Term: l.Term, Serial: l.Serial,
+		Remaining: l.Remaining, Scope: l.Scope, Confirm: l.Confirm,
+	}
 }
 
-func (*VoteRequest) isMessage() {}
-func (*Vote) isMessage()        {}
-func (*News) isMessage()        {}
-func (*LeaseAck) isMessage()    {}
+func (n *News) lease() *tenure.LeaseNews {
+	return &tenure.LeaseNews{
+		Seat: tenure.Seat{Election: n.Election, Session: n.Session}, Term: n.Term, Serial: n.Serial,
+		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm,
+	}
+}
 
 // Receive handles a message of another router.
 func (m *Machine) Receive(from *registry.Member, message Message) {
 	switch message := message.(type) {
 	case *VoteRequest:
-		m.onVoteRequest(from, message)
+		m.ledger.OnVoteRequest(from, message)
 	case *Vote:
 		m.onVote(from, message)
 	case *News:
@@ -75,21 +69,21 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 
 // Greeting returns what a router with new links may have missed. It must be sent ahead of the list.
 func (m *Machine) Greeting() (messages []Message) {
-	if m.endedTerm != 0 {
-		messages = append(messages, &Vote{Ended: m.endedTerm})
+	if m.ledger.EndedTerm() != 0 {
+		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})
 	}
 	all := map[Key]*News{}
-	for key, l := range m.leases.byElection {
-		all[key] = m.newsOf(key, l, true)
+	for _, l := range m.ledger.Leases() {
+		all[l.Election] = newsOf(l)
 	}
 	for key, el := range m.elections {
-		if el.largestTerm == 0 {
+		if m.ledger.LargestTerm(key) == 0 {
 			continue
 		}
 		if all[key] == nil {
 			all[key] = &News{Election: key}
 		}
-		all[key].LargestTerm = el.largestTerm
+		all[key].LargestTerm = m.ledger.LargestTerm(key)
 		all[key].Places = m.placesOf(el)
 	}
 	for _, key := range sortedKeys(all) {
@@ -99,16 +93,15 @@ func (m *Machine) Greeting() (messages []Message) {
 }
 
 func (m *Machine) onNews(from *registry.Member, news *News) {
-	m.maxTerm = max(m.maxTerm, news.LargestTerm, news.Term)
 	if news.LargestTerm != 0 {
 		el := m.election(news.Election)
-		el.largestTerm = max(el.largestTerm, news.LargestTerm)
+		m.ledger.NoteLargestTerm(el.key, news.LargestTerm)
 		for _, p := range news.Places {
 			m.rememberPlace(el, p)
 		}
 		m.enqueue(el)
 	}
 	if news.Serial != 0 {
-		m.onLeaseNews(from, news)
+		m.ledger.OnLeaseNews(from, news.lease())
 	}
 }

@@ -108,7 +108,7 @@ func (m *Machine) forbids(session wamp.ID) func(Key) bool {
 func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	forbids := m.forbids(session)
-	if before != (Key{}) && s.scope.contains(before) && !slices.Contains(s.scope.Patterns, before) && forbids(before) {
+	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && forbids(before) {
 		return before
 	}
 	procedures := slices.Clone(s.listed)

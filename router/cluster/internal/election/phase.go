@@ -80,7 +80,6 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	}
 	if to == Standby {
 		c.next.Tenure = standing.Tenure{}
-		c.ballot = ballot{}
 		delete(c.election.tenured, session)
 	} else {
 		add(&c.election.tenured, session)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/succession"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -50,7 +51,7 @@ func (r *roster) has(procedure Key) bool {
 // serves reports whether a procedure is registered, or a pattern that gets its calls.
 func (r *roster) serves(procedure Key) bool {
 	for pattern := range r.patterns {
-		if selects(pattern, procedure) {
+		if tenure.Selects(pattern, procedure) {
 			return true
 		}
 	}
@@ -197,11 +198,7 @@ func (m *Machine) noteRosterChange(service Key, e *registry.Entry) {
 	if len(el.seats) > 0 {
 		m.enqueue(el)
 	}
-	key := tenureKey{seatKey{service, e.Session}, e.Member.ID}
-	t := m.territories.tenures[key]
-	if t != nil && t.Scope == "" {
-		add(&m.territories.unscoped, key)
-	}
+	m.ledger.NoteRegistered(tenure.Seat{Election: service, Session: e.Session}, e.Member)
 }
 
 // proceduresOf returns the sorted procedures that a session has in a service.

@@ -105,11 +105,11 @@ func (w *world) noteCrash() {
 		if m == nil {
 			continue
 		}
-		largest = max(largest, m.maxTerm)
-		for _, l := range m.leases.byElection {
-			running := w.instanceOf(l.session).job
-			if l.lasts() && l.term == running.term && l.until.Sub(m.now) >= running.until.Sub(w.now) {
-				known[l.session/100-1] = true
+		largest = max(largest, w.routers[i].ledgerField("maxTerm").Uint())
+		for _, l := range m.ledger.Leases() {
+			running := w.instanceOf(l.Session).job
+			if l.Remaining > 0 && l.Term == running.term && l.Remaining >= running.until.Sub(w.now) {
+				known[l.Session/100-1] = true
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func (w *world) isRepaired() bool {
 // unfinished returns what a repaired world has yet to reach, or "".
 func (w *world) unfinished() string {
 	version := w.routers[0].version
-	want, insists := w.stage.scenario.holder(version)
+	want, insists := w.stage.scenario.holder(version, w.switched)
 	for _, procedure := range procedures {
 		_, a := w.admitted(0, procedure)
 		_, b := w.admitted(1, procedure)

@@ -5,10 +5,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"slices"
 	"time"
-
-	"github.com/google/btree"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
@@ -115,7 +114,7 @@ func (r *router) start() {
 	r.run++
 	r.records = nil
 	r.machine = New(r, r.table(), r.self(), slog.New(slog.DiscardHandler))
-	r.machine.leases.serial = firstSerial << r.index
+	r.ledgerField("serial").SetUint(firstSerial << r.index)
 	if r.stage.scenario.quickRestart {
 		r.machine.SetTime(r.clock().Add(-quickLease * 3 / 2))
 	}
@@ -145,15 +144,12 @@ func (r *router) load() {
 		}
 	}
 	r.machine.host = r
-	all := &r.machine.territories
-	all.parts = btree.NewWithFreeListG(16, isBefore, btree.NewFreeListG[part](0))
-	for _, territories := range all.byElection {
-		for _, t := range territories {
-			for _, p := range t.scope.parts(t) {
-				all.parts.ReplaceOrInsert(p)
-			}
-		}
-	}
+	r.ledgerField("host").Set(reflect.ValueOf(ledgerHost{r.machine}))
+}
+
+// ledgerField returns a private field of the router's ledger, which the search copies like all other state.
+func (r *router) ledgerField(name string) reflect.Value {
+	return settable(reflect.ValueOf(r.machine.ledger).Elem().FieldByName(name))
 }
 
 // procedure returns a procedure of the table, and adds it if there is none.

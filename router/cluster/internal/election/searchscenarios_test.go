@@ -201,14 +201,15 @@ func (s *scenario) size() int { return cmp.Or(s.routers, 3) }
 func (s *scenario) isPool() bool { return isOpen(s.invoke) }
 
 // holder returns the instance that a version of the declarations leads to. insists reports that it does so after faults too.
-func (s *scenario) holder(version int) (name string, insists bool) {
+// A switchover overrides the preference.
+func (s *scenario) holder(version int, switched bool) (name string, insists bool) {
 	switch {
 	case strings.HasSuffix(s.edit.versions[version], "!"):
 		return "B", true
 	case s.invoke == registry.Last:
 		return "B", false
 	}
-	return "A", s.prefersA
+	return "A", s.prefersA && !switched
 }
 
 func (s *scenario) String() string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -29,17 +30,17 @@ var shared = map[reflect.Type]bool{
 }
 
 // notCopied are the fields that a copy shares or rebuilds.
-var notCopied = map[string]bool{"logger": true, "parts": true}
+var notCopied = map[string]bool{"logger": true}
 
 // notCompared are the fields that follow from others, or only count.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
-	"Derivations": true, "overlaps": true, "scope": true, "servedVersion": true,
+	"Derivations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true,
 }
 
 // memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
 var memory = map[string]time.Duration{
-	"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": voteWait, "claimedAt": voteWait,
+	"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
 	"earlier": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
 }
 
@@ -282,7 +283,7 @@ func (r *reflection) walkStruct(v reflect.Value, memory time.Duration) {
 			s.phaseSince = noTime
 		}
 		r.add(uint64(r.now.Sub(cmp.Or(s.phaseSince, r.now))))
-		r.walkFields(reflect.ValueOf(&s).Elem())
+		r.walkFields(v)
 	default:
 		r.walkFields(v)
 	}

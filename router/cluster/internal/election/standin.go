@@ -3,6 +3,7 @@ package election
 import (
 	"slices"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -58,9 +59,9 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	for _, service := range services {
 		found = append(found, m.proceduresOf(service, c.entry.Session)...)
 	}
-	for seat := range m.tenureOf(c.key, c.entry).territory.waiting {
-		if seat.session == c.entry.Session && m.ServiceFor(seat.election) != "" {
-			found = append(found, seat.election)
+	for _, seat := range m.territoryOf(c.key, c.entry).Waiting() {
+		if seat.Session == c.entry.Session && m.ServiceFor(seat.Election) != "" {
+			found = append(found, seat.Election)
 		}
 	}
 	slices.SortFunc(found, compareKeys)
@@ -69,17 +70,17 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 
 // isVacant reports whether no holder has a procedure in its scope.
 func (m *Machine) isVacant(procedure Key) bool {
-	holds := func(t *tenure) bool { return t.Phase.Holds() }
-	return !slices.ContainsFunc(m.overlapping(procedure, ""), func(t *territory) bool { return slices.ContainsFunc(t.tenures, holds) })
+	holds := func(t tenure.Record) bool { return t.Phase.Holds() }
+	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.Territory) bool { return t.Has(holds) })
 }
 
-// appointer returns the tenure for which a record is a stand-in, or nil if that tenure has ended or is no longer outdated.
-func (m *Machine) appointer(c *candidate) *tenure {
+// appointer returns the holder for which a record is a stand-in, or nil if its tenure has ended or is no longer outdated.
+func (m *Machine) appointer(c *candidate) *candidate {
 	holder := m.find(*c.standsInFor, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
 		return nil
 	}
-	return m.tenureOf(holder.key, holder.entry)
+	return holder
 }
 
 // deriveStandIn ends the appointment of a stand-in whose claim is no longer needed, or has won.
@@ -102,7 +103,7 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 	case !m.mayStandIn(c, appointer):
 		m.resign(c)
 	case c.phase == Standby:
-		c.former = new(appointer.Tenure)
+		c.former = new(appointer.next.Tenure)
 		m.beginClaim(c)
 		c.former = nil
 	default:
@@ -111,10 +112,10 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 }
 
 // mayStandIn is mayClaim for a stand-in. Claims that wait for the appointer do not precede the stand-in.
-func (m *Machine) mayStandIn(c *candidate, appointer *tenure) bool {
+func (m *Machine) mayStandIn(c, appointer *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
 	if !c.entry.Eligible() || c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry {
 		return false
 	}
-	return !m.isPreceded(c, true, appointer.territory.overlaps)
+	return !m.isPreceded(c, true, m.territoryOf(appointer.key, appointer.entry))
 }

@@ -287,7 +287,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		switching := e != nil && e.Standing().Switching
 		holds = holds || switching && e.Standing().Phase.Holds()
 		awaitsSuccessor = awaitsSuccessor || switching && e.Standing().Phase == standing.HandedOver
-		leased = leased || m.leases.byElection[key].isHeldBy(o.from)
+		leased = leased || m.hasLease(key, o.from)
 	}
 	mayGiveUp := holds && !o.handedOver
 	overdue := mayGiveUp && !o.force && m.isSwitchoverOverdue(o)

@@ -1,4 +1,4 @@
-package election
+package tenure
 
 import (
 	"slices"
@@ -17,14 +17,14 @@ type Scope struct {
 	Procedures, Patterns []Key
 }
 
-// newScope returns the scope of some procedures and patterns. It leaves out what another pattern selects, so that
+// NewScope returns the scope of some procedures and patterns. It leaves out what another pattern selects, so that
 // an entry which only changes the settings of a procedure does not change the scope.
-func newScope(procedures, patterns []Key) Scope {
+func NewScope(procedures, patterns []Key) Scope {
 	var s Scope
-	slices.SortFunc(patterns, compareKeys)
+	slices.SortFunc(patterns, CompareKeys)
 	prefix := -1 // the last prefix that was kept; those that it selects follow it directly
 	for _, key := range patterns {
-		if prefix >= 0 && selects(s.Patterns[prefix], key) {
+		if prefix >= 0 && Selects(s.Patterns[prefix], key) {
 			continue
 		}
 		if key.Match == registry.Prefix {
@@ -32,17 +32,18 @@ func newScope(procedures, patterns []Key) Scope {
 		}
 		s.Patterns = append(s.Patterns, key)
 	}
-	s.Procedures = slices.DeleteFunc(procedures, s.contains)
-	slices.SortFunc(s.Procedures, compareKeys)
+	s.Procedures = slices.DeleteFunc(procedures, s.Contains)
+	slices.SortFunc(s.Procedures, CompareKeys)
 	return s
 }
 
-func scopeOfProcedure(key Key) Scope { return Scope{Procedures: []Key{key}} }
+// ScopeOf returns the scope that has one procedure.
+func ScopeOf(key Key) Scope { return Scope{Procedures: []Key{key}} }
 
-// contains reports whether a procedure is in the scope.
-func (s Scope) contains(key Key) bool {
-	_, named := slices.BinarySearchFunc(s.Procedures, key, compareKeys)
-	return named || slices.ContainsFunc(s.Patterns, func(pattern Key) bool { return selects(pattern, key) })
+// Contains reports whether a procedure is in the scope.
+func (s Scope) Contains(key Key) bool {
+	_, named := slices.BinarySearchFunc(s.Procedures, key, CompareKeys)
+	return named || slices.ContainsFunc(s.Patterns, func(pattern Key) bool { return Selects(pattern, key) })
 }
 
 func (s Scope) isEmpty() bool { return len(s.Procedures)+len(s.Patterns) == 0 }
@@ -51,8 +52,8 @@ func asEntry(key Key) *v1alpha1.ServiceProcedure {
 	return &v1alpha1.ServiceProcedure{URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
 }
 
-// selects reports whether a pattern of a service selects a procedure.
-func selects(pattern, key Key) bool {
+// Selects reports whether a pattern of a service selects a procedure.
+func Selects(pattern, key Key) bool {
 	if pattern.Realm != key.Realm || !strings.HasPrefix(key.URI, head(pattern)) {
 		return false
 	}
@@ -79,8 +80,8 @@ type encodedKey struct {
 	URI   string
 }
 
-// encode returns the scope as it stands in a record. Equal scopes have equal encodings.
-func (s Scope) encode() cbor.ByteString {
+// Encode returns the scope as it stands in a record. Equal scopes have equal encodings.
+func (s Scope) Encode() cbor.ByteString {
 	short := func(keys []Key) (encoded []encodedKey) {
 		for _, key := range keys {
 			encoded = append(encoded, encodedKey{Match: key.Match, URI: key.URI})

@@ -1,0 +1,128 @@
+package election
+
+import (
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election/tenure"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// This file connects the machine to its tenure.Ledger, which has the votes, terms and leases.
+
+// VoteLife is how long a router must keep the records of another one after their links broke.
+const VoteLife = tenure.VoteLife
+
+// Scope is a set of procedures.
+type Scope = tenure.Scope
+
+// ledgerHost implements tenure.Host, whose comments describe the methods.
+type ledgerHost struct{ m *Machine }
+
+func (h ledgerHost) Peers() []*registry.Member { return h.m.host.Peers() }
+
+func (h ledgerHost) HasAllLists() bool { return h.m.host.HasAllLists() }
+
+func (h ledgerHost) Exclusive(election Key) bool { return h.m.list(election).Exclusive }
+
+func (h ledgerHost) LeaseDuration(election Key) time.Duration {
+	return leaseDuration(h.m.failoverOf(election))
+}
+
+func (h ledgerHost) DeclaredScope(election Key) cbor.ByteString { return h.m.declaredScope(election) }
+
+func (h ledgerHost) RegisteredScope(s tenure.Seat) cbor.ByteString {
+	return tenure.NewScope(h.m.proceduresOf(s.Election, s.Session), nil).Encode()
+}
+
+func (h ledgerHost) Send(to *registry.Member, message any) {
+	lease, ok := message.(*tenure.LeaseNews)
+	if ok {
+		message = newsOf(lease)
+	}
+	h.m.Out.Messages = append(h.m.Out.Messages, Envelope{To: to, Message: message})
+}
+
+func (h ledgerHost) Wake(s tenure.Seat) { h.m.wakeSession(s.Election, s.Session) }
+
+func (h ledgerHost) WakeAt(s tenure.Seat, at time.Time) {
+	h.m.wakeSeatAt(h.m.elections[s.Election].seats[s.Session], seatKey{s.Election, s.Session}, at)
+}
+
+func (h ledgerHost) ExpireAt(election Key, at time.Time) { h.m.setTimer(at, election, 0) }
+
+func (h ledgerHost) LeaseChanged(election Key) {
+	h.m.Out.Changed = append(h.m.Out.Changed, election)
+	h.m.Wake(election)
+}
+
+// id returns the name of a candidate in the ledger.
+func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
+
+// noteTenure passes a change of a record to the ledger. Either entry may be nil. list is from before the change.
+func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next *registry.Entry) {
+	isTenured := func(e *registry.Entry) bool { return e != nil && e.Standing().Phase != standing.Standby }
+	switch {
+	case isTenured(next):
+		r := tenure.Record{Member: next.Member, Session: next.Session, Stamp: next.Stamp, Place: next.Place(), Tenure: next.Standing().Tenure}
+		if r.Term == 0 {
+			holder := holderOf(list)
+			r.FollowsTerm = holder != nil && holder.Session != r.Session && list.Tenure(holder).Term != 0
+		}
+		m.ledger.Observe(el.key, r)
+	case isTenured(old):
+		m.ledger.Observe(el.key, tenure.Record{Member: old.Member, Session: old.Session})
+	}
+}
+
+// territoryOf returns the territory of the tenure in a record, or nil.
+func (m *Machine) territoryOf(election Key, e *registry.Entry) *tenure.Territory {
+	_, t := m.ledger.TenureOf(tenure.Seat{Election: election, Session: e.Session}, e.Member)
+	return t
+}
+
+// waitFor derives a candidate again when a territory changes.
+func waitFor(t *tenure.Territory, c *candidate) { t.Await(c.id()) }
+
+// Votes returns the binding votes of a candidate of this router, which its calls are checked against.
+func (m *Machine) Votes(election Key, e *registry.Entry) []registry.Vote {
+	return m.ledger.Votes(tenure.Seat{Election: election, Session: e.Session})
+}
+
+// NoteList must be called when the list of another router has arrived, and with it its leases.
+func (m *Machine) NoteList() { m.ledger.NoteList() }
+
+// hasLease reports whether a session has the lease of an election.
+func (m *Machine) hasLease(election Key, session wamp.ID) bool {
+	lessee, t := m.ledger.LeaseOf(election)
+	return t != nil && lessee == session
+}
+
+// ownLease returns the territory of the lease that a candidate has, or nil.
+func (m *Machine) ownLease(c *candidate) *tenure.Territory {
+	lessee, t := m.ledger.LeaseOf(c.key)
+	if lessee != c.entry.Session {
+		return nil
+	}
+	return t
+}
+
+// leaseCovers reports whether a lease has a procedure in its scope. c, unless it is nil, is derived when that lease ends.
+func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
+	t := m.ledger.LeaseOver(procedure)
+	if t != nil && c != nil {
+		waitFor(t, c)
+	}
+	return t != nil
+}
+
+// LeaseOf returns the session that has the lease of an election, or 0. stops reports that its job is asked to stop, which
+// only its own router knows.
+func (m *Machine) LeaseOf(election Key) (session wamp.ID, stops bool) {
+	session, _ = m.ledger.LeaseOf(election)
+	el := m.elections[election]
+	return session, el != nil && el.seats[session] != nil && phases[el.seats[session].phase].handsOver
+}

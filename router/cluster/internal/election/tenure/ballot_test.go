@@ -1,0 +1,345 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.count(Pending)
+	b.count(Pending)
+	expect(t, "requests", len(take[*VoteRequest](b)), 2)
+	expect(t, "the vote backs a holder", b.answer(b.r2, true, true), false)
+	b.count(Pending)
+	expect(t, "votes before the win", len(b.Votes(ours)), 0)
+	b.answer(b.r1, true, true)
+	progress, _ := b.Count(ours, true)
+	expect(t, "the progress of a patient claim", progress, Pending)
+	b.count(Won)
+	expect(t, "votes", len(b.Votes(ours)), 2)
+	expect(t, "further requests", len(take[*VoteRequest](b)), 0)
+}
+
+func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.count(Pending)
+	b.answer(b.r1, true, true)
+	b.pass(VoteWait - 1)
+	b.count(Pending)
+	b.pass(1)
+	b.count(Restarted) // the vote of r1 is too old
+	b.count(Pending)
+	b.answer(b.r1, true, true)
+	b.count(Won)
+}
+
+func TestVotesLastForVoteLife(t *testing.T) {
+	for age, want := range map[time.Duration]Progress{VoteLife - 1: Won, VoteLife: Restarted} {
+		b := newBench(t)
+		linkDown(b.r2)
+		b.claim()
+		b.count(Pending)
+		b.pass(age)
+		b.answer(b.r1, true, true)
+		b.count(want)
+	}
+}
+
+func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
+	for _, quorum := range []int64{0, 3} {
+		b := newBench(t)
+		b.table.Quorum.Store(quorum)
+		b.exclusive = quorum == 0
+		b.claim()
+		b.count(Pending)
+		b.answer(b.r1, true, true)
+		b.answer(b.r2, true, false)
+		b.sent = nil
+		b.list(theirs, b.r1, standing.Claiming, 1)
+		b.count(Won)
+		expect(t, "requests", len(b.sent), 0)
+		expect(t, "binding votes", len(b.Votes(ours)), 0)
+
+		b.claim()
+		b.count(Pending)
+		b.pass(VoteWait)
+		b.count(Won)
+	}
+}
+
+func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
+	for strict, want := range map[bool]Progress{true: Pending, false: Won} {
+		b := newBench(t)
+		b.exclusive = strict
+		b.list(theirs, b.r1, standing.Claiming, 1)
+		b.ask(theirs, b.r1, 1)
+		b.claim()
+		b.answer(b.r1, true, true)
+		b.answer(b.r2, true, true)
+		b.count(Pending)
+		expect(t, "the claim has a rival", b.HasRival(ours), true)
+		expect(t, "a seat without a tenure has a rival", b.HasRival(third), false)
+		b.pass(VoteWait)
+		b.count(want)
+	}
+}
+
+func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
+	for _, granted := range []bool{false, true} { // a vote that is not binding is asked for again too
+		b := newBench(t)
+		b.claim()
+		b.count(Pending)
+		b.answer(b.r1, granted, !granted)
+		b.sent = nil
+		b.pass(minAskPause - 1)
+		b.count(Pending)
+		expect(t, "early requests", len(b.sent), 0)
+		expect(t, "the time of the next count", b.wakesAt[0], b.now.Add(1))
+		b.pass(1)
+		b.count(Pending)
+		expect(t, "requests", len(b.sent), 1)
+		expect(t, "the router that is asked", b.sent[0].to, b.r1)
+	}
+}
+
+func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	pause := func() time.Duration {
+		linkUp(b.r1, b.now)
+		b.answer(b.r1, false, false)
+		b.KeepsMajority(ours)
+		return b.wakesAt[len(b.wakesAt)-1].Sub(b.now)
+	}
+	b.pass(800 * time.Millisecond)
+	record, _ := b.TenureOf(ours, b.self)
+	record.Pinned = true
+	b.Observe(ours.Election, record)
+	expect(t, "the pause", pause(), 100*time.Millisecond)
+	b.pass(time.Minute)
+	expect(t, "the longest pause", pause(), maxAskPause)
+	b.list(ours, b.self, standing.Finishing, b.term())
+	expect(t, "the pause in the next phase", pause(), minAskPause)
+}
+
+func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, false, false)
+	b.count(Pending)
+	b.answer(b.r2, true, false)
+	b.count(Won)
+
+	b.table.Quorum.Store(1)
+	b.claim()
+	b.answer(b.r2, true, false)
+	b.count(Pending) // r1 may still object
+}
+
+func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, true, true)
+	record, territory := b.TenureOf(ours, b.self)
+	record.Pinned = true
+	b.Observe(ours.Election, record)
+	b.count(Won)
+	expect(t, "tenures in the territory", len(territory.tenures), 1)
+}
+
+func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.count(Pending)
+	b.pass(VoteWait)
+	b.list(theirs, b.r1, standing.Active, 1)
+	linkDown(b.r1)
+	b.count(Blocked)
+	b.list(theirs, b.r1, standing.Standby, 0)
+	expect(t, "the seat that is woken", b.woken[0], ours)
+	b.count(Restarted)
+	b.answer(b.r2, true, true)
+	linkUp(b.r1, b.now)
+	b.count(Pending) // the wait for r1 has begun anew
+}
+
+func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
+	b := newBench(t)
+	b.exclusive = false
+	b.list(theirs, b.r1, standing.Active, 1)
+	b.claim()
+	b.count(Blocked)
+	linkDown(b.r1)
+	linkDown(b.r2)
+	b.claim()
+	b.count(Won)
+}
+
+func TestTermIsAboveAllThatAreKnown(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.OnVote(b.r1, &Vote{Ended: b.term() - 1})
+	b.NoteLargestTerm(ours.Election, b.term())
+	b.count(Pending)
+	b.OnVote(b.r1, &Vote{Ended: b.term()})
+	b.count(Restarted)
+	held := b.term() + 10
+	b.NoteLargestTerm(ours.Election, held)
+	b.count(Restarted)
+	expect(t, "the term", b.term(), held+1)
+}
+
+func TestLargestTermIsThatOfAHolder(t *testing.T) {
+	for phase, want := range map[standing.Phase]uint64{standing.Claiming: 0, standing.Active: 7, standing.HandedOver: 7} {
+		b := newBench(t)
+		b.list(theirs, b.r1, phase, 7)
+		expect(t, "the largest term", b.LargestTerm(theirs.Election), want)
+		b.Forget(theirs.Election)
+		expect(t, "the forgotten term", b.LargestTerm(theirs.Election), 0)
+	}
+}
+
+func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
+	b := justStarted(t)
+	b.pass(VoteLife - 1)
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, true, true)
+	b.count(Pending)
+	b.pass(1)
+	b.count(Won) // the two others have told it of all leases
+
+	linkDown(b.r2)
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.count(Pending)
+	b.hasAllLists = true
+	b.count(Won)
+}
+
+func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
+	for name, deviate := range map[string]func(b *bench){
+		"another term":  func(b *bench) { b.list(ours, b.self, standing.Active, b.term()+1) },
+		"another scope": func(b *bench) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
+		"a new claim":   func(b *bench) { b.Claim(ours, scopeA) },
+		"no win": func(b *bench) {
+			b.claim()
+			b.answer(b.r1, true, true)
+			b.list(ours, b.self, standing.Active, b.term())
+		},
+		"back from HandedOver": func(b *bench) {
+			b.list(ours, b.self, standing.HandedOver, b.term())
+			b.list(ours, b.self, standing.Active, b.term())
+		},
+		"a win that is handed over": func(b *bench) {
+			b.claim()
+			b.answer(b.r1, true, true)
+			b.answer(b.r2, true, true)
+			b.count(Won)
+			b.list(ours, b.self, standing.HandedOver, b.term())
+			b.list(ours, b.self, standing.Active, b.term())
+		},
+		"back from Claiming": func(b *bench) {
+			b.list(ours, b.self, standing.Claiming, b.term())
+			b.list(ours, b.self, standing.Active, b.term())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.win()
+			deviate(b)
+			b.answer(b.r2, true, true)
+			expect(t, "votes", len(b.Votes(ours)), 0)
+			expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
+			expect(t, "the renewal", b.Renew(ours, procedureA, testLease), Renewal{})
+		})
+	}
+}
+
+func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
+	b := newBench(t)
+	b.Claim(ours, scopeA)
+	b.count(Blocked)
+	expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
+	b.list(ours, b.self, standing.Claiming, 0)
+	expect(t, "a claim without a term keeps its majority", b.KeepsMajority(ours), false)
+	b.count(Restarted)
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, true, true)
+	b.Claim(ours, scopeA)
+	b.count(Restarted)
+	b.win()
+	b.count(Blocked)
+	b.list(ours, b.r1, standing.Claiming, 1) // the record of another router does not touch the ballot
+	expect(t, "votes", len(b.Votes(ours)), 2)
+	expect(t, "the holder has a rival", b.HasRival(ours), false)
+	b.list(ours, b.self, standing.HandedOver, b.term())
+	b.count(Blocked)
+}
+
+func TestHolderIsBackedOnNewLinksUntilItLosesItsMajority(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	linkDown(b.r1)
+	linkUp(b.r1, b.now)
+	expect(t, "it keeps its majority", b.KeepsMajority(ours), true)
+	expect(t, "requests", len(take[*VoteRequest](b)), 1)
+	expect(t, "timers", len(b.wakesAt), 0)
+	expect(t, "the new vote backs it", b.answer(b.r1, true, true), true)
+	expect(t, "votes", len(b.Votes(ours)), 2)
+
+	linkDown(b.r1)
+	linkDown(b.r2)
+	linkUp(b.r2, b.now)
+	expect(t, "a vote after the loss backs it", b.answer(b.r2, true, true), false)
+	expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
+	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "timers after the loss", len(b.wakesAt), 0)
+}
+
+func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	b.r2.Dropped.Store(true)
+	b.answer(b.r1, true, true)
+	expect(t, "votes", len(b.Votes(ours)), 1)
+	expect(t, "the vote", b.Votes(ours)[0], registry.Vote{Member: b.r1, Links: 1})
+}
+
+func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
+	b := newBench(t)
+	b.exclusive = false
+	b.win()
+	expect(t, "it needs no majority", b.KeepsMajority(ours), true)
+	expect(t, "requests and timers", len(b.sent)+len(b.wakesAt), 0)
+	b.answer(b.r1, true, false)
+	b.exclusive = true
+	expect(t, "it goes on", b.KeepsMajority(ours), true)
+	expect(t, "requests", len(b.sent), 2)
+	expect(t, "the end of its time", b.wakesAt[0], b.now.Add(VoteWait))
+	b.pass(VoteWait - 1)
+	expect(t, "it still goes on", b.KeepsMajority(ours), true)
+	expect(t, "it may renew", b.MayRenew(ours), true)
+	b.pass(1)
+	expect(t, "it goes on too long", b.KeepsMajority(ours), false)
+	b.answer(b.r1, true, true)
+	expect(t, "it has a majority", b.KeepsMajority(ours), true)
+}
+
+func TestHolderWithoutATermIsBackedAndGetsNoLease(t *testing.T) {
+	b := newBench(t)
+	b.list(ours, b.self, standing.Active, 0)
+	expect(t, "it goes on", b.KeepsMajority(ours), true)
+	expect(t, "the vote backs it", b.answer(b.r1, true, true), true)
+	b.list(ours, b.self, standing.Finishing, 0)
+	expect(t, "votes", len(b.Votes(ours)), 1)
+	expect(t, "it may renew", b.MayRenew(ours), false)
+}

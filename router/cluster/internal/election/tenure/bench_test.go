@@ -1,0 +1,129 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+var (
+	// ours is a seat at the router under test. theirs and third are seats in the same election at its two peers.
+	ours   = Seat{serviceOne, 100}
+	theirs = Seat{serviceOne, 200}
+	third  = Seat{serviceOne, 300}
+)
+
+// bench is one of three routers in a strict election. The test plays the other two, r1 and r2.
+type bench struct {
+	*router
+	t      *testing.T
+	r1, r2 *registry.Member
+}
+
+// justStarted returns a router that has linked to its peers, and lacks their lists.
+func justStarted(t *testing.T) *bench {
+	table := &registry.Table{}
+	table.Quorum.Store(3)
+	b := &bench{router: startRouter(table, newMember(0, 1), epoch), t: t, r1: newMember(1, 1), r2: newMember(2, 1)}
+	b.peers = []*registry.Member{b.r1, b.r2}
+	linkUp(b.r1, epoch)
+	linkUp(b.r2, epoch)
+	t.Cleanup(func() { expect(t, "the result of Check", b.Check(), nil) })
+	return b
+}
+
+// newBench returns a router that has run for a while.
+func newBench(t *testing.T) *bench {
+	b := justStarted(t)
+	b.pass(time.Minute)
+	return b
+}
+
+func expect[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
+// pass lets time pass, in which the peers that are up confirm heartbeats.
+func (b *bench) pass(d time.Duration) {
+	b.SetTime(b.now.Add(d))
+	for _, peer := range b.peers {
+		if peer.Up.Load() {
+			peer.LastConfirmed.Store(registry.MonotonicNanos(b.now))
+		}
+	}
+}
+
+// list sets a record with the scope svc.a.
+func (b *bench) list(seat Seat, at *registry.Member, phase standing.Phase, term uint64) {
+	b.listWith(seat, at, phase, term, scopeA)
+}
+
+func (b *bench) listWith(seat Seat, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
+	b.Observe(seat.Election, recordOf(seat, at, phase, term, scope))
+}
+
+func (b *bench) term() uint64 {
+	record, _ := b.TenureOf(ours, b.self)
+	return record.Term
+}
+
+func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.Claim(ours, scopeA)) }
+
+// count counts the claim of ours, checks the result, and publishes a new term.
+func (b *bench) count(want Progress) {
+	b.t.Helper()
+	got, term := b.Count(ours, false)
+	expect(b.t, "the progress", got, want)
+	if got == Restarted {
+		b.list(ours, b.self, standing.Claiming, term)
+	}
+}
+
+// answer passes a vote for ours, and reports whether it backs a holder.
+func (b *bench) answer(from *registry.Member, granted, binding bool) bool {
+	request := VoteRequest{Election: ours.Election, Stamp: uint64(ours.Session), Term: b.term()}
+	_, backs := b.OnVote(from, &Vote{Request: request, Granted: granted, Binding: binding})
+	return backs
+}
+
+// win makes ours the holder.
+func (b *bench) win() {
+	b.t.Helper()
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, true, true)
+	b.count(Won)
+	b.list(ours, b.self, standing.Active, b.term())
+}
+
+// ask returns the answer to a request for a vote. The messages ahead of it stay in sent.
+func (b *bench) ask(seat Seat, from *registry.Member, term uint64) *Vote {
+	b.OnVoteRequest(from, &VoteRequest{Election: seat.Election, Stamp: uint64(seat.Session), Term: term})
+	last := b.sent[len(b.sent)-1]
+	b.sent = b.sent[:len(b.sent)-1]
+	return last.message.(*Vote)
+}
+
+// take returns the messages of a type that were sent since the last call, and forgets all others.
+func take[T any](b *bench) (messages []T) {
+	for _, e := range b.sent {
+		message, ok := e.message.(T)
+		if ok {
+			messages = append(messages, message)
+		}
+	}
+	b.sent = nil
+	return messages
+}
+
+// leaseNews returns a lease of a seat with the scope svc.a.
+func leaseNews(seat Seat, term, serial uint64, remaining time.Duration) *LeaseNews {
+	return &LeaseNews{Seat: seat, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
+}

@@ -1,0 +1,34 @@
+package tenure
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Check returns an error if the index of territories is inconsistent. Tests call it between steps. It reads all state.
+func (l *Ledger) Check() error {
+	var errs []error
+	for _, election := range slices.SortedFunc(maps.Keys(l.territories.byElection), CompareKeys) {
+		for _, t := range l.territories.byElection[election] {
+			errs = append(errs, l.checkTerritory(t))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (l *Ledger) checkTerritory(t *Territory) error {
+	switch {
+	case len(t.tenures) == 0 && t.lease == nil:
+		return fmt.Errorf("%s: a territory is empty", t.election.URI)
+	case t.lease != nil && (t.lease != l.leases[t.election] || t.lease.territory != t):
+		return fmt.Errorf("%s: the lease of a territory is not in the ledger", t.election.URI)
+	}
+	for _, other := range t.overlaps {
+		if !slices.Contains(other.overlaps, t) {
+			return fmt.Errorf("%s overlaps %s, but not the reverse", t.election.URI, other.election.URI)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,230 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func (b *bench) lessee() wamp.ID {
+	session, _ := b.LeaseOf(serviceOne)
+	return session
+}
+
+func (b *bench) acknowledge(from *registry.Member, r Renewal) {
+	b.OnLeaseAck(from, &LeaseAck{Election: ours.Election, Session: ours.Session, Serial: r.serial})
+}
+
+func allJobs(Key) bool { return true }
+
+func TestRenewalIsConfirmedByAMajority(t *testing.T) {
+	b := newBench(t)
+	b.acknowledge(b.r1, Renewal{serial: 9}) // there is no ballot yet
+	b.win()
+	first := b.Renew(ours, procedureA, testLease)
+	second := b.Renew(ours, procedureA, testLease)
+	expect(t, "the news asks for an acknowledgement", take[*LeaseNews](b)[0].Confirm, true)
+	expect(t, "confirmed at once", b.Confirmed(ours, first), false)
+	b.acknowledge(b.r1, first)
+	b.acknowledge(b.r2, Renewal{})
+	expect(t, "the first is confirmed", b.Confirmed(ours, first), true)
+	expect(t, "the second is confirmed", b.Confirmed(ours, second), false)
+	linkDown(b.r1)
+	linkDown(b.r2)
+	expect(t, "confirmed without a majority", b.Confirmed(ours, first), false)
+	b.exclusive = false
+	expect(t, "confirmed if none is needed", b.Confirmed(ours, second), true)
+}
+
+func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
+	for name, end := range map[string]func(b *bench){
+		"a release": func(b *bench) { b.Release(ours, allJobs) },
+		"a shorter lease": func(b *bench) {
+			b.Release(ours, allJobs)
+			b.Renew(ours, procedureA, testLease/2)
+		},
+		"the end of the tenure": func(b *bench) { b.list(ours, b.self, standing.Standby, 0) },
+		"another term": func(b *bench) {
+			b.Release(ours, allJobs)
+			b.win()
+			b.Renew(ours, procedureA, testLease)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.exclusive = false
+			b.win()
+			renewal := b.Renew(ours, procedureA, testLease)
+			expect(t, "confirmed", b.Confirmed(ours, renewal), true)
+			end(b)
+			expect(t, "confirmed afterwards", b.Confirmed(ours, renewal), false)
+		})
+	}
+}
+
+func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
+	b := newBench(t)
+	b.claim()
+	b.answer(b.r1, true, true)
+	b.answer(b.r2, true, true)
+	b.count(Won)
+	expect(t, "it may renew", b.MayRenew(ours), false)
+}
+
+func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	other := Seat{serviceTwo, theirs.Session}
+	b.OnLeaseNews(b.r1, leaseNews(other, 1, 1, time.Second))
+	expect(t, "it may renew", b.MayRenew(ours), false)
+	b.OnLeaseNews(b.r1, leaseNews(other, 1, 2, time.Second))
+	expect(t, "seats that a renewal wakes", len(b.woken), 0)
+	b.OnLeaseNews(b.r1, leaseNews(other, 1, 3, 0))
+	expect(t, "the seat that the release wakes", b.woken[0], ours)
+	expect(t, "it may renew afterwards", b.MayRenew(ours), true)
+}
+
+func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	b.Renew(ours, procedureA, testLease)
+	b.Renew(ours, procedureA, testLease/2)
+	expect(t, "the end", b.expiresAt[1], b.now.Add(honored))
+	b.list(ours, b.self, standing.Standby, 0)
+	b.pass(honored - 1)
+	b.Expire(serviceOne)
+	expect(t, "the lessee", b.lessee(), ours.Session)
+	expect(t, "svc.a is leased", b.LeaseOver(procedureA).Leased(), true)
+	expect(t, "the lease over svc.b", b.LeaseOver(procedureB), nil)
+	b.claim()
+	b.count(Blocked)
+	b.pass(1)
+	b.Expire(serviceOne)
+	b.Expire(serviceOne)
+	expect(t, "the lessee afterwards", b.lessee(), 0)
+	expect(t, "reported changes", b.leaseChanges, 2)
+}
+
+func TestLeaseEndsWithItsLastJob(t *testing.T) {
+	isA := func(job Key) bool { return job == procedureA }
+	for elapsed, want := range map[time.Duration]wamp.ID{honored - 1: ours.Session, honored: 0} {
+		b := newBench(t)
+		b.win()
+		b.Renew(ours, procedureB, testLease)
+		b.pass(time.Second)
+		b.Renew(ours, procedureA, testLease)
+		b.pass(elapsed - time.Second)
+		b.Release(theirs, allJobs)
+		b.Release(ours, isA)
+		expect(t, "the lessee", b.lessee(), want)
+	}
+}
+
+func TestReleasedLeaseDoesNotProlongTheNext(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	b.Renew(ours, procedureA, time.Hour)
+	b.Release(ours, allJobs)
+	expect(t, "the remaining time of a release", b.Leases()[0].Remaining, 0)
+	expect(t, "the lease over svc.a", b.LeaseOver(procedureA), nil)
+	b.Renew(ours, procedureA, testLease)
+	expect(t, "the remaining time", b.Leases()[0].Remaining, honored)
+}
+
+func TestScopeIsSentOnceOnEachLink(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	withScope := func() (count int) {
+		b.sent = nil
+		b.Renew(ours, procedureA, testLease)
+		for _, news := range take[*LeaseNews](b) {
+			count += len(news.Scope.Procedures)
+		}
+		return count
+	}
+	b.r2.Connected.Store(false)
+	expect(t, "scopes at first", withScope(), 1)
+	b.r2.Connected.Store(true)
+	expect(t, "scopes with a further link", withScope(), 1)
+	expect(t, "scopes in a renewal", withScope(), 0)
+	b.r1.Protocol.Store(protocol.Scopes - 1)
+	expect(t, "scopes beside an older router", withScope(), 1)
+	b.r1.Protocol.Store(protocol.Scopes)
+	b.OnLeaseNews(b.r1, leaseNews(ours, b.term()+1, 1, time.Second))
+	b.leases[serviceOne].sentTo = []registry.Vote{linkTo(b.r1), linkTo(b.r2)}
+	expect(t, "scopes after a lease of another term", withScope(), 2)
+}
+
+func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
+	b := newBench(t)
+	b.list(theirs, b.r1, standing.Claiming, 2)
+	forwarded := func() int {
+		b.ask(theirs, b.r1, 2)
+		return len(take[*LeaseNews](b))
+	}
+	b.OnLeaseNews(b.r2, leaseNews(third, 1, 1, time.Second))
+	b.pass(time.Second - 1)
+	expect(t, "forwarded", forwarded(), 1)
+	expect(t, "forwarded again", forwarded(), 0)
+	b.OnLeaseNews(b.r2, leaseNews(third, 1, 2, time.Second))
+	b.pass(time.Second)
+	expect(t, "forwarded at its end", forwarded(), 0)
+}
+
+func TestOnlyLaterNewsChangesALease(t *testing.T) {
+	b := newBench(t)
+	b.OnLeaseNews(b.r1, leaseNews(theirs, 5, 2, time.Second))
+	b.OnLeaseNews(b.r2, leaseNews(theirs, 5, 2, time.Hour))
+	b.OnLeaseNews(b.r2, leaseNews(third, 4, 9, time.Hour))
+	expect(t, "the remaining time", b.Leases()[0].Remaining, time.Second)
+	b.OnLeaseNews(b.r1, leaseNews(theirs, 5, 3, 0))
+	b.pass(releaseMemory - 1)
+	b.Expire(serviceOne)
+	b.OnLeaseNews(b.r2, leaseNews(theirs, 5, 2, time.Second))
+	expect(t, "the lessee after a release", b.lessee(), 0)
+	b.OnLeaseNews(b.r2, leaseNews(third, 6, 1, time.Second))
+	expect(t, "the next lessee", b.lessee(), third.Session)
+}
+
+func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
+	b := newBench(t)
+	acks := func(term uint64, confirm bool) int {
+		news := leaseNews(theirs, term, 1, time.Second)
+		news.Confirm = confirm
+		b.OnLeaseNews(b.r1, news)
+		return len(take[*LeaseAck](b))
+	}
+	expect(t, "without a tenure", acks(2, true), 0)
+	b.list(theirs, b.r1, standing.Active, 2)
+	expect(t, "for the holder", acks(2, true), 1)
+	expect(t, "unasked", acks(2, false), 0)
+	expect(t, "for another term", acks(1, true), 0)
+	b.list(third, b.r2, standing.Active, 3)
+	expect(t, "beside a rival", acks(2, true), 0)
+}
+
+func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
+	b := newBench(t)
+	b.declared = scopePrefix
+	serial := uint64(0)
+	scopeAfter := func(seat Seat, term uint64, scope Scope) Scope {
+		serial++
+		b.OnLeaseNews(b.r1, &LeaseNews{Seat: seat, Term: term, Serial: serial, Remaining: time.Second, Scope: scope})
+		_, territory := b.LeaseOf(seat.Election)
+		return territory.Scope()
+	}
+	expect(t, "the declared scope", scopeAfter(theirs, 1, Scope{}).Encode(), scopePrefix)
+	expect(t, "its own scope", scopeAfter(theirs, 1, ScopeOf(procedureB)).Encode(), scopeB)
+	expect(t, "the scope of the last renewal", scopeAfter(theirs, 1, Scope{}).Encode(), scopeB)
+	b.list(theirs, b.r1, standing.Active, 2)
+	expect(t, "the scope of the tenure", scopeAfter(theirs, 2, Scope{}).Encode(), scopeA)
+
+	b.registered = scopeB
+	b.listWith(Seat{procedureB, 200}, b.r1, standing.Active, 3, "")
+	scopeAfter(Seat{procedureB, 200}, 3, ScopeOf(procedureB))
+	expect(t, "territories of a procedure", len(b.Overlapping(procedureB, "")), 1)
+}

@@ -1,0 +1,104 @@
+package tenure
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+const (
+	realm = "r"
+	// testLease is the declared duration of leases, and honored the time for which routers honor such a lease.
+	testLease = 2 * time.Second
+	honored   = testLease * 11 / 10
+)
+
+var (
+	epoch = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	procedureA = Key{Realm: realm, URI: "svc.a"}
+	procedureB = Key{Realm: realm, URI: "svc.b"}
+	serviceOne = registry.ServiceKey(realm, "one")
+	serviceTwo = registry.ServiceKey(realm, "two")
+
+	scopeA      = ScopeOf(procedureA).Encode()
+	scopeB      = ScopeOf(procedureB).Encode()
+	scopePrefix = NewScope(nil, []Key{{Realm: realm, Match: registry.Prefix, URI: "svc."}}).Encode()
+)
+
+// router is a ledger with a host that records what the ledger asks of it.
+type router struct {
+	*Ledger
+	peers []*registry.Member
+
+	exclusive, hasAllLists bool
+	declared, registered   cbor.ByteString
+
+	sent         []envelope
+	woken        []Seat
+	wakesAt      []time.Time
+	expiresAt    []time.Time
+	leaseChanges int
+}
+
+type envelope struct {
+	to      *registry.Member
+	message any
+}
+
+// newMember returns a run of a router. Its link is down.
+func newMember(index, run int) *registry.Member {
+	m := registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", index, run)), fmt.Sprint("r", index))
+	m.Protocol.Store(protocol.Scopes)
+	return m
+}
+
+func startRouter(table *registry.Table, self *registry.Member, now time.Time) *router {
+	r := &router{exclusive: true}
+	self.Up.Store(true)
+	r.Ledger = New(r, table, self)
+	r.SetTime(now)
+	return r
+}
+
+func linkUp(m *registry.Member, now time.Time) {
+	m.LinkCount.Add(1)
+	m.Up.Store(true)
+	m.Connected.Store(true)
+	m.LastConfirmed.Store(registry.MonotonicNanos(now))
+}
+
+func linkDown(m *registry.Member) {
+	m.Up.Store(false)
+	m.Connected.Store(false)
+	m.LastConfirmed.Store(0)
+}
+
+// recordOf returns the record of a seat. Its stamp is the number of its session.
+func recordOf(seat Seat, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
+	r := Record{Member: at, Session: seat.Session, Stamp: uint64(seat.Session)}
+	if phase != standing.Standby {
+		r.Tenure = standing.Tenure{Phase: phase, Term: term, Scope: scope}
+	}
+	return r
+}
+
+func (r *router) Peers() []*registry.Member            { return r.peers }
+func (r *router) HasAllLists() bool                    { return r.hasAllLists }
+func (r *router) Exclusive(Key) bool                   { return r.exclusive }
+func (r *router) LeaseDuration(Key) time.Duration      { return testLease }
+func (r *router) DeclaredScope(Key) cbor.ByteString    { return r.declared }
+func (r *router) RegisteredScope(Seat) cbor.ByteString { return r.registered }
+func (r *router) Send(to *registry.Member, message any) {
+	r.sent = append(r.sent, envelope{to, message})
+}
+func (r *router) Wake(seat Seat)               { r.woken = append(r.woken, seat) }
+func (r *router) WakeAt(_ Seat, at time.Time)  { r.wakesAt = append(r.wakesAt, at) }
+func (r *router) ExpireAt(_ Key, at time.Time) { r.expiresAt = append(r.expiresAt, at) }
+func (r *router) LeaseChanged(Key)             { r.leaseChanges++ }

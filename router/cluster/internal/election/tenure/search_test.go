@@ -1,0 +1,268 @@
+package tenure
+
+import (
+	"flag"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+)
+
+var (
+	searchSeeds = flag.Uint64("search.seeds", 500, "how many random runs to search")
+	searchFirst = flag.Uint64("search.first", 1, "the seed of the first run")
+	searchLarge = flag.Bool("search.large", false, "search the orders of packets on all three links too")
+)
+
+// advance makes the step that a sensible policy would make for a candidate.
+func (w *world) advance(c *candidate) {
+	switch {
+	case c.phase == standing.Standby:
+		w.claim(c)
+	case c.phase == standing.Claiming && c.won:
+		w.publish(c, standing.Active, c.term)
+	case c.phase == standing.Claiming:
+		w.count(c)
+	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.seat):
+		w.publish(c, standing.Standby, 0)
+	case !c.node.Stands(c.seat, c.renewal):
+		w.renew(c)
+	default:
+		w.tell(c)
+	}
+	c.node.flush()
+}
+
+// misbehave makes any step for a candidate, whatever its state.
+func (w *world) misbehave(c *candidate, random *rand.Rand) {
+	switch random.IntN(10) {
+	case 0:
+		w.claim(c)
+	case 1:
+		w.count(c)
+	case 2:
+		w.publish(c, standing.Phase(random.IntN(int(standing.HandedOver)+1)), c.term)
+	case 3:
+		w.publish(c, standing.Phase(1+random.IntN(2)), w.seats[random.IntN(len(w.seats))].term)
+	case 4:
+		other := grounds[random.IntN(len(grounds))]
+		if other.election == c.election {
+			c.ground = other
+			w.publish(c, c.phase, c.term)
+		}
+	case 5:
+		w.renew(c)
+	case 6:
+		w.tell(c)
+	case 7:
+		w.release(c)
+	case 8:
+		c.node.Forget(c.election)
+	default:
+		w.publish(c, standing.Standby, 0)
+	}
+}
+
+// mix has the weight of each kind of step. Each run has its own, so that some runs are calm and others lack a kind.
+type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, restart int }
+
+func randomMix(random *rand.Rand) mix {
+	oneOf := func(weights ...int) int { return weights[random.IntN(len(weights))] }
+	return mix{
+		deliver: oneOf(100, 400), advance: oneOf(60, 200), misbehave: oneOf(0, 2, 20), pass: oneOf(5, 25),
+		cut: oneOf(0, 3, 10), notice: oneOf(5, 50), connect: oneOf(1, 4), restart: oneOf(0, 0, 3),
+	}
+}
+
+func (w *world) step(m mix, random *rand.Rand) {
+	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.restart)
+	drawn := func(weight int) bool {
+		left -= weight
+		return left < 0
+	}
+	a := w.nodes[random.IntN(len(w.nodes))]
+	b := w.nodes[(a.index+1+random.IntN(len(w.nodes)-1))%len(w.nodes)]
+	c := w.seats[random.IntN(len(w.seats))]
+	switch {
+	case drawn(m.deliver):
+		for range 1 + random.IntN(3) {
+			w.deliver(a, b)
+			w.judge()
+		}
+	case drawn(m.advance):
+		w.advance(c)
+	case drawn(m.misbehave):
+		w.misbehave(c, random)
+	case drawn(m.pass):
+		w.pass(time.Duration(1+random.IntN(7)) * 100 * time.Millisecond)
+	case drawn(m.cut):
+		w.cut(a, b)
+	case drawn(m.notice):
+		w.notice(a, b)
+	case drawn(m.connect):
+		w.connect(a, b)
+	case w.now.Sub(w.crashedAt) > honored: // P8 allows for the loss of one of the routers that know a lease
+		w.restart(a)
+	}
+	w.judge()
+}
+
+// randomRun returns the world at the end of the run with a seed. trace may be nil.
+func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
+	const steps = 1500
+	random := rand.New(rand.NewPCG(seed, 0))
+	w := newWorld(table, []int{2, 3, 3, 3, 4, 5}[random.IntN(6)], random.IntN(2) == 0)
+	w.trace = trace
+	for number := range 2 + random.IntN(2) {
+		w.add(w.nodes[random.IntN(len(w.nodes))], number, grounds[random.IntN(len(grounds))])
+	}
+	m := randomMix(random)
+	for i := 0; i < steps && w.failure == ""; i++ {
+		w.step(m, random)
+	}
+	for _, n := range w.nodes {
+		err := n.Check()
+		if err != nil {
+			w.fail("r%d: %v", n.index, err)
+		}
+	}
+	return w
+}
+
+// Any session claims any scope at any time, and publishes whatever it likes, while links break and routers restart.
+func TestSearchWithArbitraryClaims(t *testing.T) {
+	t.Parallel()
+	table := registry.New()
+	leases := 0
+	for seed := *searchFirst; seed < *searchFirst+*searchSeeds; seed++ {
+		w := randomRun(table, seed, nil)
+		leases += w.leases
+		if w.failure != "" {
+			var trace []string
+			randomRun(table, seed, &trace)
+			t.Fatalf("seed %d:\n%s", seed, strings.Join(trace, "\n"))
+		}
+	}
+	t.Logf("%d runs with %d leases", *searchSeeds, leases)
+	if leases < int(*searchSeeds) {
+		t.Error("too few leases were granted to show anything")
+	}
+}
+
+func TestSearchFindsFlaws(t *testing.T) {
+	if !flaw.BlindVote.Is(flaw.BlindVote) {
+		t.Skip("needs -tags flaws")
+	}
+	const maxSeeds = 100_000
+	for name, planted := range map[string]flaw.Flaw{
+		"BlindVote": flaw.BlindVote, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
+		"NoOverlap": flaw.NoOverlap, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
+		"OldTerm": flaw.OldTerm, "ForgottenLease": flaw.ForgottenLease, "HalfIsMajority": flaw.HalfIsMajority,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			table := registry.New()
+			table.Flaw = planted
+			for seed := range uint64(maxSeeds) {
+				w := randomRun(table, seed, nil)
+				if w.failure != "" {
+					t.Logf("seed %d: %s", seed, w.failure)
+					return
+				}
+			}
+			t.Errorf("not found in %d runs", maxSeeds)
+		})
+	}
+}
+
+// race is two overlapping claims that begin at once, on three routers. Each takes one lease if it wins, and then ends its
+// tenure. So the other one can win next, and must wait for the lease.
+type race struct {
+	*world
+	done [2]bool
+	// inputs has a hash of the order in which each router has got its packets. Together they determine the world.
+	inputs [3]uint64
+}
+
+func newRace(table *registry.Table, linked bool) *race {
+	r := &race{world: newWorld(table, 3, true)}
+	if !linked {
+		r.cut(r.nodes[0], r.nodes[1])
+		r.notice(r.nodes[0], r.nodes[1])
+		r.notice(r.nodes[1], r.nodes[0])
+	}
+	for i, g := range []ground{{procedureA, "", 1}, {serviceTwo, scopePrefix, 3}} {
+		r.claim(r.add(r.nodes[i], 0, g))
+		r.react(i)
+	}
+	return r
+}
+
+// react lets a candidate do all that it can. The second one gives up when its router knows the claim of the first.
+func (r *race) react(i int) {
+	c := r.seats[i]
+	for range 5 { // a new term, a count, the activation, a renewal and its answer
+		leases := r.leases
+		if r.done[i] {
+			return
+		}
+		r.advance(c)
+		r.judge()
+		_, first := c.node.TenureOf(r.seats[0].seat, r.nodes[0].self)
+		if r.leases > leases || (i == 1 && first != nil && c.phase == standing.Claiming) {
+			r.done[i] = true
+			r.publish(c, standing.Standby, 0)
+		}
+	}
+}
+
+// move delivers a packet on a link, given as 3*from+to.
+func (r *race) move(link int) {
+	from, to := link/3, link%3
+	r.deliver(r.nodes[from], r.nodes[to])
+	r.inputs[to] = r.inputs[to]*3 + uint64(from) + 1
+	if to < len(r.seats) {
+		r.react(to)
+	}
+}
+
+func TestSearchOfEveryOrderOfPackets(t *testing.T) {
+	t.Parallel()
+	table := registry.New()
+	for _, linked := range []bool{true, false} {
+		if linked && !*searchLarge {
+			continue
+		}
+		seen := map[[3]uint64]bool{}
+		leases := 0
+		var visit func(path []int)
+		visit = func(path []int) {
+			r := newRace(table, linked)
+			for _, link := range path {
+				r.move(link)
+			}
+			if r.failure != "" {
+				t.Fatalf("linked %t, deliveries %v: %s", linked, path, r.failure)
+			}
+			leases += r.leases
+			for link := range 9 {
+				from, to := link/3, link%3
+				next := r.inputs
+				next[to] = next[to]*3 + uint64(from) + 1
+				if len(r.nodes[from].links[to].queue) > 0 && !seen[next] {
+					seen[next] = true
+					visit(append(path, link))
+				}
+			}
+		}
+		visit(nil)
+		t.Logf("linked %t: %d states", linked, len(seen))
+		if leases == 0 {
+			t.Errorf("linked %t: no lease was granted", linked)
+		}
+	}
+}

@@ -1,0 +1,445 @@
+package tenure
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
+// packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteLife
+// later. The judge knows nothing of the ledger but what a callee is told.
+
+// ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
+type ground struct {
+	election   Key
+	scope      cbor.ByteString
+	procedures int
+}
+
+var grounds = []ground{
+	{procedureA, "", 1}, {serviceOne, scopeA, 1}, {serviceOne, scopePrefix, 3}, {serviceTwo, scopePrefix, 3},
+	{serviceOne, scopeB, 2}, {serviceTwo, scopeB, 2},
+}
+
+func (g ground) overlaps(other ground) bool {
+	return g.election == other.election || g.procedures&other.procedures != 0
+}
+
+type world struct {
+	table *registry.Table
+	now   time.Time
+	nodes []*node
+	seats []*candidate
+	// jobs has what callees believe, even those whose session has ended.
+	jobs []job
+	// fences has the largest term in which each procedure has been served.
+	fences [2]uint64
+	// crashedAt is the time of the last crash, or zero.
+	crashedAt time.Time
+	// leases counts the leases that callees were told of.
+	leases  int
+	failure string
+	// trace is nil unless a transcript is being written.
+	trace *[]string
+}
+
+// node is the present run of a router.
+type node struct {
+	*router
+	index, run int
+	// behind is how far its clock is behind.
+	behind time.Duration
+	links  []link
+	// foreign has the records of other routers.
+	foreign []listed
+}
+
+// link is one side of a link.
+type link struct {
+	peer *registry.Member
+	// intact reports that packets get through. queue has those on their way to the peer.
+	intact bool
+	queue  []any
+	synced bool
+}
+
+type listed struct {
+	election Key
+	record   Record
+	// dropAt is zero while the link to the record's router is up.
+	dropAt time.Time
+}
+
+// wholeList is the packet that replaces all records of its sender.
+type wholeList []listed
+
+// candidate is a session in an election.
+type candidate struct {
+	node *node
+	seat Seat
+	ground
+	phase standing.Phase
+	term  uint64
+	// won reports that Count has returned Won since the last claim.
+	won bool
+	// renewal is the one that the callee waits for, and askedAt the time of its request.
+	renewal Renewal
+	askedAt time.Time
+}
+
+type job struct {
+	seat Seat
+	ground
+	until time.Time
+}
+
+// newWorld returns routers that have been linked for a while. With skewed, the clock of router 1 is an hour behind.
+func newWorld(table *registry.Table, routers int, skewed bool) *world {
+	table.Quorum.Store(int64(routers))
+	w := &world{table: table, now: epoch}
+	for i := range routers {
+		w.nodes = append(w.nodes, &node{index: i})
+	}
+	if skewed {
+		w.nodes[1].behind = time.Hour
+	}
+	for _, n := range w.nodes {
+		w.start(n)
+	}
+	for _, a := range w.nodes {
+		for _, b := range w.nodes[:a.index] {
+			w.connect(a, b)
+			w.deliver(a, b)
+			w.deliver(b, a)
+		}
+	}
+	w.pass(VoteLife)
+	return w
+}
+
+func (w *world) note(format string, args ...any) {
+	if w.trace != nil {
+		*w.trace = append(*w.trace, fmt.Sprintf("%v: ", w.now.Sub(epoch))+fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *world) fail(format string, args ...any) {
+	if w.failure == "" {
+		w.failure = fmt.Sprintf(format, args...)
+		w.note("VIOLATION: %s", w.failure)
+	}
+}
+
+func (w *world) start(n *node) {
+	n.run++
+	n.router = startRouter(w.table, newMember(n.index, n.run), w.now.Add(-n.behind))
+	n.links = make([]link, len(w.nodes))
+	n.foreign = nil
+}
+
+// add adds a candidate. Sessions with the same number at one router are the same.
+func (w *world) add(n *node, number int, g ground) *candidate {
+	session := wamp.ID(1000*(n.index+1) + 10*n.run + number)
+	c := &candidate{node: n, seat: Seat{g.election, session}, ground: g}
+	w.seats = append(w.seats, c)
+	return c
+}
+
+// restart ends a run of a router without notice, and begins the next. Its callees come back with new sessions.
+func (w *world) restart(n *node) {
+	w.note("r%d restarts", n.index)
+	w.crashedAt = w.now
+	for _, other := range w.nodes {
+		w.cut(n, other)
+	}
+	w.start(n)
+	for _, c := range w.seats {
+		if c.node == n {
+			*c = candidate{node: n, seat: Seat{c.election, c.seat.Session + 10}, ground: c.ground}
+		}
+	}
+}
+
+// cut breaks a link, and neither side notices.
+func (w *world) cut(a, b *node) {
+	if a.links[b.index].intact {
+		w.note("the link between r%d and r%d breaks", a.index, b.index)
+	}
+	for _, l := range []*link{&a.links[b.index], &b.links[a.index]} {
+		l.intact = false
+		l.queue = nil
+	}
+}
+
+// notice lets a router see that its link to another one is broken.
+func (w *world) notice(n, other *node) {
+	l := &n.links[other.index]
+	if l.intact || l.peer == nil || !l.peer.Up.Load() {
+		return
+	}
+	w.note("r%d notices that r%d is out of reach", n.index, other.index)
+	linkDown(l.peer)
+	l.synced = false
+	n.hasAllLists = false
+	for i := range n.foreign {
+		if n.foreign[i].record.Member == l.peer && n.foreign[i].dropAt.IsZero() {
+			n.foreign[i].dropAt = w.now.Add(VoteLife)
+		}
+	}
+}
+
+func (w *world) connect(a, b *node) {
+	if a == b || a.links[b.index].intact {
+		return
+	}
+	w.notice(a, b)
+	w.notice(b, a)
+	w.note("r%d and r%d link", a.index, b.index)
+	w.greet(a, b)
+	w.greet(b, a)
+}
+
+func (w *world) greet(n, other *node) {
+	l := &n.links[other.index]
+	if l.peer == nil || l.peer.ID != other.self.ID {
+		n.peers = without(n.peers, l.peer)
+		l.peer = newMember(other.index, other.run)
+		n.peers = append(n.peers, l.peer)
+	}
+	linkUp(l.peer, n.now)
+	l.intact = true
+	for i := range n.foreign {
+		if n.foreign[i].record.Member == l.peer {
+			n.foreign[i].dropAt = time.Time{}
+		}
+	}
+	if n.EndedTerm() != 0 {
+		l.queue = append(l.queue, &Vote{Ended: n.EndedTerm()})
+	}
+	for _, news := range n.Leases() {
+		l.queue = append(l.queue, news)
+	}
+	var list wholeList
+	for _, c := range w.seats {
+		if c.node == n {
+			list = append(list, c.listed())
+		}
+	}
+	l.queue = append(l.queue, list)
+}
+
+func (c *candidate) listed() listed {
+	return listed{election: c.election, record: recordOf(c.seat, c.node.self, c.phase, c.term, c.scope)}
+}
+
+// deliver lets the oldest packet on a link arrive, and reports whether there was one.
+func (w *world) deliver(from, to *node) bool {
+	l := &from.links[to.index]
+	if len(l.queue) == 0 {
+		return false
+	}
+	packet := l.queue[0]
+	l.queue = l.queue[1:]
+	if w.trace != nil {
+		w.note("  r%d gets from r%d: %s", to.index, from.index, describe(packet))
+	}
+	peer := to.links[from.index].peer
+	switch p := packet.(type) {
+	case listed:
+		to.apply(peer, p)
+	case wholeList:
+		for _, each := range p {
+			to.apply(peer, each)
+		}
+		to.noteList(from)
+	case *VoteRequest:
+		to.OnVoteRequest(peer, p)
+	case *Vote:
+		to.OnVote(peer, p)
+	case *LeaseNews:
+		to.OnLeaseNews(peer, p)
+	case *LeaseAck:
+		to.OnLeaseAck(peer, p)
+	}
+	to.flush()
+	return true
+}
+
+func describe(packet any) string {
+	switch p := packet.(type) {
+	case listed:
+		return fmt.Sprintf("session %d is in phase %d of %s, term %d", p.record.Session, p.record.Phase, p.election.URI, p.record.Term)
+	case wholeList:
+		return "its list"
+	}
+	return fmt.Sprintf("%T%+v", packet, packet)
+}
+
+func (n *node) noteList(from *node) {
+	n.links[from.index].synced = true
+	synced := 0
+	for _, l := range n.links {
+		if l.synced {
+			synced++
+		}
+	}
+	n.hasAllLists = synced == len(n.links)-1
+	n.NoteList()
+}
+
+func (n *node) apply(from *registry.Member, next listed) {
+	next.record.Member = from
+	n.foreign = slices.DeleteFunc(n.foreign, func(old listed) bool {
+		return old.election == next.election && old.record.Session == next.record.Session
+	})
+	n.foreign = append(n.foreign, next)
+	n.Observe(next.election, next.record)
+}
+
+// flush puts the messages of a ledger on its links.
+func (n *node) flush() {
+	for _, e := range n.sent {
+		for i := range n.links {
+			if l := &n.links[i]; l.intact && l.peer == e.to {
+				l.queue = append(l.queue, e.message)
+			}
+		}
+	}
+	n.sent = n.sent[:0]
+}
+
+// pass lets time pass. Heartbeats are confirmed on intact links, however far behind their packets are.
+func (w *world) pass(d time.Duration) {
+	w.now = w.now.Add(d)
+	for _, n := range w.nodes {
+		n.SetTime(w.now.Add(-n.behind))
+		for _, l := range n.links {
+			if l.intact {
+				l.peer.LastConfirmed.Store(registry.MonotonicNanos(n.now))
+			}
+		}
+		n.foreign = slices.DeleteFunc(n.foreign, func(old listed) bool {
+			if old.dropAt.IsZero() || w.now.Before(old.dropAt) {
+				return false
+			}
+			n.Observe(old.election, Record{Member: old.record.Member, Session: old.record.Session})
+			return true
+		})
+		for _, election := range []Key{procedureA, serviceOne, serviceTwo} {
+			n.Expire(election)
+		}
+	}
+}
+
+// publish changes the record of a candidate, whether or not the ledger has allowed that.
+func (w *world) publish(c *candidate, phase standing.Phase, term uint64) {
+	c.phase = phase
+	c.term = term
+	record := c.listed()
+	if w.trace != nil {
+		w.note("r%d publishes that %s", c.node.index, describe(record))
+	}
+	c.node.Observe(c.election, record.record)
+	for i := range c.node.links {
+		if l := &c.node.links[i]; l.intact {
+			l.queue = append(l.queue, record)
+		}
+	}
+}
+
+func (w *world) claim(c *candidate) {
+	c.won = false
+	w.publish(c, standing.Claiming, c.node.Claim(c.seat, c.scope))
+}
+
+func (w *world) count(c *candidate) {
+	progress, term := c.node.Count(c.seat, false)
+	c.won = progress == Won
+	if progress == Restarted {
+		w.publish(c, standing.Claiming, term)
+	}
+	c.node.flush()
+}
+
+func (w *world) renew(c *candidate) {
+	c.renewal = c.node.Renew(c.seat, procedureA, testLease)
+	c.askedAt = w.now
+	c.node.flush()
+}
+
+// tell answers the callee if its renewal is confirmed, and reports whether it did.
+func (w *world) tell(c *candidate) bool {
+	if !c.node.Confirmed(c.seat, c.renewal) {
+		return false
+	}
+	w.note("session %d has the lease of %s", c.seat.Session, c.election.URI)
+	w.stopJob(c)
+	w.jobs = append(w.jobs, job{seat: c.seat, ground: c.ground, until: c.askedAt.Add(testLease)})
+	w.leases++
+	c.renewal = Renewal{}
+	return true
+}
+
+func (w *world) stopJob(c *candidate) {
+	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return j.seat == c.seat })
+}
+
+func (w *world) release(c *candidate) {
+	w.note("session %d releases the lease of %s", c.seat.Session, c.election.URI)
+	w.stopJob(c)
+	c.node.Release(c.seat, func(Key) bool { return true })
+	c.node.flush()
+}
+
+// serves reports whether the router of a candidate would deliver a call to it, as registry.Table.Admits does.
+func (w *world) serves(c *candidate) bool {
+	return c.phase == standing.Active && c.term != 0 && w.table.Backed(c.node.Votes(c.seat), c.node.now)
+}
+
+// judge checks P8.
+func (w *world) judge() {
+	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return !w.now.Before(j.until) })
+	for i, a := range w.jobs {
+		for _, b := range w.jobs[:i] {
+			if a.seat.Session != b.seat.Session && a.overlaps(b.ground) {
+				w.fail("sessions %d and %d both have a lease", a.seat.Session, b.seat.Session)
+			}
+		}
+	}
+	for _, c := range w.seats {
+		if w.serves(c) {
+			w.judgeHolder(c)
+		}
+	}
+}
+
+func (w *world) judgeHolder(c *candidate) {
+	excludes := func(seat Seat, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
+	for _, other := range w.seats {
+		if excludes(other.seat, other.ground) && w.serves(other) {
+			w.fail("sessions %d and %d both get calls", c.seat.Session, other.seat.Session)
+		}
+	}
+	for _, j := range w.jobs {
+		if excludes(j.seat, j.ground) {
+			w.fail("session %d gets calls while session %d has a lease", c.seat.Session, j.seat.Session)
+		}
+	}
+	for i, fence := range w.fences {
+		if c.procedures&(1<<i) == 0 {
+			continue
+		}
+		// After a crash terms rely on clocks, and on claims that are counted without delay.
+		if c.term < fence && w.crashedAt.IsZero() {
+			w.fail("session %d gets calls in term %d, after term %d", c.seat.Session, c.term, fence)
+		}
+		w.fences[i] = max(fence, c.term)
+	}
+}

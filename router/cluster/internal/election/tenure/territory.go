@@ -1,0 +1,229 @@
+package tenure
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/google/btree"
+
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+)
+
+// Territory is a scope in an election, with the tenures and the lease that have it. It exists while it has one of these.
+// Which territories overlap is found once, when one is added, and does not depend on the declarations of this router.
+type Territory struct {
+	election Key
+	scope    Scope
+	// encoded is the scope as it stands in records. It is empty in the election of a procedure.
+	encoded cbor.ByteString
+	// overlaps has the territory itself, the others of its election, and all that have a procedure in common with it.
+	overlaps []*Territory
+	tenures  []*tenure
+	lease    *lease
+	// waiting has the seats that have called Await since the last change.
+	waiting map[Seat]struct{}
+}
+
+// Election returns the election of the territory.
+func (t *Territory) Election() Key { return t.election }
+
+// Scope returns the procedures of the territory.
+func (t *Territory) Scope() Scope { return t.scope }
+
+// Leased reports whether the territory has a lease.
+func (t *Territory) Leased() bool { return t.lease != nil }
+
+// Has reports whether the territory has a tenure that which selects.
+func (t *Territory) Has(which func(Record) bool) bool {
+	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
+}
+
+// Overlaps reports whether two territories are in one election, or have a procedure in common.
+func (t *Territory) Overlaps(other *Territory) bool { return slices.Contains(t.overlaps, other) }
+
+// Await has Host.Wake called for a seat at the next change of the tenures, or at the end of the lease.
+func (t *Territory) Await(seat Seat) {
+	if t.waiting == nil {
+		t.waiting = map[Seat]struct{}{}
+	}
+	t.waiting[seat] = struct{}{}
+}
+
+// Waiting returns the sorted seats that wait for the territory.
+func (t *Territory) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
+
+// territories indexes all territories.
+type territories struct {
+	byElection map[Key][]*Territory
+	tenures    map[tenureKey]*tenure
+	// unscoped has the tenures in services at routers that publish no scope, and whose procedures have changed. Their scope
+	// is what their session has registered.
+	unscoped map[tenureKey]struct{}
+	// parts has each procedure and pattern of each scope. headLengths counts the patterns by the length of their head.
+	parts       *btree.BTreeG[part]
+	headLengths map[int]int
+}
+
+// part is a procedure or pattern of a scope, ordered by the text with which its URIs begin.
+type part struct {
+	key       Key
+	head      string
+	pattern   bool
+	territory *Territory // nil in a search
+}
+
+func newTerritories() territories {
+	return territories{
+		byElection: map[Key][]*Territory{}, tenures: map[tenureKey]*tenure{}, unscoped: map[tenureKey]struct{}{},
+		parts: btree.NewG(16, isBefore), headLengths: map[int]int{},
+	}
+}
+
+func isBefore(a, b part) bool {
+	order := cmp.Or(cmp.Compare(a.key.Realm, b.key.Realm), cmp.Compare(a.head, b.head))
+	switch {
+	case order != 0:
+		return order < 0
+	case a.territory == nil || b.territory == nil:
+		return b.territory != nil
+	}
+	order = cmp.Or(CompareKeys(a.key, b.key), CompareKeys(a.territory.election, b.territory.election))
+	return cmp.Or(order, cmp.Compare(a.territory.encoded, b.territory.encoded)) < 0
+}
+
+func (s Scope) parts(owner *Territory) (parts []part) {
+	for _, key := range s.Procedures {
+		parts = append(parts, part{key: key, head: key.URI, territory: owner})
+	}
+	for _, key := range s.Patterns {
+		parts = append(parts, part{key: key, head: head(key), pattern: true, territory: owner})
+	}
+	return parts
+}
+
+func (a part) overlaps(b part) bool {
+	switch {
+	case a.pattern && b.pattern:
+		return services.Overlap(asEntry(a.key), asEntry(b.key))
+	case a.pattern:
+		return Selects(a.key, b.key)
+	case b.pattern:
+		return Selects(b.key, a.key)
+	}
+	return a.key == b.key
+}
+
+// find returns the territory of a scope in an election, or nil.
+func (all *territories) find(election Key, encoded cbor.ByteString) *Territory {
+	for _, t := range all.byElection[election] {
+		if t.encoded == encoded {
+			return t
+		}
+	}
+	return nil
+}
+
+// search returns the territories that a scope in an election overlaps.
+func (all *territories) search(election Key, scope Scope) []*Territory {
+	found := slices.Clone(all.byElection[election])
+	seen := map[*Territory]bool{}
+	for _, own := range scope.parts(nil) {
+		visit := func(head string, matches func(other string) bool) {
+			all.parts.AscendGreaterOrEqual(part{key: own.key, head: head}, func(other part) bool {
+				if other.key.Realm != own.key.Realm || !matches(other.head) {
+					return false
+				}
+				if other.territory.election != election && !seen[other.territory] && own.overlaps(other) {
+					seen[other.territory] = true
+					found = append(found, other.territory)
+				}
+				return true
+			})
+		}
+		for length := range len(own.head) {
+			if all.headLengths[length] > 0 {
+				visit(own.head[:length], func(other string) bool { return other == own.head[:length] })
+			}
+		}
+		visit(own.head, func(other string) bool {
+			return other == own.head || (own.pattern && strings.HasPrefix(other, own.head))
+		})
+	}
+	return found
+}
+
+// acquire returns the territory of a scope in an election, and adds it if there is none.
+func (all *territories) acquire(election Key, encoded cbor.ByteString) *Territory {
+	t := all.find(election, encoded)
+	if t != nil {
+		return t
+	}
+	t = &Territory{election: election, encoded: encoded, scope: scopeIn(election, encoded)}
+	t.overlaps = all.search(election, t.scope)
+	for _, other := range t.overlaps {
+		other.overlaps = append(other.overlaps, t)
+	}
+	t.overlaps = append(t.overlaps, t)
+	all.byElection[election] = append(all.byElection[election], t)
+	for _, p := range t.scope.parts(t) {
+		all.parts.ReplaceOrInsert(p)
+		if p.pattern {
+			all.headLengths[len(p.head)]++
+		}
+	}
+	return t
+}
+
+func scopeIn(election Key, encoded cbor.ByteString) Scope {
+	if !election.IsService() {
+		return ScopeOf(election)
+	}
+	return decodeScope(election.Realm, encoded)
+}
+
+// release removes a territory if it has neither a tenure nor a lease.
+func (all *territories) release(t *Territory) {
+	if len(t.tenures) > 0 || t.lease != nil {
+		return
+	}
+	for _, other := range t.overlaps {
+		if other != t {
+			other.overlaps = without(other.overlaps, t)
+		}
+	}
+	all.byElection[t.election] = without(all.byElection[t.election], t)
+	if len(all.byElection[t.election]) == 0 {
+		delete(all.byElection, t.election)
+	}
+	for _, p := range t.scope.parts(t) {
+		all.parts.Delete(p)
+		if p.pattern {
+			all.headLengths[len(p.head)]--
+		}
+	}
+}
+
+func without[T comparable](list []T, value T) []T {
+	return slices.DeleteFunc(list, func(other T) bool { return other == value })
+}
+
+// Overlapping returns the territories that a scope in an election overlaps. The scope is empty in the election of a
+// procedure. The result must not be modified, and is valid until the next input.
+func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*Territory {
+	l.updateScopes()
+	all := &l.territories
+	if l.table.Flaw.Is(flaw.NoOverlap) || len(all.byElection) == 0 {
+		return all.byElection[election]
+	}
+	t := all.find(election, encoded)
+	if t != nil {
+		return t.overlaps
+	}
+	return all.search(election, scopeIn(election, encoded))
+}
+
+func (l *Ledger) overlapsOf(t *Territory) []*Territory { return l.Overlapping(t.election, t.encoded) }

@@ -1,0 +1,169 @@
+package tenure
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// entry is a procedure or a pattern, with the procedures of sample that it stands for.
+type entry struct {
+	match   registry.Match
+	uri     string
+	pattern bool
+	members []string
+}
+
+// entries have a member in common exactly if they overlap.
+var (
+	sample  = []string{"a.b", "a.b.c", "a.c", "a.c.c", "b.b", "b.c.c"}
+	entries = []entry{
+		{registry.Exact, "a.b", false, []string{"a.b"}},
+		{registry.Exact, "a.b.c", false, []string{"a.b.c"}},
+		{registry.Exact, "a.c", false, []string{"a.c"}},
+		{registry.Exact, "b.b", false, []string{"b.b"}},
+		{registry.Prefix, "a.b.", false, []string{"the registration of a.b."}},
+		{registry.Prefix, "a.", true, []string{"the registration of a.b.", "a.b", "a.b.c", "a.c", "a.c.c"}},
+		{registry.Prefix, "a.b", true, []string{"the registration of a.b.", "a.b", "a.b.c"}},
+		{registry.Prefix, "b.", true, []string{"b.b", "b.c.c"}},
+		{registry.Wildcard, "a..c", true, []string{"a.b.c", "a.c.c"}},
+		{registry.Wildcard, "b..c", true, []string{"b.c.c"}},
+	}
+)
+
+// area is a random scope in an election, with the procedures that it has.
+type area struct {
+	election Key
+	scope    Scope
+	members  []string
+}
+
+func randomArea(random *rand.Rand) area {
+	in := []string{realm, realm, "s"}[random.IntN(3)]
+	a := area{election: registry.ServiceKey(in, fmt.Sprint(random.IntN(6)))}
+	var procedures, patterns []Key
+	for _, i := range random.Perm(len(entries))[:1+random.IntN(3)] {
+		key := Key{Realm: in, Match: entries[i].match, URI: entries[i].uri}
+		if entries[i].pattern {
+			patterns = append(patterns, key)
+		} else {
+			procedures = append(procedures, key)
+		}
+		a.members = append(a.members, entries[i].members...)
+	}
+	a.scope = NewScope(procedures, patterns)
+	return a
+}
+
+func (a area) overlaps(other area) bool {
+	shares := slices.ContainsFunc(a.members, func(uri string) bool { return slices.Contains(other.members, uri) })
+	return a.election == other.election || (a.election.Realm == other.election.Realm && shares)
+}
+
+func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	b := newBench(t)
+	held := map[wamp.ID]area{}
+	for range 1500 {
+		session := wamp.ID(1 + random.IntN(8))
+		b.list(Seat{held[session].election, session}, b.r1, standing.Standby, 0)
+		delete(held, session)
+		a := randomArea(random)
+		found := b.Overlapping(a.election, a.scope.Encode())
+		want := map[*Territory]bool{}
+		for other, its := range held {
+			_, territory := b.TenureOf(Seat{its.election, other}, b.r1)
+			if a.overlaps(its) {
+				want[territory] = true
+			}
+			expect(t, fmt.Sprint(a, " overlaps ", its), slices.Contains(found, territory), a.overlaps(its))
+		}
+		expect(t, "territories", len(found), len(want))
+		for _, uri := range sample {
+			expect(t, fmt.Sprint(a, " contains ", uri), a.scope.Contains(Key{Realm: a.election.Realm, URI: uri}), slices.Contains(a.members, uri))
+			expect(t, "it contains a procedure of another realm", a.scope.Contains(Key{Realm: "t", URI: uri}), false)
+		}
+		held[session] = a
+		b.listWith(Seat{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
+		expect(t, "the result of Check", b.Check(), nil)
+	}
+	for session, a := range held {
+		b.list(Seat{a.election, session}, b.r1, standing.Standby, 0)
+	}
+	expect(t, "what is left in the index", b.territories.parts.Len()+len(b.territories.byElection)+len(b.territories.tenures), 0)
+	for _, count := range b.territories.headLengths {
+		expect(t, "patterns that are left", count, 0)
+	}
+}
+
+func TestLookUpInTheIndexBeginsAheadOfAllEqualParts(t *testing.T) {
+	listed := ScopeOf(procedureA).parts(&Territory{})[0]
+	wanted := ScopeOf(procedureA).parts(nil)[0]
+	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
+	expect(t, "the listed part is first", isBefore(listed, wanted), false)
+}
+
+func TestScopeLeavesOutWhatAPrefixSelects(t *testing.T) {
+	prefix := func(uri string) Key { return Key{Realm: realm, Match: registry.Prefix, URI: uri} }
+	wildcard := Key{Realm: realm, Match: registry.Wildcard, URI: "svc..c"}
+	full := NewScope([]Key{procedureA}, []Key{prefix("svc.b"), wildcard, prefix("svc.")})
+	expect(t, "the scope", full.Encode(), scopePrefix)
+}
+
+func TestScopeThatCannotBeDecodedIsTheWholeRealm(t *testing.T) {
+	b := newBench(t)
+	b.listWith(theirs, b.r1, standing.Active, 1, "\xff")
+	expect(t, "territories over svc.b", len(b.Overlapping(procedureB, "")), 1)
+}
+
+func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
+	b := newBench(t)
+	b.registered = scopeA
+	b.NoteRegistered(theirs, b.r1)
+	b.listWith(theirs, b.r1, standing.Active, 1, "")
+	expect(t, "territories over svc.b", len(b.Overlapping(procedureB, "")), 0)
+	b.registered = scopePrefix
+	b.NoteRegistered(theirs, b.r1)
+	expect(t, "territories over svc.b after a registration", len(b.Overlapping(procedureB, "")), 1)
+	b.NoteRegistered(theirs, b.r1)
+	b.list(theirs, b.r1, standing.Standby, 0)
+	expect(t, "territories after its end", len(b.Overlapping(procedureB, "")), 0)
+}
+
+func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
+	b := newBench(t)
+	b.list(theirs, b.r1, standing.Active, 1)
+	_, territory := b.TenureOf(theirs, b.r1)
+	territory.Await(third)
+	territory.Await(ours)
+	b.list(theirs, b.r1, standing.Active, 1)
+	b.NoteRegistered(theirs, b.r1)
+	expect(t, "the territory", b.Overlapping(procedureA, "")[0], territory)
+	expect(t, "woken without a change", len(b.woken), 0)
+	b.list(theirs, b.r1, standing.Finishing, 1)
+	expect(t, "woken in order", slices.Equal(b.woken, []Seat{ours, third}), true)
+	expect(t, "still waiting", len(territory.Waiting()), 0)
+	b.list(theirs, b.r1, standing.Standby, 0)
+	expect(t, "territories after its end", len(b.Overlapping(procedureA, "")), 0)
+}
+
+func TestCheckFindsADamagedIndex(t *testing.T) {
+	for name, damage := range map[string]func(b *bench, t *Territory){
+		"an empty territory":           func(_ *bench, t *Territory) { t.tenures, t.lease = nil, nil },
+		"a lease outside of the table": func(b *bench, _ *Territory) { clear(b.leases) },
+		"a lease of another territory": func(_ *bench, t *Territory) { t.lease.territory = nil },
+		"an overlap in one direction":  func(_ *bench, t *Territory) { t.overlaps = append(t.overlaps, &Territory{}) },
+	} {
+		b := newBench(t)
+		b.win()
+		b.Renew(ours, procedureA, testLease)
+		damage(b, b.LeaseOver(procedureA))
+		expect(t, "Check finds "+name, b.Check() != nil, true)
+		clear(b.territories.byElection)
+	}
+}

@@ -1,0 +1,94 @@
+package tenure
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+)
+
+// OnVoteRequest answers a request for a vote. The leases that overlap the tenure are sent ahead of the answer.
+func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
+	answer := &Vote{Request: *r, Ended: l.endedTerm}
+	t := l.requested(from, r)
+	if t != nil {
+		answer.Granted = l.vote(t, l.isStrict(r.Election))
+		// No other session has got a lease while a holder kept its majority.
+		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
+		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
+		answer.Binding = l.host.Exclusive(r.Election) && !l.hasRival(t, true) && !l.mayHaveVoted() && knowsLeases
+		for _, overlap := range l.overlapsOf(t.territory) {
+			l.forwardLease(from, overlap)
+			answer.Ended = max(answer.Ended, overlap.handedOverTerm())
+		}
+	}
+	l.host.Send(from, answer)
+}
+
+// requested returns the tenure of a router that a request is about, or nil.
+func (l *Ledger) requested(at *registry.Member, r *VoteRequest) *tenure {
+	l.updateScopes()
+	for _, territory := range l.territories.byElection[r.Election] {
+		for _, t := range territory.tenures {
+			if t.Member.ID == at.ID && t.Stamp == r.Stamp && t.Term == r.Term {
+				return t
+			}
+		}
+	}
+	return nil
+}
+
+// vote gives the vote of this router to a tenure unless it has a rival, and reports whether it did.
+func (l *Ledger) vote(t *tenure, strict bool) bool {
+	if l.hasRival(t, strict) {
+		return false
+	}
+	t.voted = true
+	return true
+}
+
+// hasRival reports whether a tenure of another session overlaps a tenure, and holds or has the vote of this router. A
+// holder without a term only finishes the calls from before its election, so it is no rival of another holder. It has a rival
+// only if a term began first, as on the other side of a split.
+func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
+	if subject.Term == 0 {
+		return subject.FollowsTerm
+	}
+	if l.table.Flaw.Is(flaw.BlindVote) {
+		return false
+	}
+	isRival := func(t *tenure) bool {
+		switch {
+		case t.Session == subject.Session || !t.Counts(strict):
+			return false
+		case t.Phase.Holds():
+			return t.Term != 0 || subject.Phase == standing.Claiming
+		}
+		return t.Phase == standing.Claiming && t.voted
+	}
+	return slices.ContainsFunc(l.overlapsOf(subject.territory), func(t *Territory) bool {
+		return slices.ContainsFunc(t.tenures, isRival)
+	})
+}
+
+// HasRival reports whether this router would refuse its vote to the tenure of one of its sessions.
+func (l *Ledger) HasRival(seat Seat) bool {
+	t := l.find(seat, l.self)
+	return t != nil && l.hasRival(t, l.isStrict(seat.Election))
+}
+
+// mayHaveVoted reports whether an earlier run of this router may have given a vote that still counts.
+func (l *Ledger) mayHaveVoted() bool {
+	return l.now.Sub(l.started) < VoteLife && !l.table.Flaw.Is(flaw.EarlyVote)
+}
+
+// handedOverTerm returns the largest term among the tenures in phase HandedOver, or 0.
+func (t *Territory) handedOverTerm() (term uint64) {
+	for _, other := range t.tenures {
+		if other.Phase == standing.HandedOver {
+			term = max(term, other.Term)
+		}
+	}
+	return term
+}

@@ -1,0 +1,129 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+)
+
+func TestVoteIsRefusedForARival(t *testing.T) {
+	const claiming, active, handedOver = standing.Claiming, standing.Active, standing.HandedOver
+	for name, c := range map[string]struct {
+		// other is the phase of a tenure that the router knows, and asks that of the one that asks.
+		other, asks                              standing.Phase
+		voted, noTerm, sameSession, apart, rival bool
+	}{
+		"a holder":                           {other: active, asks: claiming, rival: true},
+		"a holder, for a holder":             {other: active, asks: active, rival: true},
+		"a holder of other procedures":       {other: active, asks: claiming, apart: true},
+		"a holder of the same session":       {other: active, asks: claiming, sameSession: true},
+		"a holder without a term":            {other: active, asks: claiming, noTerm: true, rival: true},
+		"the same, for a holder":             {other: active, asks: active, noTerm: true},
+		"a claim":                            {other: claiming, asks: claiming},
+		"a claim with the vote":              {other: claiming, asks: claiming, voted: true, rival: true},
+		"a tenure that has had the vote":     {other: handedOver, asks: claiming, voted: true},
+		"a tenure that has not had the vote": {other: handedOver, asks: claiming},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			other, scope, term := Seat{serviceTwo, third.Session}, scopePrefix, uint64(1)
+			if c.sameSession {
+				other.Session = theirs.Session
+			}
+			if c.apart {
+				scope = scopeB
+			}
+			if c.noTerm {
+				term = 0
+			}
+			b.listWith(other, b.r2, c.other, term, scope)
+			if c.voted {
+				b.ask(other, b.r2, term)
+			}
+			b.list(theirs, b.r1, c.asks, 2)
+			vote := b.ask(theirs, b.r1, 2)
+			expect(t, "granted", vote.Granted, !c.rival)
+			expect(t, "binding", vote.Binding, !c.rival)
+		})
+	}
+}
+
+func TestVoteLastsForOneTerm(t *testing.T) {
+	b := newBench(t)
+	b.list(third, b.r2, standing.Claiming, 1)
+	b.ask(third, b.r2, 1)
+	b.list(third, b.r2, standing.Claiming, 2)
+	b.list(theirs, b.r1, standing.Claiming, 3)
+	vote := b.ask(theirs, b.r1, 3)
+	expect(t, "granted", vote.Granted, true)
+	expect(t, "the ended term", vote.Ended, 1)
+}
+
+func TestRequestMustNameTheTenure(t *testing.T) {
+	b := newBench(t)
+	b.list(theirs, b.r1, standing.Claiming, 2)
+	expect(t, "granted for another term", b.ask(theirs, b.r1, 1).Granted, false)
+	expect(t, "granted for another stamp", b.ask(third, b.r1, 2).Granted, false)
+	expect(t, "granted to another router", b.ask(theirs, b.r2, 2).Granted, false)
+}
+
+func TestVoteTellsOfATermThatWasHandedOver(t *testing.T) {
+	b := newBench(t)
+	b.list(third, b.r2, standing.HandedOver, 5)
+	b.list(theirs, b.r1, standing.Claiming, 9)
+	expect(t, "the ended term", b.ask(theirs, b.r1, 9).Ended, 5)
+}
+
+func TestHolderWithoutATermGetsTheVoteUnlessItFollowsATerm(t *testing.T) {
+	for _, follows := range []bool{false, true} {
+		b := newBench(t)
+		b.list(third, b.r2, standing.Active, 5)
+		record := recordOf(theirs, b.r1, standing.Active, 0, scopeA)
+		record.FollowsTerm = follows
+		b.Observe(theirs.Election, record)
+		expect(t, "granted", b.ask(theirs, b.r1, 0).Granted, !follows)
+	}
+}
+
+func TestVoteBindsWhateverThePartitionPolicyHere(t *testing.T) {
+	b := newBench(t)
+	b.table.Quorum.Store(0)
+	b.list(theirs, b.r1, standing.Claiming, 2)
+	expect(t, "binding", b.ask(theirs, b.r1, 2).Binding, true)
+
+	b.list(third, b.r2, standing.Active, 1)
+	linkDown(b.r2)
+	vote := b.ask(theirs, b.r1, 2)
+	expect(t, "granted beside a holder out of reach", vote.Granted, true)
+	expect(t, "binding beside that holder", vote.Binding, false)
+
+	b.list(third, b.r2, standing.Standby, 0)
+	b.exclusive = false
+	expect(t, "binding without exclusive", b.ask(theirs, b.r1, 2).Binding, false)
+}
+
+func TestVoteOfARestartedRouterBindsOnlyAfterAWhile(t *testing.T) {
+	for _, c := range []struct {
+		phase    standing.Phase
+		hadLists bool
+		wait     time.Duration
+	}{{standing.Claiming, false, honored}, {standing.Claiming, true, VoteLife}, {standing.Active, false, VoteLife}} {
+		b := justStarted(t)
+		b.hasAllLists = c.hadLists
+		b.NoteList()
+		b.hasAllLists = false
+		b.list(theirs, b.r1, c.phase, 2)
+		b.pass(c.wait - 1)
+		expect(t, "binding too early", b.ask(theirs, b.r1, 2).Binding, false)
+		b.pass(1)
+		expect(t, "binding", b.ask(theirs, b.r1, 2).Binding, true)
+	}
+}
+
+func TestHalfIsNoMajority(t *testing.T) {
+	b := newBench(t)
+	b.table.Quorum.Store(4)
+	expect(t, "two of four", b.IsMajority(2), false)
+	expect(t, "three of four", b.IsMajority(3), true)
+}

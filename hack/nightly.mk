@@ -13,7 +13,7 @@ NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
 PARTS ?= seeds long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
-NIGHTLY_long = search test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-clients-long release-check
+NIGHTLY_long = search mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-clients-long release-check
 NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
 
 .PHONY: nightly
@@ -27,6 +27,11 @@ sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 F
 .PHONY: search
 search: ## Search the election for violations of P8, within the bounds of docs/guarantees.md
 	$(GO_TEST) $(ELECTION) -count=1 -v -timeout 0 -run 'TestSearch$$' -args -search.large
+	$(GO_TEST) $(TENURE) -count=1 -v -timeout 0 -run TestSearch -args -search.large -search.seeds=100000 -search.first=$(FIRST)
+
+.PHONY: mutate
+mutate: ## Change each condition of the votes, terms and leases in turn, and check that their tests notice
+	go run ./hack/mutate $(TENURE)
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"strings"
+)
+
+// mutant is one small change of a condition.
+type mutant struct {
+	// name has the function, the kind of change and the code. It does not change when lines move.
+	name     string
+	position token.Position
+}
+
+// rewriter compiles all mutants into the source of a package. mutated(n) selects one at run time, so one build serves all.
+type rewriter struct {
+	mutants []mutant
+	files   *token.FileSet
+
+	source   string
+	function string
+}
+
+// shifts has the comparison that differs from each in the case of equality.
+var shifts = map[token.Token]token.Token{token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR}
+
+// timeShifts is the same for the methods of time.Time. The result is to be negated.
+var timeShifts = map[string]string{"Before": "After", "After": "Before"}
+
+// rewrite returns a source file with its mutants.
+func (r *rewriter) rewrite(path, source string) (string, error) {
+	file, err := parser.ParseFile(r.files, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		return "", err
+	}
+	r.source = source
+	return source[:r.offset(file.Pos())] + r.children(file), nil
+}
+
+func (r *rewriter) offset(p token.Pos) int { return r.files.Position(p).Offset }
+
+func (r *rewriter) text(n ast.Node) string { return r.source[r.offset(n.Pos()):r.offset(n.End())] }
+
+// add adds a mutant, and returns the expression that reports whether it is selected.
+func (r *rewriter) add(kind string, n ast.Node) string {
+	code := strings.Join(strings.Fields(r.text(n)), " ")
+	r.mutants = append(r.mutants, mutant{name: fmt.Sprintf("%s: %s %s", r.function, kind, code), position: r.files.Position(n.Pos())})
+	return fmt.Sprintf("mutated(%d)", len(r.mutants))
+}
+
+// children returns the source of a node, with the mutants of everything in it.
+func (r *rewriter) children(parent ast.Node) string {
+	var out strings.Builder
+	done := r.offset(parent.Pos())
+	replace := func(n ast.Node, with string) {
+		out.WriteString(r.source[done:r.offset(n.Pos())] + with)
+		done = r.offset(n.End())
+	}
+	conditions := map[ast.Node]bool{}
+	ast.Inspect(parent, func(n ast.Node) bool {
+		e, isExpression := n.(ast.Expr)
+		switch {
+		case n == parent:
+		case conditions[n] && !isLogical(e):
+			replace(n, r.operand(e, token.LOR))
+			return false
+		case isExpression && (isLogical(e) || r.isShiftable(e)):
+			replace(n, r.expression(e))
+			return false
+		}
+		if function, ok := n.(*ast.FuncDecl); ok {
+			r.function = function.Name.Name
+		}
+		for _, condition := range conditionsOf(n) {
+			conditions[condition] = true
+		}
+		return true
+	})
+	return out.String() + r.source[done:r.offset(parent.End())]
+}
+
+// conditionsOf returns the conditions of a statement, and the comparisons that it returns.
+func conditionsOf(n ast.Node) (conditions []ast.Expr) {
+	switch n := n.(type) {
+	case *ast.IfStmt:
+		return []ast.Expr{n.Cond}
+	case *ast.ForStmt:
+		if n.Cond != nil {
+			return []ast.Expr{n.Cond}
+		}
+	case *ast.SwitchStmt:
+		for _, clause := range n.Body.List {
+			if n.Tag == nil {
+				conditions = append(conditions, clause.(*ast.CaseClause).List...)
+			}
+		}
+	case *ast.ReturnStmt:
+		for _, result := range n.Results {
+			if b, ok := result.(*ast.BinaryExpr); ok && b.Op.Precedence() == token.EQL.Precedence() {
+				conditions = append(conditions, result)
+			}
+		}
+	}
+	return conditions
+}
+
+func isLogical(e ast.Expr) bool {
+	b, ok := ast.Unparen(e).(*ast.BinaryExpr)
+	return ok && (b.Op == token.LAND || b.Op == token.LOR)
+}
+
+func (r *rewriter) isShiftable(e ast.Expr) bool { return r.shifted(e) != "" }
+
+// shifted returns a comparison with the other result for equal values, or "" if e is no such comparison.
+func (r *rewriter) shifted(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.BinaryExpr:
+		if op, ok := shifts[e.Op]; ok {
+			return fmt.Sprintf("%s %s %s", r.text(e.X), op, r.text(e.Y))
+		}
+	case *ast.CallExpr:
+		if method, ok := e.Fun.(*ast.SelectorExpr); ok && timeShifts[method.Sel.Name] != "" && len(e.Args) == 1 {
+			return fmt.Sprintf("!%s.%s(%s)", r.text(method.X), timeShifts[method.Sel.Name], r.text(e.Args[0]))
+		}
+	}
+	return ""
+}
+
+// expression returns an expression with its mutants.
+func (r *rewriter) expression(e ast.Expr) string {
+	switch {
+	case isLogical(e):
+		b := ast.Unparen(e).(*ast.BinaryExpr)
+		return fmt.Sprintf("(%s %s %s)", r.operand(b.X, b.Op), b.Op, r.operand(b.Y, b.Op))
+	case r.isShiftable(e):
+		selected := r.add("shift", e)
+		return fmt.Sprintf("(%s && %s || !%s && %s)", selected, r.shifted(e), selected, r.children(e))
+	}
+	return r.children(e)
+}
+
+// operand returns an operand of && or || that can be negated or dropped. A whole condition counts as an operand of ||, so it
+// is false when it is dropped. The test for a planted flaw is left alone, since it is constant.
+func (r *rewriter) operand(e ast.Expr, of token.Token) string {
+	b, _ := ast.Unparen(e).(*ast.BinaryExpr)
+	switch {
+	case isLogical(e) && b.Op == of:
+		return r.expression(e)
+	case !isLogical(e) && strings.Contains(r.text(e), "Flaw.Is("):
+		return r.text(e)
+	}
+	negatable := fmt.Sprintf("((%s) != %s)", r.expression(e), r.add("negate", e))
+	if of == token.LAND {
+		return fmt.Sprintf("(%s || %s)", r.add("drop", e), negatable)
+	}
+	return fmt.Sprintf("(!%s && %s)", r.add("drop", e), negatable)
+}

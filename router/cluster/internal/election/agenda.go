@@ -229,7 +229,7 @@ func (m *Machine) allowance() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
 	}
-	if len(m.agenda.backlog) == 0 || m.agenda.ticked && !slices.ContainsFunc(m.host.Peers(), isLate) {
+	if len(m.agenda.backlog) == 0 || (m.agenda.ticked && !slices.ContainsFunc(m.host.Peers(), isLate)) {
 		return maxDerivations
 	}
 	return minDerivations
@@ -340,7 +340,7 @@ func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry
 func (m *Machine) needsState(key Key) bool {
 	list := m.list(key)
 	_, follows := list.Follows()
-	return list.Held && !follows || m.failoverOf(key) != nil && m.ServiceFor(key) == ""
+	return (list.Held && !follows) || (m.failoverOf(key) != nil && m.ServiceFor(key) == "")
 }
 
 func compareKeys(a, b Key) int { return tenure.CompareKeys(a, b) }

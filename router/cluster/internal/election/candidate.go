@@ -169,7 +169,7 @@ func (m *Machine) derive(c *candidate) {
 		}
 		return
 	}
-	if c.list.Held && c.next.Service == "" || c.outlastsElection() {
+	if (c.list.Held && c.next.Service == "") || c.outlastsElection() {
 		m.advance(c)
 	} else {
 		m.resign(c)
@@ -197,7 +197,7 @@ func (c *candidate) outlastsElection() bool {
 
 // needsNoSeat reports whether a record is at rest: the candidacy of its service decides for it, or it has no election.
 func (m *Machine) needsNoSeat(c *candidate) bool {
-	rests := c.next.Service != "" || !c.next.Declared && !c.list.Held
+	rests := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
 	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 

@@ -21,7 +21,7 @@ func (m *Machine) Check() error {
 
 func (m *Machine) checkElection(el *election) error {
 	list := m.list(el.key)
-	if el.queued != (slices.Contains(m.agenda.queue, el.key) || slices.Contains(m.agenda.backlog, el.key)) || !el.queued && (el.allDue || len(el.due) > 0) {
+	if el.queued != (slices.Contains(m.agenda.queue, el.key) || slices.Contains(m.agenda.backlog, el.key)) || (!el.queued && (el.allDue || len(el.due) > 0)) {
 		return fmt.Errorf("%s: the election has work that is not on the agenda", el.key.URI)
 	}
 	for session := range el.seats {

@@ -60,7 +60,7 @@ func (m *Machine) scheduleComparison(el *election) {
 // compare compares the instances of a service, if that is due.
 func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	holder := list.Holder()
-	if el.compareAt.IsZero() || m.now.Before(el.compareAt) && holder != nil {
+	if el.compareAt.IsZero() || (m.now.Before(el.compareAt) && holder != nil) {
 		return
 	}
 	m.forgetUnregistered(el)

@@ -20,14 +20,14 @@ func (m *Machine) describe(c *candidate) {
 	if c.phase.holds() {
 		s.Switching = c.switchover != nil
 	}
-	if c.declared == nil && (c.key.IsService() || s.Service != "") || c.phase.holds() && c.list.Open() {
+	if (c.declared == nil && (c.key.IsService() || s.Service != "")) || (c.phase.holds() && c.list.Open()) {
 		return // the record is about to move, or to end with its tenure
 	}
 	s.Barred = m.isBarred(c)
 	// A drained holder finishes its work too, so a drain does not keep its session from standing in.
-	s.Drained = s.Barred || !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID)
+	s.Drained = s.Barred || (!c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID))
 	s.Drained = s.Drained || m.hasStoodDown(c)
-	if interrupted || m.servesUnelected(c) && c.list.Holder() == nil && (s.Drained || c.declared != nil) {
+	if interrupted || (m.servesUnelected(c) && c.list.Holder() == nil && (s.Drained || c.declared != nil)) {
 		m.enter(c, Active) // without a term, so that it finishes its calls like any holder
 	}
 	if c.declared == nil || m.awaitsIncumbent(c) {
@@ -107,7 +107,7 @@ func (m *Machine) awaitsIncumbent(c *candidate) bool {
 // covers it or may cover it, and while the policy alone would replace the holder.
 func (m *Machine) describeUndeclared(c *candidate) {
 	s := &c.next
-	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || s.Exclusive && m.mayMissLeases())
+	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || (s.Exclusive && m.mayMissLeases()))
 	declared := leased || outlastsDeclaration(c)
 	// Terms that it gives out are checked by the same fences as before. A claim cannot know whether these need a majority.
 	exclusive := declared && (s.Exclusive || c.list.Holder() == nil)
@@ -121,7 +121,7 @@ func (m *Machine) describeUndeclared(c *candidate) {
 func (m *Machine) mayMissLeases() bool { return m.members.CutOff && !m.ledger.IsMajority(1) }
 
 func outlastsDeclaration(c *candidate) bool {
-	if c.list.Open() || c.former == nil && (c.phase == Standby || c.phase == HandedOver) {
+	if c.list.Open() || (c.former == nil && (c.phase == Standby || c.phase == HandedOver)) {
 		return false
 	}
 	if c.list.Find(func(e *registry.Entry) bool { return e.Standing().Drained }) != nil {

@@ -113,7 +113,7 @@ func (m *Machine) declaresElection(key Key) bool {
 // failoverOf returns the failover that is declared for a procedure or a service, or nil.
 func (m *Machine) failoverOf(key Key) *registry.Failover {
 	d := m.table.Declaration(key)
-	if d == nil || key.IsService() && m.declared[key] == nil {
+	if d == nil || (key.IsService() && m.declared[key] == nil) {
 		return nil
 	}
 	return d.Failover
@@ -135,7 +135,7 @@ func (m *Machine) declaredIn(procedure Key) (Key, *service) {
 // ServiceFor returns the id of the service whose holder should get the calls of a procedure, or "".
 func (m *Machine) ServiceFor(procedure Key) string {
 	key, s := m.declaredIn(procedure)
-	if s == nil || s.pool && !hasStandbyPolicy(m.list(procedure)) {
+	if s == nil || (s.pool && !hasStandbyPolicy(m.list(procedure))) {
 		return ""
 	}
 	return key.ServiceID()

@@ -71,7 +71,7 @@ func (m *Machine) hold(c *candidate) {
 			m.enter(c, Finishing) // calls are counted only after no more can be delivered
 		}
 	case !m.mayComplete(c, next):
-		m.setCallbacks(c, m.needsCallbacks(c) || next.regroups && m.awaitsPartnerCalls(c))
+		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
 		c.next.Idle = next.regroups && m.workOf(c).Done()
 		m.limitPause(c)
 		m.poll(c)
@@ -331,7 +331,7 @@ func (m *Machine) mayComplete(c *candidate, next change) bool {
 // hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.
 func (m *Machine) hasFinished(c *candidate, next change) bool {
 	session := c.entry.Session
-	if c.next.Left && !m.sessionOpen(session) || next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce) {
+	if (c.next.Left && !m.sessionOpen(session)) || (next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce)) {
 		return true
 	}
 	own := m.workOf(c)

@@ -100,7 +100,7 @@ func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 		return
 	}
 	_, onTrial := h.served[h.trial.procedure]
-	if !onTrial || !next.Standing().Broken && !isFailing(next) {
+	if !onTrial || (!next.Standing().Broken && !isFailing(next)) {
 		return
 	}
 	if !h.trial.hasFailed(m.now) {
@@ -195,7 +195,7 @@ func (h *serviceHistory) forgetEarlier(now time.Time) {
 // beginTrial notes that an instance replaces a healthy holder. A trial of the same release goes on.
 func (h *serviceHistory) beginTrial(successor *roster) {
 	_, served := h.served[h.trial.procedure]
-	if successor == nil || successor.has(h.trial.procedure) && !served {
+	if successor == nil || (successor.has(h.trial.procedure) && !served) {
 		return
 	}
 	var first Key

@@ -107,7 +107,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	switch {
 	case c == nil:
 		m.refuse(r, done, wamp.ErrNoSuchRegistration, "this session has not registered %q", r.Procedure.URI)
-	case (c.list.Open() || c.declared == nil && !c.key.IsService()) && m.ownLease(c) == nil:
+	case (c.list.Open() || (c.declared == nil && !c.key.IsService())) && m.ownLease(c) == nil:
 		m.refuse(r, done, wamp.ErrInvalidArgument,
 			"%q has no lease: it needs a WampService, or a WampProcedure with failover whose invoke is single, first or last", r.Procedure.URI)
 	case len(c.requests) >= maxLeaseRequests:
@@ -138,7 +138,7 @@ func (m *Machine) serveNow(c *candidate) {
 // goesFirst reports whether the lease requests of a seat are served ahead of the agenda: its job runs, or may begin. The
 // rest of a handover waits for its turn, since that work would delay the renewals of other services.
 func (m *Machine) goesFirst(key Key, session wamp.ID, s *seat) bool {
-	return s.phase == Active || s.phase.holds() && m.hasLease(key, session)
+	return s.phase == Active || (s.phase.holds() && m.hasLease(key, session))
 }
 
 // deriveHolder derives a holder ahead of the agenda until its record is up to date, which serves its lease requests. So a
@@ -254,7 +254,7 @@ func (m *Machine) serveLease(c *candidate) {
 		told := c.told[r.Procedure]
 		r.awaitsAcks = false
 		switch {
-		case m.now.Before(r.answerBy) && (grant == told || !grant.Held && !told.Held):
+		case m.now.Before(r.answerBy) && (grant == told || (!grant.Held && !told.Held)):
 			m.wakeAt(c, r.answerBy)
 			return false
 		case !final:

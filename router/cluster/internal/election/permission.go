@@ -159,7 +159,7 @@ func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
 func (m *Machine) mayRunJob(c *candidate, job Key) bool {
 	for procedure := range m.sessions[c.entry.Session].revoked {
 		service, _ := m.declaredIn(procedure)
-		if procedure == job || service == c.key && !m.isOptional(procedure) {
+		if procedure == job || (service == c.key && !m.isOptional(procedure)) {
 			return false
 		}
 	}

@@ -103,8 +103,8 @@ func (m *Machine) deriveName(c *candidate) {
 		if other.Identity == 0 || e.Session == c.entry.Session || !isOlder(e, c.entry) {
 			continue
 		}
-		twin = twin || other.SameInstance(&own) && !other.Left && e.Member.Up.Load()
-		c.nameTaken = c.nameTaken || !other.SameInstance(&own) && other.Rank > 0
+		twin = twin || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
+		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank > 0)
 	}
 	s := &c.next
 	if twin && (s.Identity != 0 || s.Instance == "") {
@@ -129,7 +129,7 @@ func (m *Machine) inheritPlace(c *candidate) {
 	place := cmp.Or(s.Place, c.entry.Stamp)
 	for _, e := range c.list.Named(c.instance) {
 		old := e.Standing()
-		if (old.Away || old.Returns && !e.Member.Up.Load()) && old.SameInstance(s) && e.Place() < place {
+		if (old.Away || (old.Returns && !e.Member.Up.Load())) && old.SameInstance(s) && e.Place() < place {
 			s.Place = e.Place()
 			s.Settled = old.Settled && old.Away
 			s.Returning = old.Away

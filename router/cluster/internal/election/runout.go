@@ -75,7 +75,7 @@ type runOut struct {
 }
 
 // isLast reports whether the next pause lasts until the open calls have ended.
-func (r *runOut) isLast() bool { return r.failures >= maxFailedPauses || r.hurried && r.failures > 0 }
+func (r *runOut) isLast() bool { return r.failures >= maxFailedPauses || (r.hurried && r.failures > 0) }
 
 // plan sets pause, given the oldest call that has to end. That is the zero value if there is none.
 func (r *runOut) plan(now time.Time, oldest contract.LongCall) {
@@ -113,7 +113,7 @@ func (s *runOutSeat) outlasts(now time.Time, call contract.LongCall, limit time.
 
 // isGivenUp reports whether a handover no longer waits for a call.
 func (s *seat) isGivenUp(now time.Time, call contract.LongCall) bool {
-	return s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit) || s.isEnded(now, call)
+	return (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit)) || s.isEnded(now, call)
 }
 
 // isEnded reports whether a handover ends a call.
@@ -205,7 +205,7 @@ func (m *Machine) hasRunOut(c *candidate, next change) bool {
 // limitPause gives up the pause of a holder if its calls have not ended in time.
 func (m *Machine) limitPause(c *candidate) {
 	r := m.runOutOf(c)
-	if r == nil || r.pause == 0 || c.switchover != nil && c.switchover.handedOver {
+	if r == nil || r.pause == 0 || (c.switchover != nil && c.switchover.handedOver) {
 		return
 	}
 	limit := min(r.pause, c.runOut.limit)
@@ -213,7 +213,7 @@ func (m *Machine) limitPause(c *candidate) {
 		limit = c.runOut.limit
 	}
 	// At the end of the full time, a handover that insists goes on, and a switchover fails in its last pause.
-	endsOtherwise := limit == c.runOut.limit && (c.runOut.insists || c.switchover != nil && r.isLast())
+	endsOtherwise := limit == c.runOut.limit && (c.runOut.insists || (c.switchover != nil && r.isLast()))
 	if endsOtherwise || m.now.Sub(c.phaseSince) < limit || m.workOfSession(c).Done() {
 		return
 	}

@@ -74,12 +74,12 @@ func (w *world) judgeCall(index, procedure int, term uint64) {
 	w.fences[procedure] = max(w.fences[procedure], term)
 	for other := range w.instances {
 		open := w.instances[other].calls[procedure]
-		if open.open && !w.disturbed && (other != index || term != 0 && open.term != term) {
+		if open.open && !w.disturbed && (other != index || (term != 0 && open.term != term)) {
 			w.fail("%s gets a call of %s in term %s, while a call in term %s is open", name, uri, termName(term), termName(open.term))
 		}
 		running := w.instances[other].job.term
 		// A router without the declaration honors the leases that it knows, and asks no majority for others.
-		if procedure == 0 && running != 0 && running != term && (term != 0 || !w.split && w.crashes == 0) {
+		if procedure == 0 && running != 0 && running != term && (term != 0 || (!w.split && w.crashes == 0)) {
 			w.fail("%s gets a call of %s in term %s, while a job runs in term %s", name, uri, termName(term), termName(running))
 		}
 	}

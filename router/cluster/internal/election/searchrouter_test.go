@@ -350,7 +350,7 @@ func (r *router) Remove(key registry.RecordKey) {
 // narrate adds a change of a phase or a term to the trace. old may be nil.
 func (r *router) narrate(key Key, old, next *registry.Entry) {
 	s := next.Standing()
-	if r.stage.trace == nil || old == nil || old.Standing().Phase == s.Phase && old.Standing().Term == s.Term {
+	if r.stage.trace == nil || old == nil || (old.Standing().Phase == s.Phase && old.Standing().Term == s.Term) {
 		return
 	}
 	published := []string{"a standby", "claiming", "active", "finishing", "handed over"}

@@ -49,7 +49,7 @@ func (m *Machine) mayAwaitCall(c *candidate) bool {
 	if c.phase == Active {
 		return m.awaitsLongCalls(c) && m.workOf(c).Calling
 	}
-	return m.awaitsJob(c) || c.phase == Finishing && m.workOfSession(c).Calling
+	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
 }
 
 // proceduresAwaiting returns the procedures that the session of a holder has in some services, or will bring into the
@@ -114,7 +114,7 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 // mayStandIn is mayClaim for a stand-in. Claims that wait for the appointer do not precede the stand-in.
 func (m *Machine) mayStandIn(c, appointer *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
-	if !c.entry.Eligible() || c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry {
+	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {
 		return false
 	}
 	return !m.isPreceded(c, true, m.territoryOf(appointer.key, appointer.entry))

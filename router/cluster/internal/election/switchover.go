@@ -285,8 +285,8 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	for _, key := range o.elections {
 		e := m.list(key).FindSession(m.self, o.from)
 		switching := e != nil && e.Standing().Switching
-		holds = holds || switching && e.Standing().Phase.Holds()
-		awaitsSuccessor = awaitsSuccessor || switching && e.Standing().Phase == standing.HandedOver
+		holds = holds || (switching && e.Standing().Phase.Holds())
+		awaitsSuccessor = awaitsSuccessor || (switching && e.Standing().Phase == standing.HandedOver)
 		leased = leased || m.hasLease(key, o.from)
 	}
 	mayGiveUp := holds && !o.handedOver

@@ -35,6 +35,9 @@ type Attempt struct {
 	Caller Caller
 	// AuthenticatorWait is how long the client waits for an authenticator that is not registered.
 	AuthenticatorWait time.Duration
+	// AwaitTurn waits until an authenticator may get a further call. It returns the context for that call, and a
+	// function to call at its end. Its error is a *Refusal, or wraps ErrUnreachable. It may be nil.
+	AwaitTurn func(ctx context.Context, realm, procedure string) (_ context.Context, end func(answered bool), _ error)
 	// OtherRealm returns the rules of the realm that an authenticator selects for the client, or
 	// nil.
 	OtherRealm func(realm string) *Realm

@@ -120,10 +120,13 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	if ticket != nil {
 		details["ticket"] = *ticket
 	}
-	args, kwargs, err := by.call(ctx, a, []any{textOrNull(r.name), r.askedName(method, a), details})
+	args, kwargs, err := by.callInTurn(ctx, a, []any{textOrNull(r.name), r.askedName(method, a), details})
 	var no *ProcedureError
+	var refusal *Refusal
 	switch {
-	case errors.Is(err, ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil:
+	case errors.As(err, &refusal):
+		return nil, refusal
+	case errors.Is(err, ErrUnreachable) || errors.Is(err, context.DeadlineExceeded):
 		return nil, &Refusal{
 			URI: wamp.ErrAuthenticationFailed, Message: "the authenticator is not reachable", Cause: fmt.Errorf("%v: %w", by, err), Temporary: true}
 	case errors.As(err, &no):
@@ -134,7 +137,6 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 		return nil, denied()
 	}
 	v, err := r.verdict(by, method, a, args, kwargs)
-	var refusal *Refusal
 	if errors.As(err, &refusal) {
 		return nil, refusal
 	}
@@ -170,6 +172,22 @@ const (
 	retryEvery     = 50 * time.Millisecond
 	retryPerClient = 100 * time.Microsecond
 )
+
+// callInTurn is call after Attempt.AwaitTurn.
+func (by *authenticator) callInTurn(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
+	end := func(bool) {}
+	if a.AwaitTurn != nil {
+		if ctx, end, err = a.AwaitTurn(ctx, by.realm, by.procedure); err != nil {
+			return nil, nil, err
+		}
+	}
+	answer, kwargs, err = by.call(ctx, a, args)
+	if err == nil && ctx.Err() != nil {
+		err = fmt.Errorf("%w: %w", ErrUnreachable, ctx.Err())
+	}
+	end(!errors.Is(err, ErrUnreachable))
+	return answer, kwargs, err
+}
 
 // call calls the procedure. While it is not registered, as when it reconnects after a restart, the
 // client waits for it: for AuthenticatorWait, and at most half of the time that is left.

@@ -126,7 +126,7 @@ func (s *Session) ask(q *access.Question) *reply {
 	} else if s.Crossbar() {
 		about["authextra"] = map[string]any{}
 	}
-	answer := s.cfg.Authorizers.Ask(s.ctx, about, q)
+	answer := s.cfg.Authorizers.Ask(s.ctx, access.Asker{ID: s.ID, Details: about, Gone: s.PeerClosed}, q)
 	s.cache.Put(q, answer)
 	return &reply{q, answer}
 }

@@ -79,14 +79,17 @@ func tooLargeForClient(message string) *Refusal {
 // joining is what a session needs only during Router.Join.
 type joining struct {
 	ctx             context.Context
+	cancel          context.CancelFunc
 	challengeMethod string
 }
 
 func (s *Session) join(router Router, hello Hello) (Handler, *Refusal) {
 	ctx, cancel := context.WithTimeout(s.ctx, time.Duration(s.deadline-backlog.Now()))
-	defer cancel()
-	s.joining = &joining{ctx: ctx}
-	defer func() { s.joining = nil }()
+	s.joining = &joining{ctx: ctx, cancel: cancel}
+	defer func() {
+		s.joining.cancel()
+		s.joining = nil
+	}()
 	return router.Join(s, hello)
 }
 

@@ -12,7 +12,8 @@ import (
 func PeerClosed(conn net.Conn) bool {
 	c, ok := conn.(syscall.Conn)
 	if !ok {
-		return false
+		inMemory, ok := conn.(interface{ PeerClosed() bool })
+		return ok && inMemory.PeerClosed()
 	}
 	raw, err := c.SyscallConn()
 	if err != nil {

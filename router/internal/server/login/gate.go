@@ -2,8 +2,9 @@
 //
 // The handshake of a session calls [Gate.Join], which finds the realm. auth.Realm.Admit chooses a method and checks the
 // proof; it sends CHALLENGE through a function that attempt.go sets. A principal is a user that the WampRealm lists.
-// Other names go to the authenticator, a procedure of the application. Failures are answered after a delay. Package
-// realms then creates the session's handler and lists the session, and the session writes WELCOME.
+// Other names go to the authenticator, a procedure of the application, when it is their turn (turn.go). Failures are
+// answered after a delay. Package realms then creates the session's handler and lists the session, and the session
+// writes WELCOME.
 //
 // An HTTP request enters through [Gate.AdmitRequest] instead.
 package login
@@ -17,6 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/opencalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/meta"
@@ -42,6 +44,8 @@ type Gate struct {
 	ctx          context.Context
 	logins       logins
 	failedLogins *failedLogins
+	// authenticators bounds their open calls.
+	authenticators opencalls.Limits
 	// undecided limits log lines about authentications that the router could not decide.
 	undecided loglimit.Limit
 	// unnamed limits those about invalid instances.
@@ -76,6 +80,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	}
 	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
 	if err != nil {
+		if g.Realms.Refusing.Load() {
+			return nil, session.Stopping()
+		}
 		if rules.Crossbar() {
 			err = asCrossbar(err, &hello)
 		}
@@ -123,10 +130,11 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 	counts = counts && !g.PromptRefusals
 	if counts {
 		if g.failedLogins.pause(ctx, who); errors.Is(ctx.Err(), context.Canceled) {
-			return auth.Identity{}, &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the log-in was interrupted", Temporary: true}
+			return auth.Identity{}, interrupted()
 		}
 	}
 	identity, err := admit()
+	ctx = cmp.Or(s.JoinContext(), ctx) // a wait for the authenticator has moved the deadline
 	var delay time.Duration
 	var refused *auth.Refusal
 	if counts && errors.As(err, &refused) && refused.Denied && triedMethod(s, hello) != auth.Anonymous {

@@ -7,29 +7,56 @@ import (
 )
 
 const (
-	// waveEvery and waves spread the end of the sessions, so that clients do not all reconnect to
-	// the other replicas at once.
+	// waveEvery is the time between two waves of sessions that are sent away.
 	waveEvery = 50 * time.Millisecond
-	waves     = 10
-	minWave   = 16 // sessions
+	// minWave is the least number of sessions in a wave, so that few sessions leave quickly.
+	minWave = 16
+	// quickWaves is the most waves for sessions that may need all of the time.
+	quickWaves = 10
 	// pollEvery is how often a session that is to end is checked for open calls.
 	pollEvery = 5 * time.Millisecond
 )
 
-// SendAway ends sessions in waves, each when it has no open calls or when ctx ends.
+// SendAway ends sessions in waves, each when it has no open calls or when ctx ends. Sessions with a job or with open
+// calls begin at once. The others are spread over up to half of the time, so that they do not all log in at the other
+// replicas together, and the last of them still has time for its calls.
 func (r *Set) SendAway(ctx context.Context) {
-	sessions := r.all()
+	var working, idle []*handler
+	for _, h := range r.all() {
+		calls, invocations := h.dealer.OpenCalls()
+		if calls+invocations > 0 || h.hasJob.Load() {
+			working = append(working, h)
+		} else {
+			idle = append(idle, h)
+		}
+	}
+	waves := quickWaves
+	if deadline, ok := ctx.Deadline(); ok {
+		waves = max(waves, int(time.Until(deadline)/2/waveEvery))
+	}
+	var both sync.WaitGroup
+	both.Go(func() { sendInWaves(ctx, working, quickWaves, (*handler).goAway) })
+	sendInWaves(ctx, idle, waves, (*handler).goAway)
+	both.Wait()
+}
+
+func (h *handler) goAway(ctx context.Context) {
+	h.retire(ctx)
+	h.session.GoAway()
+}
+
+// sendInWaves calls send for each session in a goroutine of its own, in at most the given number of waves, and
+// waits for all of them.
+func sendInWaves(ctx context.Context, sessions []*handler, waves int, send func(*handler, context.Context)) {
 	var leaving sync.WaitGroup
 	defer leaving.Wait()
 	wave := max(minWave, (len(sessions)+waves-1)/waves)
+	began := time.Now()
 	for i, h := range sessions {
 		if i > 0 && i%wave == 0 && ctx.Err() == nil {
-			time.Sleep(waveEvery)
+			time.Sleep(time.Until(began.Add(time.Duration(i/wave) * waveEvery)))
 		}
-		leaving.Go(func() {
-			h.retire(ctx)
-			h.session.GoAway()
-		})
+		leaving.Go(func() { send(h, ctx) })
 	}
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/opencalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,6 +27,7 @@ type Authorizers struct {
 	caller auth.Caller
 	log    *slog.Logger
 	lines  loglimit.Limit
+	open   opencalls.Limits
 
 	cleared sync.Map // the realm of authorizers: *atomic.Uint64
 	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for
@@ -55,21 +58,45 @@ func (z *Authorizers) Current(a *Answer) bool {
 	return a != nil && (z == nil || a.clears == z.clears(a.By.Realm))
 }
 
-// Ask returns the answer to a question about the described session. It blocks for up to Timeout.
-func (z *Authorizers) Ask(ctx context.Context, session map[string]any, q *Question) *Answer {
+// Asker is the session that a question is about.
+type Asker struct {
+	ID wamp.ID
+	// Details is the first argument of the authorizer.
+	Details map[string]any
+	// Gone reports whether the client has closed its connection. It may be nil.
+	Gone func() bool
+}
+
+// Ask returns the answer to a question. It waits for the turn of the session, and then for up to Timeout.
+func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answer {
 	if q.tooLarge {
 		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
 	}
+	var a Answer
+	end, err := z.open.Begin(ctx, turnOf(session, q))
 	clears := z.clears(q.By.Realm)
-	a, err := z.call(ctx, session, q)
+	if err == nil {
+		a, err = z.call(ctx, session.Details, q)
+		end(!errors.Is(err, auth.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded))
+	}
 	a.By, a.Err, a.clears, a.options = q.By, err, clears, q.keptOptions()
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrUnwanted) {
 		if ok, leftOut := z.lines.Take(time.Now()); ok {
 			z.log.Warn("authorizer gives no answer, the request is refused",
 				"realm", q.By.Realm, "procedure", q.By.Procedure, "error", err, "leftOut", leftOut)
 		}
 	}
 	return &a
+}
+
+// turnOf returns how a question waits. Calls and publications take effect even if their client has gone, so only
+// other questions are dropped then.
+func turnOf(session Asker, q *Question) opencalls.Call {
+	call := opencalls.Call{Realm: q.By.Realm, Procedure: q.By.Procedure, Group: strconv.FormatUint(uint64(session.ID), 36), Patience: Timeout}
+	if q.Action == auth.Register || q.Action == auth.Subscribe {
+		call.Unwanted = session.Gone
+	}
+	return call
 }
 
 // call calls the authorizer. While it is not registered, as when it restarts, call waits for it.

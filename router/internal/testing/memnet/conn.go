@@ -241,6 +241,17 @@ func (c *endpoint) LocalAddr() net.Addr { return c.local }
 
 func (c *endpoint) RemoteAddr() net.Addr { return c.remote }
 
+// PeerClosed reports whether the end of the stream or a reset has arrived, as POLLRDHUP does.
+func (c *endpoint) PeerClosed() bool {
+	c.net.mu.Lock()
+	defer c.net.mu.Unlock()
+	f := c.in
+	if broken, _ := f.failed(f.to); broken || f.readEnd {
+		return true
+	}
+	return f.writeEnd && !f.last.After(time.Now()) && c.net.passes(f.from, f.to)
+}
+
 // Close sends the end of the stream behind what was written.
 func (c *endpoint) Close() error {
 	err := net.ErrClosed

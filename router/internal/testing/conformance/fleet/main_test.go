@@ -1,0 +1,55 @@
+// Package fleet_test checks what many devices need: log-ins in a storm, presence, and URIs of their own.
+package fleet_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestMain(m *testing.M) { suite.Main(m) }
+
+// fleetRealm is routertest.OpenRealm with an authenticator, and with a role for its authorizer.
+const fleetRealm = routertest.OpenRealm + `    - {name: asking, authorizer: {procedure: auth.authorize}}
+  authenticators: [{methods: [ticket], procedure: auth.login}]
+`
+
+var policies = []string{"Available", "Majority"}
+
+// threeRouters returns a cluster with a partition policy.
+func threeRouters(policy, documents string) routertest.Config {
+	return routertest.Config{Replicas: 3, Documents: documents + fmt.Sprintf(`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {replicas: 3, partitionPolicy: %s}
+`, policy)}
+}
+
+func ignore(*wamptest.Message) {}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// logIn joins with a ticket, which the authenticators of these tests take for the role.
+func logIn(t *testing.T, c *routertest.Cluster, at int, authID, role string) (*wamptest.Client, error) {
+	t.Helper()
+	return wamptest.LogIn(t, c.Dial(at, wamp.JSON), routertest.Realm, wamptest.WithTicket(authID, role))
+}
+
+func ticketOf(invocation *wamptest.Message) any { return invocation.Args[2].(map[string]any)["ticket"] }
+
+// admitAll registers an authenticator that answers at once.
+func admitAll(c *routertest.Cluster, at int) {
+	callee := c.Join(at)
+	must(callee.Register("auth.login", nil, func(m *wamptest.Message) { callee.Yield(m, ticketOf(m)) }))
+}

@@ -63,6 +63,7 @@ type Broker struct {
 	clock      clock
 	journal    journal
 	departures departures
+	successors successors
 	counts     counts
 	log        *slog.Logger
 	lines      [reasons]loglimit.Limit // of the log
@@ -113,8 +114,11 @@ type Client struct {
 	// publisher is nil before the first publication.
 	publisher *fanout.Publisher
 
-	testaments    *testaments // nil before the first
-	hasTestaments atomic.Bool // for other goroutines
+	testaments    *testaments              // nil before the first
+	hasTestaments atomic.Bool              // for other goroutines
+	retainedEarly uint8                    // see earlyRetained
+	joined        uint64                   // see author
+	presence      atomic.Pointer[presence] // nil before the first testament
 
 	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets
 	// those of one session in order.
@@ -127,7 +131,9 @@ type Client struct {
 }
 
 // Join returns the broker's state of a new session.
-func (b *Broker) Join(s *session.Session) *Client { return &Client{broker: b, session: s} }
+func (b *Broker) Join(s *session.Session) *Client {
+	return &Client{broker: b, session: s, joined: uint64(time.Now().UnixMicro())}
+}
 
 // Forget drops all references to the last message.
 func (c *Client) Forget() { c.event, c.details, c.options = cluster.Event{}, nil, nil }
@@ -169,7 +175,11 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	if err != nil {
 		return nil // other replicas only forward valid options
 	}
-	if readers := b.storeAndDeliver(e, &o, nil); readers.slow != nil && !readers.slow.throttle.Exhausted() {
+	var readers backpressure
+	if !b.unlessSucceeded(e, o.retain, func() { readers = b.storeAndDeliver(e, &o, nil) }) && o.recorded {
+		b.record(e, 0) // the journal of its origin must have no hole
+	}
+	if readers.slow != nil && !readers.slow.throttle.Exhausted() {
 		return readers
 	}
 	return nil

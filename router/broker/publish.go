@@ -40,7 +40,7 @@ func (c *Client) Publish(m *wamp.Message) {
 	if o.includeMe {
 		except = nil
 	}
-	slow := c.broker.publish(&c.event, &o, except)
+	slow := c.publishOwn(&c.event, &o, except)
 	if o.acknowledge {
 		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}

@@ -125,10 +125,18 @@ func (r *retained) drop(all ...*list.Element) {
 
 // newest returns the stamp of the last event that is stored for a topic. Called with mu held.
 func (r *retained) newest(topic string) uint64 {
-	if known := r.byTopic[topic]; len(known) > 0 {
-		return known[len(known)-1].Value.(*cluster.Event).Stamp
+	if last := r.last(topic); last != nil {
+		return last.Stamp
 	}
 	return 0
+}
+
+// last returns the last event that is stored for a topic, or nil. Called with mu held.
+func (r *retained) last(topic string) *cluster.Event {
+	if known := r.byTopic[topic]; len(known) > 0 {
+		return known[len(known)-1].Value.(*cluster.Event)
+	}
+	return nil
 }
 
 // stampOf returns the stamp of an event if it is stored. Called with mu held.

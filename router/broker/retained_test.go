@@ -117,7 +117,7 @@ func TestRetainedEventsAreBounded(t *testing.T) {
 		t.Errorf("by number: %v", got)
 	}
 	publisher.publish("com.t1", retain, "again") // now the newest
-	publisher.publish("com.large", retain, strings.Repeat("x", 4500))
+	publisher.publish("com.large", retain, strings.Repeat("x", 4400))
 	if got := topics(); !slices.Equal(got, []string{"com.large"}) {
 		t.Errorf("by bytes: %v", got)
 	}

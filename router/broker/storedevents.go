@@ -70,11 +70,13 @@ func (b *Broker) Keep(e *cluster.Event) {
 	}
 	defer b.limits.Store.makeRoom(b)
 	if o.retain {
-		b.retained.mu.Lock()
-		if b.served() {
-			b.retained.put(e)
-		}
-		b.retained.mu.Unlock()
+		b.unlessSucceeded(e, true, func() {
+			b.retained.mu.Lock()
+			defer b.retained.mu.Unlock()
+			if b.served() {
+				b.retained.put(e)
+			}
+		})
 	}
 	if !o.audience.bySession() {
 		b.recordKept(e)

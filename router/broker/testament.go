@@ -81,6 +81,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 		c.broker.counts.full.Add(1)
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
+	by := c.authorOn(c.addPresence(own, o.answer))
+	by.late = true
+	own.Options = by.addTo(own.Options)
 	t.last++
 	c.hasTestaments.Store(true)
 	t.bytes += size
@@ -121,6 +124,7 @@ func (c *Client) FlushTestaments(scope Scope) int {
 		return true
 	})
 	c.hasTestaments.Store(len(t.list) > 0)
+	c.keepPresence(t.list)
 	return before - len(t.list)
 }
 
@@ -132,6 +136,7 @@ func (c *Client) publishTestaments() {
 	if c.testaments == nil {
 		return
 	}
+	c.keepPresence(nil)
 	reachable := true // the authorizer
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.list {
@@ -145,9 +150,10 @@ func (c *Client) publishTestaments() {
 			if !access.Decide(c.session.Role(), r, t.answer).Allows(auth.Publish) {
 				continue
 			}
-			if o, err := parseForwarded(t.event.Options); err == nil {
-				c.broker.publish(t.event, &o, nil)
+			if c.session.SaidGoodbye() { // the client has asked for its testaments now
+				t.event.Options = c.authorOn(nil).addTo(t.event.Options)
 			}
+			c.broker.publishForSession(t.event, nil)
 		}
 	}
 	c.broker.limits.Lasting.Give(c.testaments.bytes)
@@ -165,11 +171,17 @@ func (b *Broker) Testament(content []byte) {
 	if !access.Decide(b.access.Load().Role(role), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
-	if o, err := parseForwarded(e.Options); err == nil {
+	o, err := parseForwarded(e.Options)
+	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // its replica is back already
+		return
+	}
+	delivered := b.unlessSucceeded(e, o.retain, func() {
 		if e.Stamp > 0 { // otherwise it is from a replica of another version
 			e.Stamp = b.testamentStamp(e)
 		}
 		b.storeAndDeliver(e, &o, nil)
+	})
+	if delivered {
 		b.export(e, o.audience)
 	}
 }

@@ -43,8 +43,8 @@ type Host interface {
 	// blocks, and the event is valid only during the call. If a subscriber is slow, Event returns
 	// what the publisher should wait for before the next event.
 	Event(realm string, e *Event) Waiter
-	// Meta reports a change in the cluster. It is called by one goroutine, in the order of the
-	// changes.
+	// Meta reports a change in the cluster. It is called by one goroutine, for each realm in the order of the
+	// changes. Only a change of an active callee can pass earlier changes of other kinds.
 	Meta(e *control.MetaEvent)
 	// Message handles a message of Realm.SendToSession about a session that is connected here.
 	Message(realm string, session wamp.ID, message []byte)

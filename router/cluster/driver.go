@@ -39,7 +39,7 @@ func (d *driver) Output(out control.Output) {
 	for _, t := range out.SessionMessages {
 		n.callbacks.add(func() { n.host.Message(t.Realm, t.Session, t.Content) })
 	}
-	n.metaEvents.add(out.MetaEvents...)
+	n.metaEvents.add(out.MetaEvents)
 }
 
 // AfterStep implements core.Driver.

@@ -108,7 +108,7 @@ type Node struct {
 
 	// metaEvents are the changes for the host. callbacks answer requests. Each queue has its own
 	// goroutine, so that links and the clock do not wait for the receivers.
-	metaEvents queue[control.MetaEvent]
+	metaEvents *metaQueue
 	callbacks  queue[func()]
 	realms     sync.Map // by name: *Realm
 }
@@ -134,6 +134,9 @@ func Start(c Config) (*Node, error) {
 	n.host = c.Host
 	if observer, ok := c.Host.(peerObserver); ok {
 		observer.ObservePeers(n.livePeers)
+	}
+	if observer, ok := c.Host.(reunionObserver); ok {
+		n.m.OnReunion = observer.Reunited
 	}
 	n.logger = c.Logger
 	n.throttled = c.Throttled
@@ -180,7 +183,7 @@ func newNode(c *core.Core) *Node {
 		calls:      c.Calls,
 		m:          c.Machine,
 		ctx:        context.Background(),
-		metaEvents: newQueue[control.MetaEvent](),
+		metaEvents: newMetaQueue(),
 		callbacks:  newQueue[func()](),
 	}
 	n.barriers = barrier.New(barrier.Config{

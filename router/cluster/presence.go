@@ -6,10 +6,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/barrier"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // Package barrier explains how the calls and events of a session stay between its on_join and its on_leave. This file
 // has the methods that a session uses for that, and connects the barriers with the queues of the node.
+
+// reunionObserver is a Host that corrects the presence of its sessions. Host is released, so it cannot get this method.
+type reunionObserver interface {
+	// Reunited must not block.
+	Reunited(contract.Reunion)
+}
 
 // SubscribedElsewhere reports whether a topic has a subscriber on another replica.
 func (r *Realm) SubscribedElsewhere(topic string) bool {
@@ -20,14 +27,14 @@ func (r *Realm) SubscribedElsewhere(topic string) bool {
 // all subscribers of a topic. done must not block.
 func (r *Realm) AfterMetaEvents(topic string, done func()) {
 	n := r.node
-	here := func() { n.metaEvents.after(done) }
+	here := func() { n.metaEvents.after(func(realm string) bool { return realm == r.name }, done) }
 	to := n.table.Topics.Receivers(r.name, topic)
 	if len(to) == 0 {
 		here()
 		return
 	}
 	n.step(func(m *control.Machine) {
-		m.Confirm(func() { n.barriers.Send(to, 0, here) })
+		m.Confirm(func() { n.barriers.Send(to, barrier.OfRealm(r.name), here) })
 		m.EndStep()
 	})
 }
@@ -37,7 +44,7 @@ func (r *Realm) AfterMetaEvents(topic string, done func()) {
 func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	n := r.node
 	to := n.table.Topics.Receivers(r.name, topic)
-	conditions := barrier.Subscribed
+	conditions := barrier.Subscribed | barrier.OfRealm(r.name)
 	if calls {
 		to = n.table.AllMembers()
 		conditions |= barrier.Relayed
@@ -67,11 +74,11 @@ func (n *Node) afterSubscribed(done func()) {
 }
 
 // afterAcknowledgedMetaEvents is barrier.Config.AfterMetaEvents.
-func (n *Node) afterAcknowledgedMetaEvents(done func()) {
+func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()) {
 	// The step that acknowledged a change holds the lock until it has queued its meta events.
 	n.callbacks.add(func() {
 		n.core.Lock()
 		defer n.core.Unlock()
-		n.metaEvents.after(done)
+		n.metaEvents.after(realms, done)
 	})
 }

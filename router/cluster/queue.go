@@ -12,7 +12,6 @@ const maxIdleCapacity = 4096
 type queue[T any] struct {
 	mu      sync.Mutex
 	waiting []T
-	then    []func()      // called behind the waiting values
 	wake    chan struct{} // contains a token if values are waiting
 }
 
@@ -24,14 +23,6 @@ func (q *queue[T]) add(values ...T) {
 	}
 	q.mu.Lock()
 	q.waiting = append(q.waiting, values...)
-	q.mu.Unlock()
-	q.signal()
-}
-
-// after calls f when the values so far have been served.
-func (q *queue[T]) after(f func()) {
-	q.mu.Lock()
-	q.then = append(q.then, f)
 	q.mu.Unlock()
 	q.signal()
 }
@@ -53,15 +44,10 @@ func (q *queue[T]) serve(ctx context.Context, f func(*T)) {
 		}
 		q.mu.Lock()
 		values := q.waiting
-		then := q.then
 		q.waiting = nil
-		q.then = nil
 		q.mu.Unlock()
 		for i := range values {
 			f(&values[i])
-		}
-		for _, f := range then {
-			f()
 		}
 		if cap(values) > maxIdleCapacity {
 			continue

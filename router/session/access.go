@@ -69,3 +69,7 @@ func (s *Session) Transport() map[string]any {
 	}
 	return out
 }
+
+// SaidGoodbye reports whether the client itself has ended the session with GOODBYE. Only for the goroutine that reads
+// the connection.
+func (s *Session) SaidGoodbye() bool { return s.saidGoodbye }

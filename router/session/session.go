@@ -179,6 +179,8 @@ type Session struct {
 	reused    bool         // the connection had a session before
 	large     bool         // frame is a large message
 	continues bool
+	// saidGoodbye: see SaidGoodbye.
+	saidGoodbye bool
 	accessState
 	// RunningJobs is nil until the session asks for a lease. Package meta keeps it up to date, on the goroutine
 	// that reads the connection.
@@ -272,6 +274,7 @@ func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) 
 		case Admit:
 			refusal = s.admit(router, m)
 		case Farewell:
+			s.saidGoodbye = true
 			if err := s.URIFits(m.URI); err != nil {
 				return s.abort(&Refusal{URI: wamp.ErrInvalidURI, Message: "GOODBYE: " + err.Error()}), false
 			}

@@ -63,6 +63,9 @@ func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
 		m.Refresh(func() { m.decideAsk(from, a, true) })
 		return
 	}
+	if g.Error != "" && m.awaitFate(from, a) {
+		return
+	}
 	g.Ask, g.Epoch, g.Key = a.Ask, epoch, a.Key
 	m.answerAsk(from, g)
 }

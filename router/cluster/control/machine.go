@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 const (
@@ -47,6 +48,8 @@ const (
 type Machine struct {
 	// CountMemory is called, if it is not nil, with each change in the bytes that the lists of a realm take.
 	CountMemory func(realm string, bytes int)
+	// OnReunion is called as a callback, if it is not nil. It must not block.
+	OnReunion func(contract.Reunion)
 
 	Self   *registry.Member
 	Table  *registry.Table
@@ -59,7 +62,8 @@ type Machine struct {
 	Peers        []*Peer
 	Own          ownList
 	ackDue       []*Peer // peers that need an ack; see sendAcks
-	hashSum      uint64  // see ListHash
+	partings     map[member.ID]*parting
+	hashSum      uint64 // see ListHash
 
 	CandidateSlots registry.SlotSet // the slots for which this member is the candidate
 	candidatesOf   []member.ID      // the members that CandidateSlots was computed from
@@ -91,7 +95,8 @@ type Machine struct {
 	// followers is the number of requests that wait for an ask of the same session for the same
 	// procedure.
 	followers     int
-	queuedAsks    []queuedAsk                              // asks for slots that this member is claiming
+	queuedAsks    []queuedAsk // asks for slots that this member is claiming
+	doubtedAsks   []doubtedAsk
 	pendingGrants map[registry.ProcedureKey][]pendingGrant // granted registrations whose record has not arrived yet
 
 	confirmations  []confirmation  // by version
@@ -235,6 +240,8 @@ func (m *Machine) Tick() {
 	m.checkMajority()
 	m.expireRotations()
 	m.expireAsks()
+	m.decideDoubted()
+	m.expirePartings()
 	m.reportOrphans()
 	m.tickFailover()
 	if !m.unreachedSince.IsZero() {
@@ -287,6 +294,7 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.sendWholeList(p)
 	case *ack:
 		p.ackedVersion, p.lastAck = max(p.ackedVersion, msg.Version), m.Now
+		m.endParting(p)
 	case *seal:
 		m.onSeal(p, msg)
 	case *sealed:

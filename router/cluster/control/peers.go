@@ -159,6 +159,7 @@ func (m *Machine) LinkDown(id member.ID) {
 	if p == nil || !p.Linked {
 		return
 	}
+	m.noteParting(p)
 	p.Linked, p.greeted, p.Synced = false, false, false
 	p.DownSince = m.Now
 	m.noteUnlinked(p, m.Self.ID)
@@ -182,6 +183,7 @@ func (p *Peer) Live() bool { return !p.Gone && (p.Linked || p.linkCount > 0) }
 func (m *Machine) onGreet(p *Peer, g *Greet) {
 	p.greeted = true
 	p.greetedAt = m.Now
+	m.noteGreeting(p, g.Have)
 	p.Reaches = map[member.ID]bool{}
 	for _, id := range g.Linked {
 		p.Reaches[id] = true

@@ -143,6 +143,7 @@ type Removal struct {
 func (m *Machine) removeList(p *Peer) {
 	p.Version, p.Synced = 0, false
 	p.Dropped.Store(true)
+	m.noteListRemoved(p)
 	d := &Removal{of: p.Member}
 	if m.Table.ProcedureCount.Load() <= int64(m.MaxScan) {
 		d.FindKeys(m.Table)

@@ -19,6 +19,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -40,14 +42,29 @@ const (
 
 	// isBarrier distinguishes the number of a barrier from that of a fence of the control protocol.
 	isBarrier = 1 << 62
+
+	// realmBits hold a hash of the realm whose meta events the answer waits for. With 0 it waits for those of all realms.
+	realmBits  Conditions = 0xffff << realmShift
+	realmShift            = 44
 )
+
+// OfRealm returns the condition that the answer does not wait for the meta events of other realms.
+func OfRealm(name string) Conditions {
+	return Conditions(xxhash.Sum64String(name)<<realmShift) & realmBits
+}
+
+// concerns reports whether the answer waits for the meta events of a realm.
+func (c Conditions) concerns(realm string) bool {
+	return c&realmBits == 0 || c&realmBits == OfRealm(realm)
+}
 
 // Config connects Barriers with their router. The functions must not block.
 type Config struct {
 	Self  *registry.Member
 	Table *registry.Table
-	// AfterMetaEvents calls f when the meta events of all changes that this router has acknowledged are published.
-	AfterMetaEvents func(f func())
+	// AfterMetaEvents calls f when the meta events of all changes that this router has acknowledged are published
+	// in the selected realms.
+	AfterMetaEvents func(realms func(string) bool, f func())
 	// AfterSubscribed calls f when the subscriptions that this router is announcing now are confirmed.
 	AfterSubscribed func(f func())
 }
@@ -127,8 +144,8 @@ func (b *Barriers) onBarrier(from *registry.Member, number uint64) {
 		answer = func() { b.config.AfterSubscribed(send) }
 	}
 	if conditions&Relayed != 0 {
-		b.Send(b.config.Table.AllMembers(), 0, answer)
+		b.Send(b.config.Table.AllMembers(), conditions&realmBits, answer)
 		return
 	}
-	b.config.AfterMetaEvents(answer)
+	b.config.AfterMetaEvents(conditions.concerns, answer)
 }

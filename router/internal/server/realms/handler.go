@@ -24,6 +24,7 @@ type handler struct {
 	newCalls atomic.Uint32 // callsPass until the session retires
 	goClient bool          // see dropCall; it belongs to the goroutine that reads the connection
 	joined   uint32        // in seconds since 1970
+	renewing atomic.Bool   // see restorePresence
 	hasJob   atomic.Bool   // the session has asked for a lease
 }
 

@@ -1,0 +1,207 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+)
+
+// A lost router causes a meta event for each of its registrations, and each event may have thousands of subscribers.
+// Publishing them can take many seconds. A callee that becomes active gets no call until its own event is published. So
+// realms take turns, and within a realm the events of active callees pass the others once they have waited too long.
+
+const (
+	// metaTurn is how long the events of one realm are published before those of the next.
+	metaTurn = time.Millisecond
+	// maxActivationDelay is how long the event of an active callee keeps its place behind other events.
+	maxActivationDelay = 50 * time.Millisecond
+)
+
+// metaQueue passes meta events to one goroutine, without blocking the senders.
+type metaQueue struct {
+	wake chan struct{} // contains a token if events may be waiting
+
+	mu sync.Mutex
+	// byRealm has the realms with an event that is waiting or being published. order has them too; the first is served.
+	byRealm map[string]*realmEvents
+	order   []*realmEvents
+	spare   *realmEvents // an empty one, for its memory
+	last    uint64       // the number of the last item
+}
+
+// realmEvents are the waiting items of one realm.
+type realmEvents struct {
+	name        string
+	others      fifo[metaItem]
+	activations fifo[activation]
+}
+
+// metaItem is an event, or else a function that is called behind the earlier events.
+type metaItem struct {
+	number uint64
+	event  control.MetaEvent
+	then   func()
+}
+
+type activation struct {
+	metaItem
+	since time.Time
+}
+
+func newMetaQueue() *metaQueue {
+	return &metaQueue{wake: make(chan struct{}, 1), byRealm: map[string]*realmEvents{}}
+}
+
+func (q *metaQueue) add(events []control.MetaEvent) {
+	if len(events) == 0 {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	var realm *realmEvents
+	for i := range events {
+		e := &events[i]
+		if realm == nil || realm.name != e.Realm {
+			realm = q.realm(e.Realm)
+		}
+		q.last++
+		if e.Kind == control.RegistrationActive {
+			realm.activations.push(activation{metaItem{number: q.last, event: *e}, time.Now()})
+		} else {
+			realm.others.push(metaItem{number: q.last, event: *e})
+		}
+	}
+}
+
+// after calls f when the events so far of the selected realms have been published. It does not call f itself.
+func (q *metaQueue) after(selected func(realm string) bool, f func()) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	var realms []*realmEvents
+	for _, realm := range q.order {
+		if selected(realm.name) {
+			realms = append(realms, realm)
+		}
+	}
+	if len(realms) == 0 {
+		realms = append(realms, q.realm(""))
+	}
+	left := len(realms) // belongs to the goroutine of serve from here on
+	q.last++
+	for _, realm := range realms {
+		realm.others.push(metaItem{number: q.last, then: func() {
+			left--
+			if left == 0 {
+				f()
+			}
+		}})
+	}
+}
+
+// realm returns the items of a realm, to which the caller adds one. Called with mu held.
+func (q *metaQueue) realm(name string) *realmEvents {
+	if realm := q.byRealm[name]; realm != nil {
+		return realm
+	}
+	realm := q.spare
+	q.spare = nil
+	if realm == nil {
+		realm = &realmEvents{}
+	}
+	realm.name = name
+	q.byRealm[name] = realm
+	q.order = append(q.order, realm)
+	select {
+	case q.wake <- struct{}{}:
+	default:
+	}
+	return realm
+}
+
+// serve calls publish for each event until ctx ends.
+func (q *metaQueue) serve(ctx context.Context, publish func(*control.MetaEvent)) {
+	var item metaItem
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-q.wake:
+		}
+		for turn := time.Now(); ctx.Err() == nil && q.next(&item, &turn); item = (metaItem{}) {
+			if item.then != nil {
+				item.then()
+			} else {
+				publish(&item.event)
+			}
+		}
+	}
+}
+
+// next takes the next item, and reports false if there is none. turn is when the turn of the first realm began.
+func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.order) > 0 {
+		realm := q.order[0]
+		empty := realm.others.len()+realm.activations.len() == 0
+		if !empty && (len(q.order) == 1 || time.Since(*turn) < metaTurn) {
+			*item = realm.pop()
+			return true
+		}
+		q.order = append(q.order[:0], q.order[1:]...)
+		if empty {
+			delete(q.byRealm, realm.name)
+			q.spare = realm
+		} else {
+			q.order = append(q.order, realm)
+		}
+		*turn = time.Now()
+	}
+	return false
+}
+
+func (r *realmEvents) pop() metaItem {
+	if r.activations.len() == 0 {
+		return r.others.pop()
+	}
+	first := r.activations.first()
+	if r.others.len() > 0 && r.others.first().number < first.number && time.Since(first.since) < maxActivationDelay {
+		return r.others.pop()
+	}
+	return r.activations.pop().metaItem
+}
+
+// fifo is a queue that reuses its memory. The zero value is empty.
+type fifo[T any] struct {
+	items []T
+	head  int // the items before it were removed
+}
+
+func (f *fifo[T]) len() int  { return len(f.items) - f.head }
+func (f *fifo[T]) first() *T { return &f.items[f.head] }
+
+func (f *fifo[T]) push(item T) {
+	if len(f.items) == cap(f.items) && f.head > len(f.items)/2 {
+		n := copy(f.items, f.items[f.head:])
+		clear(f.items[n:])
+		f.items = f.items[:n]
+		f.head = 0
+	}
+	f.items = append(f.items, item)
+}
+
+func (f *fifo[T]) pop() T {
+	item := f.items[f.head]
+	clear(f.items[f.head : f.head+1])
+	f.head++
+	if f.len() == 0 {
+		f.items = f.items[:0]
+		f.head = 0
+		if cap(f.items) > maxIdleCapacity {
+			f.items = nil
+		}
+	}
+	return item
+}

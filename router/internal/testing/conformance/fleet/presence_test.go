@@ -1,0 +1,265 @@
+package fleet_test
+
+import (
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const status = "device.d1.status"
+
+var retained = map[string]any{"retain": true}
+
+func leaveTestament(device *wamptest.Client, topic string, options map[string]any, args ...any) {
+	must(device.CallWith("wamp.session.add_testament", []any{topic, args, map[string]any{}}, map[string]any{"publish_options": options}))
+}
+
+// announce is the usual pattern for presence.
+func announce(device *wamptest.Client) *wamptest.Client {
+	leaveTestament(device, status, retained, "offline")
+	must(device.Publish(status, retained, "online"))
+	return device
+}
+
+// watch subscribes to a topic, and returns a function that returns the first arguments of the events so far.
+func watch(c *routertest.Cluster, at int, topic string) func() []any {
+	var mu sync.Mutex
+	var seen []any
+	must(c.Join(at).SubscribeWith(topic, map[string]any{"get_retained": true}, func(m *wamptest.Message) {
+		mu.Lock()
+		defer mu.Unlock()
+		seen = append(seen, m.Args[0])
+	}))
+	return func() []any {
+		time.Sleep(100 * time.Millisecond)
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(seen)
+	}
+}
+
+// watchEverywhere watches status at each router. The function that it returns checks the last event of these watchers
+// and of new ones, at the routers that still run.
+func watchEverywhere(t *testing.T, c *routertest.Cluster) func(want string) {
+	var watchers []func() []any
+	for i := range c.Size() {
+		watchers = append(watchers, watch(c, i, status))
+	}
+	return func(want string) {
+		t.Helper()
+		time.Sleep(6 * time.Second)
+		c.Settle()
+		for _, i := range c.Running() {
+			for who, seen := range map[string][]any{"watcher": watchers[i](), "new subscriber": watch(c, i, status)()} {
+				if len(seen) == 0 || seen[len(seen)-1] != want {
+					t.Errorf("the %s at router %d got %v, want %s last", who, i, seen, want)
+				}
+			}
+		}
+	}
+}
+
+func underEachPolicy(t *testing.T, test func(t *testing.T, c *routertest.Cluster)) {
+	for _, policy := range policies {
+		t.Run(policy, func(t *testing.T) { routertest.Run(t, threeRouters(policy, fleetRealm), test) })
+	}
+}
+
+func TestLateTestamentDoesNotOverwriteNewerState(t *testing.T) {
+	t.Parallel()
+	for name, comeBack := range map[string]func(*wamptest.Client){
+		"the same testament": func(d *wamptest.Client) { announce(d) },
+		"another testament": func(d *wamptest.Client) {
+			leaveTestament(d, status, retained, "offline", 2)
+			must(d.Publish(status, retained, "online"))
+		},
+		"no testament yet": func(d *wamptest.Client) { must(d.Publish(status, retained, "online")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+				expect := watchEverywhere(t, c)
+				announce(c.Join(0))
+				c.PowerOff(0)
+				comeBack(c.Join(1))
+				expect("online")
+			})
+		})
+	}
+}
+
+func TestTestamentOfAHalfOpenSessionDoesNotOverwriteNewerState(t *testing.T) {
+	t.Parallel()
+	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		expect := watchEverywhere(t, c)
+		old := announce(c.Join(0))
+		time.Sleep(time.Second)
+		next := announce(c.Join(1))
+		time.Sleep(3 * time.Second)
+		old.Kill()
+		expect("online")
+		next.Kill()
+		expect("offline")
+	})
+}
+
+func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
+	t.Parallel()
+	for name, meanwhile := range map[string]func(*testing.T, *routertest.Cluster){
+		"nothing":        func(*testing.T, *routertest.Cluster) {},
+		"another authid": func(t *testing.T, c *routertest.Cluster) { announce(must(logIn(t, c, 1, "other", "all"))) },
+		"a session that has ended": func(_ *testing.T, c *routertest.Cluster) {
+			visitor := c.Join(1)
+			must(visitor.Publish(status, retained, "maintenance"))
+			visitor.Kill()
+			time.Sleep(3 * time.Second)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, threeRouters("Available", fleetRealm), func(t *testing.T, c *routertest.Cluster) {
+				admitAll(c, 2)
+				expect := watchEverywhere(t, c)
+				announce(c.Join(0))
+				meanwhile(t, c)
+				c.Kill(0)
+				expect("offline")
+			})
+		})
+	}
+}
+
+// Only an authid of its own shows that a testament that is not retained is about one device.
+func TestTestamentsThatAreNotRetained(t *testing.T) {
+	t.Parallel()
+	for name, x := range map[string]struct {
+		before, after []string
+		want          []any
+	}{
+		"own authid":    {[]string{"d1"}, []string{"d1"}, []any{"+", "+"}},
+		"shared authid": {[]string{"all", "all"}, []string{"all", "all"}, []any{"+", "+", "+", "+", "-", "-"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, threeRouters("Majority", fleetRealm), func(t *testing.T, c *routertest.Cluster) {
+				admitAll(c, 2)
+				seen := watch(c, 2, "users")
+				enter := func(at int, authIDs []string) {
+					for _, authID := range authIDs {
+						user := must(logIn(t, c, at, authID, "all"))
+						leaveTestament(user, "users", map[string]any{}, "-")
+						must(user.Publish("users", nil, "+"))
+					}
+				}
+				enter(0, x.before)
+				time.Sleep(time.Second)
+				c.Kill(0)
+				enter(1, x.after)
+				time.Sleep(5 * time.Second)
+				if got := seen(); !slices.Equal(got, x.want) {
+					t.Errorf("got %v, want %v", got, x.want)
+				}
+			})
+		})
+	}
+}
+
+// outOfReach are faults that router 0 survives.
+var outOfReach = map[string]struct{ begin, end func(*routertest.Cluster) }{
+	"pause": {func(c *routertest.Cluster) { c.Pause(0) }, func(c *routertest.Cluster) { c.Resume(0) }},
+	"split": {func(c *routertest.Cluster) { c.Split(0) }, (*routertest.Cluster).Heal},
+}
+
+func TestSessionThatWasDeclaredGoneIsOnlineAgain(t *testing.T) {
+	t.Parallel()
+	for name, fault := range outOfReach {
+		for side, at := range map[string]int{"alone": 0, "in the majority": 1} {
+			t.Run(name+", "+side, func(t *testing.T) {
+				underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+					expect := watchEverywhere(t, c)
+					device := announce(c.Join(at))
+					time.Sleep(time.Second)
+					fault.begin(c)
+					time.Sleep(8 * time.Second)
+					fault.end(c)
+					expect("online")
+					must(device.Call("wamp.session.count"))
+					device.Kill()
+					expect("offline")
+				})
+			})
+		}
+	}
+}
+
+func TestDeviceThatLeftAnUnreachableRouterStaysOnline(t *testing.T) {
+	t.Parallel()
+	for name, fault := range outOfReach {
+		t.Run(name, func(t *testing.T) {
+			underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+				expect := watchEverywhere(t, c)
+				old := announce(c.Join(0))
+				time.Sleep(time.Second)
+				fault.begin(c)
+				time.Sleep(3 * time.Second)
+				announce(c.Join(1))
+				time.Sleep(time.Second)
+				old.Kill()
+				time.Sleep(3 * time.Second)
+				fault.end(c)
+				expect("online")
+			})
+		})
+	}
+}
+
+func TestSmallerSideEndsSessionsThatCannotBeAnnouncedAgain(t *testing.T) {
+	t.Parallel()
+	underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+		alone, plain, inMajority := c.Join(0), c.Join(0), c.Join(1)
+		leaveTestament(alone, "gone", map[string]any{}, "alone")
+		leaveTestament(inMajority, "gone", map[string]any{}, "in the majority")
+		time.Sleep(time.Second)
+		c.Split(0)
+		time.Sleep(8 * time.Second)
+		c.Heal()
+		alone.End()
+		time.Sleep(10 * time.Second)
+		must(plain.Call("wamp.session.count"))
+		must(inMajority.Call("wamp.session.count"))
+	})
+}
+
+func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
+	t.Parallel()
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each owner
+	for name, x := range map[string]struct {
+		fault func(*routertest.Cluster)
+		want  string
+	}{
+		"killed":      {func(c *routertest.Cluster) { c.Kill(0) }, ""},
+		"powered off": {func(c *routertest.Cluster) { c.PowerOff(0) }, ""},
+		"back": {func(c *routertest.Cluster) {
+			c.Pause(0)
+			time.AfterFunc(500*time.Millisecond, func() { c.Resume(0) })
+		}, wamp.ErrProcedureAlreadyExists},
+	} {
+		t.Run(name, func(t *testing.T) {
+			underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+				old, next := c.Join(0), c.Join(1)
+				for _, uri := range procedures {
+					must(old.Register(uri, nil, ignore))
+				}
+				x.fault(c)
+				together(len(procedures), func(i int) error {
+					if _, err := next.Register(procedures[i], nil, ignore); wamptest.URI(err) != x.want {
+						t.Errorf("%s: got %v, want %q", procedures[i], err, x.want)
+					}
+					return nil
+				})
+			})
+		})
+	}
+}

@@ -35,13 +35,7 @@ func (l *listener) options(o *output, kind string, transport, options *value) {
 	} else {
 		l.anySize = true
 	}
-	if pings, _ := options.number("auto_ping_interval"); pings > 0 {
-		every := period(pings/1000, time.Hour)
-		if l.pings == 0 || every < l.pings {
-			l.pings = every
-		}
-	}
-	options.skip("auto_ping_timeout")
+	l.keepAlive(o, options)
 	if timeout, _ := options.number("open_handshake_timeout"); timeout > 0 {
 		o.top.note("spec.limits", "handshakeTimeout has its default: here it includes the log-in.")
 	}
@@ -60,6 +54,27 @@ func (l *listener) options(o *output, kind string, transport, options *value) {
 		origins = []string{"*"}
 	}
 	l.allowOrigins(o, origins)
+}
+
+// keepAlive adds the pings of a transport. Crossbar.io disconnects a silent client after the interval plus the timeout,
+// and a router after three times limits.keepAlive. Pings never become rarer, since they may keep a NAT open.
+func (l *listener) keepAlive(o *output, options *value) {
+	interval, _ := options.number("auto_ping_interval")
+	timeout, _ := options.number("auto_ping_timeout")
+	if interval <= 0 {
+		return
+	}
+	switch {
+	case timeout > 2*interval:
+		o.warn("spec.limits", "auto_ping_timeout is %v, but a client has twice keepAlive to answer a ping: decide on spec.limits.keepAlive.",
+			period(timeout/1000, 24*time.Hour))
+	case timeout > 0:
+		interval = (interval + timeout) / 3
+		o.top.note("spec.limits", "A silent client is disconnected after three times keepAlive, which is auto_ping_interval plus auto_ping_timeout.")
+	}
+	if every := period(interval/1000, time.Hour); l.pings == 0 || every < l.pings {
+		l.pings = every
+	}
 }
 
 // longPoll adds a path for long-poll.

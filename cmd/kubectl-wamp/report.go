@@ -24,10 +24,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -236,7 +236,7 @@ func (a *archive) object(kind string, o client.Object) {
 func (a *archive) add(o *unstructured.Unstructured) {
 	strip(o)
 	name := "resources/" + strings.ToLower(o.GetKind()) + ".yaml"
-	text, err := yaml.Marshal(o.Object)
+	text, err := printable.YAML(o.Object)
 	if err != nil {
 		a.lacks(name, err)
 		return

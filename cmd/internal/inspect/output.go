@@ -8,7 +8,6 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
@@ -46,7 +45,7 @@ func (o *Output) Print(w io.Writer, r Report) error {
 			w = printable.JSON{To: w}
 		}
 	case "yaml":
-		out, err = yaml.Marshal(r)
+		out, err = printable.YAML(r)
 		if printable.IsTerminal(w) {
 			out = []byte(printable.Text(string(out), "\n"))
 		}

@@ -45,12 +45,12 @@ func (s *Session) sendAway(closing, goodbye string) {
 
 // stopsAtGoodbye reports whether the client's library is known to reconnect when its connection
 // ends, and not after GOODBYE or ABORT. These are the JavaScript libraries Autobahn|JS (Connection
-// sets its _retry to false) and Wampy.js (isSayingGoodbye). Wampy.js sends its name. Autobahn|JS is
-// recognized by its WebSocket request: browsers send Origin, and Node's ws sends no User-Agent,
-// which the clients of Go and Python do. For a client that is recognized by mistake the connection
-// ends as in any fault.
+// sets its _retry to false) and Wampy.js (isSayingGoodbye), and Loowy, its port to Lua. Wampy.js and Loowy
+// send their names. Autobahn|JS is recognized by its WebSocket request: browsers send Origin, and
+// Node's ws sends no User-Agent, which the clients of Go and Python do. For a client that is
+// recognized by mistake the connection ends as in any fault.
 func stopsAtGoodbye(info *transport.Info, agent string) bool {
-	if strings.HasPrefix(agent, "Wampy.js") {
+	if strings.HasPrefix(agent, "Wampy.js") || strings.HasPrefix(agent, "Loowy/") {
 		return true
 	}
 	if info.Protocol == transport.RawSocket || agent != "" {

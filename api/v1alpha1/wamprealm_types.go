@@ -64,7 +64,7 @@ const (
 type Permission struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
-	// everything.
+	// everything. The component {authid} stands for the client's authenticated authid.
 	// +required
 	// +kubebuilder:validation:MaxLength=255
 	URI string `json:"uri"`

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
 // validate defaults an object and returns its first problem, without the value, which may be secret.
@@ -45,10 +46,19 @@ func checkEgress(cluster *v1alpha1.WampCluster) error {
 
 // encode returns the YAML of an object. It fails if routers would read something else from it.
 func encode(object client.Object, kind string, spec any) ([]byte, error) {
-	body, ok := roundTrip(map[string]any{
-		"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "spec": spec,
-		"metadata": map[string]string{"name": object.GetName(), "namespace": object.GetNamespace()},
-	})
+	metadata := map[string]any{"name": object.GetName(), "namespace": object.GetNamespace()}
+	if realm, ok := spec.(v1alpha1.WampRealmSpec); ok {
+		if reduced := ownuris.ForOlderRouters(realm.Roles); reduced != nil {
+			roles, err := json.Marshal(realm.Roles)
+			if err != nil {
+				return nil, err
+			}
+			metadata["annotations"] = map[string]string{ownuris.RolesAnnotation: string(roles)}
+			realm.Roles = reduced
+			spec = realm
+		}
+	}
+	body, ok := roundTrip(map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "spec": spec, "metadata": metadata})
 	if !ok {
 		return nil, fmt.Errorf("%s has a control character or other text that YAML does not preserve: remove it", unencodable(field.NewPath("spec"), asJSON(spec)))
 	}

@@ -307,6 +307,7 @@ func (r *Realm) joinedRealm(by *authenticator, method string, a *Attempt, answer
 func (v *verdict) identity(a *Attempt, method string) Identity {
 	return Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
+		vouched: v.vouchesForName(a, method),
 	}
 }
 

@@ -148,6 +148,8 @@ type Identity struct {
 	PodNamespace string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time
+	// vouched reports that an authenticator has checked AuthID.
+	vouched bool
 	// holds reports whether the client's key or certificate still belongs to the principal.
 	holds func(p *principal) bool
 	// again reports whether a realm accepts the client's token. It is nil without a token.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -27,6 +28,8 @@ type Role struct {
 
 	authorizer *Authorizer // asked where no permission matches; nil without one
 
+	own []v1alpha1.Permission // those with {authid}, which count only in the result of For
+
 	registrable *Role // see withRegistrable; nil when it is the same
 }
 
@@ -45,8 +48,13 @@ type wildcard struct {
 
 func compileRole(r *v1alpha1.Role) *Role {
 	exact, prefixes, wildcards := map[string]Action{}, map[string]Action{}, map[string]Action{}
+	var own []v1alpha1.Permission
 	for i := range r.Permissions {
 		p := &r.Permissions[i]
+		if ownuris.Has(*p) {
+			own = append(own, *p)
+			continue
+		}
 		switch p.Match {
 		case v1alpha1.PatternPrefix:
 			prefixes[p.URI] |= actions(p)
@@ -56,21 +64,24 @@ func compileRole(r *v1alpha1.Role) *Role {
 			exact[p.URI] |= actions(p)
 		}
 	}
-	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact}
+	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, own: own}
 	for uri, allow := range prefixes {
 		role.prefix = append(role.prefix, prefix{uri, allow})
 	}
-	slices.SortFunc(role.prefix, func(a, b prefix) int {
-		return cmp.Or(cmp.Compare(len(b.uri), len(a.uri)), strings.Compare(a.uri, b.uri))
-	})
+	slices.SortFunc(role.prefix, comparePrefixes)
 	for uri, allow := range wildcards {
 		role.wildcard = append(role.wildcard, newWildcard(uri, allow))
 	}
-	slices.SortFunc(role.wildcard, func(a, b wildcard) int {
-		return cmp.Or(cmp.Compare(b.head, a.head), cmp.Compare(b.literal, a.literal),
-			slices.Compare(a.components, b.components))
-	})
+	slices.SortFunc(role.wildcard, compareWildcards)
 	return role.withRegistrable(r)
+}
+
+func comparePrefixes(a, b prefix) int {
+	return cmp.Or(cmp.Compare(len(b.uri), len(a.uri)), strings.Compare(a.uri, b.uri))
+}
+
+func compareWildcards(a, b wildcard) int {
+	return cmp.Or(cmp.Compare(b.head, a.head), cmp.Compare(b.literal, a.literal), slices.Compare(a.components, b.components))
 }
 
 func newWildcard(uri string, allow Action) wildcard {

@@ -30,8 +30,7 @@ type delivery struct {
 	m       wamp.Message // the EVENT, except for what is in encoded
 
 	// The last decision in mayReceive, which is the same for all sessions of a role.
-	rules    *auth.Realm
-	role     string
+	role     *auth.Role
 	decision access.Decision
 
 	delivered    uint64
@@ -91,7 +90,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
 	d.m = wamp.Message{}
-	d.rules = nil
+	d.role = nil
 	d.delivered = 0
 	d.own = nil
 	d.work = 0

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -69,7 +70,7 @@ func FuzzPublish(f *testing.F) {
 func FuzzTestament(f *testing.F) {
 	f.Add(encodeTestament(&cluster.Event{
 		Topic: topicURI, Publication: 7, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil), Options: wamp.MustDict(wamp.JSON, retain),
-	}, "all", 1))
+	}, &auth.Identity{Role: &auth.Role{Name: "all"}}, 1))
 	b := newBroker(&realm{})
 	c := join(f, b, wamp.JSON)
 	b.access = c.session.Access

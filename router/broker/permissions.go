@@ -35,11 +35,10 @@ func (s *subscription) permitted() bool {
 // mayReceive is receives for a subscription to a pattern. It looks up the permissions once for
 // consecutive subscribers of one role.
 func (d *delivery) mayReceive(s *subscription) bool {
-	to := s.client.session
-	rules, role := to.Access.Load(), to.Identity.Role.Name
-	if d.rules == nil || d.rules != rules || d.role != role {
-		d.rules, d.role = rules, role
-		d.decision = access.Decide(rules.Role(role), access.Request{Action: auth.Subscribe, URI: d.event.Topic}, nil)
+	role := s.client.session.Role()
+	if d.role == nil || d.role != role {
+		d.role = role
+		d.decision = access.Decide(role, access.Request{Action: auth.Subscribe, URI: d.event.Topic}, nil)
 	}
 	return d.decision.With(s.answer.Load()).Allows(auth.Subscribe)
 }

@@ -89,7 +89,7 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	t.bytes += size
 	number := firstNumber[scope] + t.last
 	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own, answer: o.answer})
-	content := encodeTestament(own, c.session.Identity.Role.Name, c.broker.clock.next())
+	content := encodeTestament(own, &c.session.Identity, c.broker.clock.next())
 	c.broker.realm.SetTestament(cluster.Testament{
 		Session: c.session.ID, Number: number, Content: withAuthorizer(content, o.answer),
 	})
@@ -168,7 +168,8 @@ func (b *Broker) Testament(content []byte) {
 		return
 	}
 	r := access.Request{Action: auth.Publish, URI: e.Topic}
-	if !access.Decide(b.access.Load().Role(role), r, authorizerOf(content)).Allows(auth.Publish) {
+	authID, _ := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Str("authid")
+	if !access.Decide(b.access.Load().Role(role).For(authID), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
 	o, err := parseForwarded(e.Options)
@@ -204,9 +205,9 @@ func (b *Broker) testamentStamp(e *cluster.Event) uint64 {
 
 // A testament is encoded as one MessagePack dictionary, with the parts of its event unchanged and
 // the time at which it was added.
-func encodeTestament(e *cluster.Event, role string, stamp uint64) []byte {
+func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte {
 	d := wamp.MustDict(wamp.MessagePack, map[string]any{
-		"topic": e.Topic, "publication": uint64(e.Publication), "role": role, "stamp": stamp,
+		"topic": e.Topic, "publication": uint64(e.Publication), "role": who.Role.Name, "authid": who.ProvenAuthID(), "stamp": stamp,
 		"format":  uint64(e.Payload.Format),
 		"details": e.Details.Raw, "details_format": uint64(e.Details.Format),
 		"options": e.Options.Raw, "options_format": uint64(e.Options.Format),

@@ -47,7 +47,11 @@ func (d *Documents) addAdvice(from declared) {
 	case *v1alpha1.WampRealm:
 		for i := range o.Spec.Roles {
 			for j, p := range o.Spec.Roles[i].Permissions {
-				pattern(fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j), string(p.Match), p.URI)
+				field := fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j)
+				pattern(field, string(p.Match), p.URI)
+				if misplacedAuthID(p.URI) {
+					say(field, "{authid} in the uri %q is only text: write it as a whole component, between dots", p.URI)
+				}
 			}
 		}
 		for i, h := range o.Spec.EventHistory {

@@ -157,6 +157,12 @@ func (p *parser) document(f file, doc *yaml.Node) {
 	case v1alpha1.KindWampRealm:
 		realm := &v1alpha1.WampRealm{}
 		if p.object(path, doc, realm, nil) {
+			if f.operator {
+				if err := restoreRoles(realm); err != nil {
+					problem(doc.Line, "%v", err)
+					return
+				}
+			}
 			p.unique(path, doc, "realm "+realm.Spec.Realm)
 			p.docs.Realms = append(p.docs.Realms, realm)
 			p.remember(f, doc, realm)

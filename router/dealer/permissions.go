@@ -20,7 +20,7 @@ func (c *call) Role() []byte { return c.client.role }
 // Refusal implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {
 	s := c.client.session
-	if access.CallContinues(c.rules.Role(s.Identity.Role.Name), s.Role(), procedure) && !c.revoked() {
+	if access.CallContinues(s.RoleIn(c.rules), s.Role(), procedure) && !c.revoked() {
 		return nil
 	}
 	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}
@@ -30,7 +30,7 @@ func (c *call) Refusal(procedure string) *cluster.Error {
 func (cl *Client) forbidden(w *queuedCall) error {
 	rules := cl.session.Access.Load()
 	procedure := w.delivery.Procedure()
-	if rules == w.rules || w.role == "" || access.CallContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
+	if rules == w.rules || w.role == "" || access.CallOfRoleContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
 		return nil
 	}
 	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf("the role %q may no longer call %s", w.role, procedure)}

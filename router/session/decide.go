@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -11,10 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// accessState is the part of a session for access decisions. Except for the cache it belongs to the
+// accessState is the part of a session for access decisions. Except for the cache and lastRole it belongs to the
 // goroutine that reads the connection.
 type accessState struct {
-	cache access.Cache
+	cache    access.Cache
+	lastRole atomic.Pointer[roleIn]
 	// prefetched is the answer for the message that is handled next, or nil. It is used once.
 	prefetched *reply
 	// lastAnswer is the authorizer's part in the last decision, or nil.
@@ -132,12 +134,31 @@ func (s *Session) ask(q *access.Question) *reply {
 }
 
 // Role returns the session's role in the current rules, or nil. It may be called from any goroutine.
-func (s *Session) Role() *auth.Role { return s.Access.Load().Role(s.Identity.Role.Name) }
+func (s *Session) Role() *auth.Role { return s.RoleIn(s.Access.Load()) }
+
+// roleIn is the role of a session in some rules.
+type roleIn struct {
+	rules *auth.Realm
+	role  *auth.Role
+}
+
+// RoleIn returns the session's role in some rules, with the permissions for its authid, or nil. It may be called from
+// any goroutine.
+func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
+	if last := s.lastRole.Load(); last != nil && last.rules == rules {
+		return last.role
+	}
+	role := rules.Role(s.Identity.Role.Name).For(s.Identity.ProvenAuthID())
+	if rules == s.Access.Load() {
+		s.lastRole.Store(&roleIn{rules, role})
+	}
+	return role
+}
 
 // currentRole is a faster Role for the goroutine that reads the connection.
 func (s *Session) currentRole() *auth.Role {
 	if rules := s.Access.Load(); rules != s.rules {
-		s.rules, s.role = rules, rules.Role(s.Identity.Role.Name)
+		s.rules, s.role = rules, s.RoleIn(rules)
 	}
 	return s.role
 }

@@ -38,7 +38,7 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	}
 	s.admitter, _ = s.handler.(callAdmitter)
 	s.rules = s.Access.Load()
-	s.role = s.rules.Role(s.Identity.Role.Name)
+	s.role = s.RoleIn(s.rules)
 	if refusal := s.sendWelcome(); refusal != nil {
 		return refusal
 	}

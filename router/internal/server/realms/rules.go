@@ -56,7 +56,7 @@ func (e electionRules) MayRegister(realm, role string, match wamp.Match, uri str
 		return false
 	}
 	request := access.Request{Action: auth.Register, Match: match, URI: uri}
-	return !access.Decide(rules.Role(role), request, nil).Refuses(auth.Register)
+	return !access.RefusesAll(rules.Role(role), request)
 }
 
 // Owners implements contract.Rules.

@@ -4,6 +4,8 @@
 package access
 
 import (
+	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -90,3 +92,26 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 	}
 	return Decide(now, r, answer).Allows(auth.Call)
 }
+
+// CallOfRoleContinues is CallContinues for a caller whose authid is not known. It must hold for each authid with which the
+// call was allowed.
+func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
+	continues := false
+	for _, authID := range authIDsIn(procedure) {
+		if Decide(before.For(authID), Request{Action: auth.Call, URI: procedure}, nil).Refuses(auth.Call) {
+			continue
+		}
+		if continues = CallContinues(before.For(authID), now.For(authID), procedure); !continues {
+			return false
+		}
+	}
+	return continues || CallContinues(before, now, procedure)
+}
+
+// RefusesAll reports whether a request is forbidden to every client of a role, whatever an authorizer answers.
+func RefusesAll(role *auth.Role, r Request) bool {
+	return !slices.ContainsFunc(authIDsIn(r.URI), func(authID string) bool { return !Decide(role.For(authID), r, nil).Refuses(r.Action) })
+}
+
+// authIDsIn returns the authids for which permissions with {authid} can match a URI, and "" for all others.
+func authIDsIn(uri string) []string { return append(strings.Split(uri, "."), "") }

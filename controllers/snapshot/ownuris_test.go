@@ -1,0 +1,35 @@
+package snapshot
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+)
+
+func TestOlderRoutersGetRolesWithoutAuthID(t *testing.T) {
+	r := realm("apps", "r", "realm1", 1)
+	call := []v1alpha1.Action{v1alpha1.ActionCall}
+	r.Spec.Roles = []v1alpha1.Role{{Name: "device", Permissions: []v1alpha1.Permission{
+		{URI: "device.", Match: v1alpha1.PatternPrefix, Allow: call},
+		{URI: "device.{authid}.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{}},
+		{URI: "fleet.", Match: v1alpha1.PatternPrefix, Allow: call},
+	}}}
+	s := compile(new(Compiler), info(), []v1alpha1.WampRealm{r}, nil)
+	var written v1alpha1.WampRealm
+	if err := yaml.UnmarshalStrict([]byte(strings.Split(string(s.Content), "\n---\n")[1]), &written); err != nil {
+		t.Fatal(err)
+	}
+	if older := written.Spec.Roles[0].Permissions; len(older) != 2 || len(older[0].Allow) != 0 || len(older[1].Allow) != 1 || written.Validate() != nil {
+		t.Errorf("older routers get %+v", older)
+	}
+	var declared []v1alpha1.Role
+	if err := json.Unmarshal([]byte(written.Annotations[ownuris.RolesAnnotation]), &declared); err != nil || !reflect.DeepEqual(declared, r.Spec.Roles) {
+		t.Errorf("the annotation has %+v: %v", declared, err)
+	}
+}

@@ -1,0 +1,109 @@
+package auth
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+)
+
+// ProvenAuthID returns the authid if the client has proved it, and "" if it was generated or if the client was free
+// to choose it.
+func (id Identity) ProvenAuthID() string {
+	if id.Provider == dynamic && id.vouched || id.Provider != dynamic && id.Method != Anonymous {
+		return id.AuthID
+	}
+	return ""
+}
+
+// vouchesForName reports whether an authenticator has checked the authid that results from its answer.
+func (v *verdict) vouchesForName(a *Attempt, method string) bool {
+	switch {
+	case method == Anonymous: // an authenticator often answers with the name that it was given
+		return v.authID != "" && v.authID != a.AuthID && v.authID != a.Guest
+	case v.authID != "":
+		return true
+	case method == Cryptosign: // an authenticator that returns no key has checked only the key, which is then the name
+		return a.AuthID == "" || v.keys != nil
+	}
+	return a.AuthID != ""
+}
+
+// For returns the role of one client, in which {authid} stands for its proven authid. The receiver lacks such
+// permissions, and is the result if it declares none or if the authid is not one plain component. It may be nil.
+func (r *Role) For(authID string) *Role {
+	if r == nil || len(r.own) == 0 || !ownuris.Plain(authID) {
+		return r
+	}
+	role := *r
+	role.own = nil
+	role.registrable = r.registrable.For(authID)
+	var exact []v1alpha1.Permission
+	var ends map[string]Action
+	for _, p := range r.own {
+		endsWithName := p.Match == v1alpha1.PatternPrefix && strings.HasSuffix("."+p.URI, "."+ownuris.Placeholder)
+		var ok bool
+		if p.URI, ok = ownuris.Expand(p.URI, authID); !ok {
+			continue
+		}
+		switch {
+		case endsWithName:
+			if ends == nil {
+				ends = map[string]Action{}
+			}
+			ends[p.URI] |= actions(&p)
+		case p.Match == v1alpha1.PatternPrefix:
+			role.addPrefix(p.URI, actions(&p))
+		case p.Match == v1alpha1.PatternWildcard:
+			role.addWildcard(p.URI, actions(&p))
+		default:
+			exact = append(exact, p)
+		}
+	}
+	if len(exact)+len(ends) > 0 {
+		role.exact = maps.Clone(r.exact)
+	}
+	for i := range exact {
+		role.exact[exact[i].URI] |= actions(&exact[i])
+	}
+	for uri, allow := range ends {
+		role.addUpToName(uri, allow)
+	}
+	return &role
+}
+
+// addUpToName adds a prefix permission that ends with the authid. As a prefix it would also match longer authids, so it
+// is added for the URI itself and for the URIs below it, with the actions that the prefix would give there.
+func (r *Role) addUpToName(uri string, allow Action) {
+	asText := *r
+	asText.addPrefix(uri, allow)
+	r.exact[uri] = asText.Actions(uri)
+	below, _ := asText.byPrefix(uri + ".")
+	r.addPrefix(uri+".", below)
+}
+
+// addPrefix adds a permission to a copy of the list, which other roles may share.
+func (r *Role) addPrefix(uri string, allow Action) {
+	added := prefix{uri, allow}
+	at, found := slices.BinarySearchFunc(r.prefix, added, comparePrefixes)
+	if found {
+		r.prefix = slices.Clone(r.prefix)
+		r.prefix[at].allow |= allow
+		return
+	}
+	r.prefix = slices.Concat(r.prefix[:at], []prefix{added}, r.prefix[at:])
+}
+
+// addWildcard is like addPrefix.
+func (r *Role) addWildcard(uri string, allow Action) {
+	added := newWildcard(uri, allow)
+	at, found := slices.BinarySearchFunc(r.wildcard, added, compareWildcards)
+	if found {
+		r.wildcard = slices.Clone(r.wildcard)
+		r.wildcard[at].allow |= allow
+		return
+	}
+	r.wildcard = slices.Concat(r.wildcard[:at], []wildcard{added}, r.wildcard[at:])
+}

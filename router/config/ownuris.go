@@ -1,0 +1,36 @@
+package config
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+)
+
+// restoreRoles replaces the roles that the operator has reduced for older routers by the declared ones.
+func restoreRoles(realm *v1alpha1.WampRealm) error {
+	text, reduced := realm.Annotations[ownuris.RolesAnnotation]
+	if !reduced {
+		return nil
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields() // they may restrict access
+	realm.Spec.Roles = nil
+	if err := decoder.Decode(&realm.Spec.Roles); err != nil {
+		return fmt.Errorf("annotation %s: %w", ownuris.RolesAnnotation, err)
+	}
+	realm.Default()
+	return realm.Validate()
+}
+
+// misplacedAuthID reports whether the URI of a permission has {authid} inside a component, where it is only text.
+func misplacedAuthID(uri string) bool {
+	for component := range strings.SplitSeq(uri, ".") {
+		if component != ownuris.Placeholder && strings.Contains(component, ownuris.Placeholder) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestOnlyASnapshotHasItsRolesInAnAnnotation(t *testing.T) {
+	const realm = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata:
+  name: fleet
+  annotations:
+    wamp-operator.io/roles: '[{"name":"device","permissions":[{"uri":"device.{authid}.status","allow":["publish"]}]}]'
+spec: {clusterRef: {name: wamp}, realm: fleet, roles: [{name: device}]}
+`
+	for header, permissions := range map[string]int{v1alpha1.SnapshotHeader + "\n": 1, "": 0} {
+		dir := t.TempDir()
+		write(t, dir, "snapshot.yaml", header+realm)
+		docs, err := LoadDocuments([]string{dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := docs.Realms[0].Spec.Roles[0].Permissions; len(got) != permissions {
+			t.Errorf("with the header %q: %+v", header, got)
+		}
+	}
+}

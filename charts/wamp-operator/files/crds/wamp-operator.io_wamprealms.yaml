@@ -816,7 +816,7 @@ spec:
                             description: |-
                               uri or pattern. With match: prefix it is compared character by character, so that
                               "com.example" also matches com.examples.add and "com.example." does not; "" matches
-                              everything.
+                              everything. The component {authid} stands for the client's authenticated authid.
                             maxLength: 255
                             type: string
                         required:

@@ -13,7 +13,7 @@ import (
 type PermissionApplyConfiguration struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
-	// everything.
+	// everything. The component {authid} stands for the client's authenticated authid.
 	URI *string `json:"uri,omitempty"`
 	// match specifies how uri is compared.
 	Match *apiv1alpha1.PatternMatch `json:"match,omitempty"`

@@ -20,7 +20,7 @@ bench-build: $(BENCH_BIN)/nats-server
 	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/...
 
 .PHONY: bench
-bench: bench-build ## Compare speed with nexus and nats-server, in about 17 minutes (BENCH='-only "1x1" -rounds 5')
+bench: bench-build ## Compare speed with nexus and nats-server, in about 19 minutes (BENCH='-only "1x1" -rounds 5')
 	@$(BENCH_BIN)/bench $(BENCH)
 
 .PHONY: bench-quick

@@ -42,6 +42,8 @@ func run(args []string, out io.Writer) error {
 			return report(args[1], out, load.RunLibrary)
 		case "idle":
 			return report(args[1], out, load.Idle)
+		case "fleet":
+			return report(args[1], out, load.Fleet)
 		case "hostile":
 			return report(args[1], out, hostile.Run)
 		}
@@ -79,9 +81,10 @@ func compete(args []string, out io.Writer) error {
 	f.BoolVar(&cfg.Summary, "summary", false, "measure only what the table of docs/performance.md has")
 	f.StringVar(&cfg.Chart, "chart", filepath.Join(filepath.Dir(self), "performance.svg"), "file for the chart of that table")
 	f.IntVar(&cfg.Idle, "idle", 10000, "idle WebSocket sessions in the work idle")
+	f.IntVar(&cfg.Devices, "devices", 10000, "devices in the work fleet")
 	f.Float64Var(&cfg.HostileShare, "hostile-share", 0.2, "part of one processor that the clients of the work hostile take at most")
 	kinds := f.String("hostile-kinds", "", "how they misbehave, for example 'pings,calls to nobody'; empty: in every way")
-	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|idle|hostile|clients'")
+	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|idle|fleet|hostile|clients'")
 	entries := f.String("entries", "", "regular expression: who takes part, for example 'wamp-router|nats'")
 	if err := f.Parse(args); err != nil {
 		return err

@@ -71,6 +71,7 @@ func printAims(out io.Writer, results Results) {
 	if r := results.Hostile; r != nil {
 		r.aims(aim)
 	}
+	results.Fleet.aims(aim)
 	clientAims(results.Clients, aim)
 	if len(results.Works) == 0 {
 		return

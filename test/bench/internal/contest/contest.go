@@ -30,6 +30,7 @@ type Config struct {
 	Summary          bool   // only the works and entries of the summary
 	Chart            string // file for the chart of the summary, if any
 	Idle             int    // sessions of the work idle
+	Devices          int    // of the work fleet
 	HostileShare     float64
 	HostileKinds     []string // none: all
 	Out              io.Writer
@@ -37,11 +38,12 @@ type Config struct {
 	setting string // Work.Setting of the work that runs
 }
 
-// Results are the reports of all rounds; Idle, Hostile and Clients are nil when they were not asked
-// for.
+// Results are the reports of all rounds; Idle, Fleet, Hostile and Clients are nil when they were not
+// asked for.
 type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
 	Idle    map[idler]*load.IdleReport
+	Fleet   fleetResults
 	Hostile *hostileResults
 	Clients map[Work]map[string][]*load.Report // by library
 }
@@ -72,6 +74,12 @@ func Run(ctx context.Context, cfg Config) error {
 		var err error
 		if results.Idle, err = cfg.idle(ctx); err != nil {
 			return fmt.Errorf("idle: %w", err)
+		}
+	}
+	if cfg.Only.MatchString("fleet") {
+		var err error
+		if results.Fleet, err = cfg.fleet(ctx); err != nil {
+			return fmt.Errorf("fleet: %w", err)
 		}
 	}
 	if cfg.Only.MatchString("hostile") {

@@ -1,0 +1,193 @@
+package load
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
+)
+
+// FleetSpec asks for devices with ten procedures and three topics each, at three servers of which the last is killed.
+type FleetSpec struct {
+	Protocol  wire.Protocol // RawJSON or NATS
+	Addresses []string
+	Servers   []int // processes
+	Devices   int
+}
+
+// FleetReport is what the whole fleet costs the servers together.
+type FleetReport struct {
+	Connect time.Duration // CPU time
+	Memory  int64
+	// Lost is the CPU time of the remaining servers, until the devices of the killed one are back.
+	Lost time.Duration
+}
+
+const (
+	deviceProcedures = 10
+	// connecting is how many devices connect at a time.
+	connecting = 60
+	// afterConnect is the time for work that servers do after they have answered, and afterKill that for noticing a loss.
+	afterConnect = 500 * time.Millisecond
+	afterKill    = 2 * time.Second
+	// fleetRest is the time in which servers return free memory.
+	fleetRest = 12 * time.Second
+)
+
+// fleet has the connections of the devices. They are not read once they are set up, and end with the process.
+type fleet struct {
+	FleetSpec
+	mu    sync.Mutex
+	conns []net.Conn
+	err   error
+}
+
+// Fleet connects the devices, kills a server, and connects its devices to the others.
+func Fleet(spec FleetSpec) (*FleetReport, error) {
+	f := &fleet{FleetSpec: spec}
+	r := &FleetReport{}
+	time.Sleep(time.Second)
+	cpu, memory := process.CPU(f.Servers...), f.memory()
+	f.connect(0, 1, f.Addresses)
+	r.Connect = process.CPU(f.Servers...) - cpu
+	time.Sleep(fleetRest)
+	r.Memory = f.memory() - memory
+
+	last := len(f.Servers) - 1
+	cpu = process.CPU(f.Servers[:last]...)
+	if err := syscall.Kill(f.Servers[last], syscall.SIGKILL); err != nil {
+		return nil, err
+	}
+	time.Sleep(afterKill)
+	f.connect(last, len(f.Servers), f.Addresses[:last])
+	r.Lost = process.CPU(f.Servers[:last]...) - cpu
+	return r, f.err
+}
+
+func (f *fleet) memory() (sum int64) {
+	for _, pid := range f.Servers {
+		bytes, err := process.Memory(pid)
+		f.err = errors.Join(f.err, err)
+		sum += bytes
+	}
+	return sum
+}
+
+// connect connects every step-th device from the first on.
+func (f *fleet) connect(first, step int, addresses []string) {
+	var all sync.WaitGroup
+	room := make(chan struct{}, connecting)
+	for i := first; i < f.Devices; i += step {
+		room <- struct{}{}
+		all.Go(func() {
+			defer func() { <-room }()
+			conn, err := f.device(i, addresses[i%len(addresses)])
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.conns = append(f.conns, conn)
+			if err != nil && f.err == nil {
+				f.err = fmt.Errorf("device %d: %w", i, err)
+			}
+		})
+	}
+	all.Wait()
+	time.Sleep(afterConnect)
+}
+
+func (f *fleet) device(i int, address string) (net.Conn, error) {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	var names []string
+	for k := range deviceProcedures {
+		names = append(names, fmt.Sprintf("device.d%d.p%d", i, k))
+	}
+	names = append(names, "fleet.all", fmt.Sprint("fleet.group.", i%50), fmt.Sprintf("device.d%d.config", i))
+	if f.Protocol == wire.NATS {
+		return conn, setUpNATS(conn, names)
+	}
+	return conn, setUpWAMP(conn, names)
+}
+
+// setUpWAMP registers the procedures among the names, and subscribes to the others.
+func setUpWAMP(conn net.Conn, names []string) error {
+	in := bufio.NewReader(conn)
+	frame := func(out []byte, format string, args ...any) []byte {
+		text := fmt.Sprintf(format, args...)
+		return append(binary.BigEndian.AppendUint32(out, uint32(len(text))), text...)
+	}
+	expect := func(start string) error {
+		var length uint32
+		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
+			return err
+		}
+		text := make([]byte, length&0xffffff)
+		if _, err := io.ReadFull(in, text); err != nil {
+			return err
+		}
+		if code, _, _ := strings.Cut(string(text), ","); !strings.Contains(start, code+",") {
+			return fmt.Errorf("the router answered %s", text)
+		}
+		return nil
+	}
+	if _, err := conn.Write(frame([]byte{0x7f, 0xf1, 0, 0}, `[1,%q,{"roles":{"callee":{},"subscriber":{}}}]`, wire.Realm)); err != nil {
+		return err
+	}
+	if _, err := in.Discard(4); err != nil {
+		return err
+	}
+	if err := expect("[2,"); err != nil {
+		return err
+	}
+	var out []byte
+	for k, name := range names {
+		if k < deviceProcedures {
+			out = frame(out, `[64,%d,{},%q]`, k+1, name)
+		} else {
+			out = frame(out, `[32,%d,{},%q]`, k+1, name)
+		}
+	}
+	_, err := conn.Write(out)
+	for i := 0; i < len(names) && err == nil; i++ {
+		err = expect("[65, [33,")
+	}
+	return err
+}
+
+// setUpNATS subscribes to the names, in a queue group for the procedures.
+func setUpNATS(conn net.Conn, names []string) error {
+	in := bufio.NewReader(conn)
+	if _, err := in.ReadString('\n'); err != nil {
+		return err
+	}
+	out := []byte("CONNECT {\"verbose\":false}\r\n")
+	for k, name := range names {
+		if k < deviceProcedures {
+			name += " q"
+		}
+		out = fmt.Appendf(out, "SUB %s %d\r\n", name, k)
+	}
+	if _, err := conn.Write(append(out, "PING\r\n"...)); err != nil {
+		return err
+	}
+	for {
+		line, err := in.ReadString('\n')
+		switch {
+		case err != nil || line == "PONG\r\n":
+			return err
+		case strings.HasPrefix(line, "-ERR"):
+			return fmt.Errorf("the server answered %s", line)
+		}
+	}
+}

@@ -39,6 +39,8 @@ type Bench struct {
 	Registrations int
 	// Clients is how many the figure "comeback" has.
 	Clients int
+	// Devices is how many the figure "devices" has.
+	Devices int
 	// Repo is the root of the repository, which has the callees of Autobahn.
 	Repo string
 	// Previous is the router that the figure "overhead" compares with. Default: that of the last release.
@@ -99,6 +101,7 @@ func All() []Figure {
 		{"tenfold", 2 * time.Minute, tenfold},
 		{"storm", 6 * time.Minute, storm},
 		{"comeback", 3 * time.Minute, comeback},
+		{"devices", 10 * time.Minute, devicesReturn},
 		{"vanished", 5 * time.Minute, vanished},
 		{"freed", 3 * time.Minute, freed},
 		{"frozen", 3 * time.Minute, frozen},

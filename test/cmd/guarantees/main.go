@@ -27,6 +27,7 @@ func main() {
 	flag.Int64Var(&b.Calls, "calls", 10_000_000, "how many calls of a rotation to judge")
 	flag.IntVar(&b.Registrations, "registrations", 1_000_000, "how many procedures to register at once in a storm, after a tenth of them")
 	flag.IntVar(&b.Clients, "clients", 15_000, "how many clients lose their router and come back")
+	flag.IntVar(&b.Devices, "devices", 10_000, "how many devices go through a rollout and a killed router")
 	flag.StringVar(&b.Repo, "repo", ".", "root `folder` of the repository")
 	flag.StringVar(&b.Previous, "previous", "", "`program` that the figure overhead compares with (default: the router of the last release)")
 	flag.IntVar(&b.Rounds, "rounds", 0, "number of faults, or of minutes, in the figures of docs/failover.md (default: as documented)")

@@ -92,7 +92,7 @@ SLOW_TESTS := Lifecycle UpgradeWithoutNamespace MakeInstallUndeployAndUninstall 
 	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt EveryValue \
 	Faults Rollout SplitSnapshot TwoOperatorsOnOneNamespace ManyTransitionsAtOnce ThousandsOfProcedures ManifestForProduction \
 	RestoredObjectsAreAdopted RestoreKeepsTheWinners UpgradeOfTheOperator RepairsBackOff \
-	Flood BubbleStorm BubbleManyMembers CountedMemoryIsTheLiveHeap DeclaredConcurrencyRefusesNothing \
+	Flood BubbleStorm BubbleManyMembers CountedMemoryIsTheLiveHeap NamesAreForgotten DeclaredConcurrencyRefusesNothing \
 	SimulationRepeatsItself SimulationOfEditedServicesRepeatsItself
 SLOW := Test($(shell echo $(SLOW_TESTS) | tr ' ' '|'))
 

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -98,6 +99,14 @@ func (b *Broker) Forget() {
 	for at := b.retained.order.Front(); at != nil; at = b.retained.order.Front() {
 		b.retained.drop(at)
 	}
+}
+
+// Close detaches the broker of a removed realm from the router's store.
+func (b *Broker) Close() {
+	s := b.limits.Store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.realms = slices.DeleteFunc(s.realms, func(other *Broker) bool { return other == b })
 }
 
 // served reports whether the realm exists. Without it nothing is stored.

@@ -111,6 +111,8 @@ type Node struct {
 	metaEvents *metaQueue
 	callbacks  queue[func()]
 	realms     sync.Map // by name: *Realm
+	// goneMembers belongs to ForgetMembers.
+	goneMembers map[*registry.Member]bool
 }
 
 // Start starts a node. It returns when the node listens. Joined reports when it has met the others

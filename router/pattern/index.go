@@ -41,6 +41,9 @@ func longestFirst(a, b int) int { return b - a }
 // tries is how often Best searches without the lock when it finds nothing while patterns change.
 const tries = 3
 
+// Empty reports whether the index has no pattern.
+func (p *Index[V]) Empty() bool { return p.count.Load() == 0 }
+
 // Add adds a value for a new pattern.
 func (p *Index[V]) Add(match wamp.Match, uri string, v V) {
 	p.mu.Lock()

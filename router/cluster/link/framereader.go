@@ -59,6 +59,14 @@ func (in *frameReader) next() ([]byte, error) {
 	return frame, nil
 }
 
+// release drops the buffers when the reader has ended, since a member keeps its last link.
+func (in *frameReader) release() {
+	in.buf = nil
+	in.large = nil
+	in.r = 0
+	in.w = 0
+}
+
 // buffered reports whether next can return a frame without reading.
 func (in *frameReader) buffered() bool {
 	waiting := in.w - in.r

@@ -130,6 +130,8 @@ func (l *Link) SendControl(encode func(dst []byte) ([]byte, error)) {
 // Run serves the link until it breaks. It returns after all of its goroutines have ended.
 func (l *Link) Run(user Handler) error {
 	defer close(l.Ended)
+	defer l.control.in.release()
+	defer l.calls.in.release()
 	var wg sync.WaitGroup
 	serve := func(f func() error) {
 		wg.Go(func() { l.Close(f()) })

@@ -151,6 +151,16 @@ func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
 	}
 }
 
+// ForgetRealm drops the queues of a realm that has no sessions any more.
+func (c *Core) ForgetRealm(realm string) {
+	c.Calls.ForgetRealm(realm)
+	c.intake.mu.Lock()
+	defer c.intake.mu.Unlock()
+	if len(c.intake.rooms[realm]) == 0 {
+		delete(c.intake.rooms, realm)
+	}
+}
+
 // Submitted returns a channel that has a token when Admit may have work.
 func (c *Core) Submitted() <-chan struct{} { return c.intake.wake }
 

@@ -43,6 +43,40 @@ func NewRealms(router, calls *Budget) *Realms {
 func (r *Realms) Get(name string) *Realm {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.get(name)
+}
+
+// ForceLasting is Lasting.Force for a realm that Forget may drop at any time.
+func (r *Realms) ForceLasting(name string, bytes int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.get(name).Lasting.Force(bytes)
+}
+
+// Unused returns the realms that take no memory.
+func (r *Realms) Unused() (names []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for name, realm := range r.byName {
+		if realm.Cap.Used() == 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Forget drops a realm if it takes no memory, and reports whether it did.
+func (r *Realms) Forget(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.get(name).Cap.Used() != 0 {
+		return false
+	}
+	delete(r.byName, name)
+	return true
+}
+
+func (r *Realms) get(name string) *Realm {
 	realm := r.byName[name]
 	if realm == nil {
 		realm = &Realm{Cap: New(0, nil)}

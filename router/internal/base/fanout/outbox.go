@@ -155,6 +155,9 @@ func (o *Outbox) Confirm(realm string, position uint64) {
 	f.advance()
 }
 
+// Forget drops the window of a realm that has sent nothing for a while. A later event begins a new one.
+func (o *Outbox) Forget(realm string) { o.realms.Delete(realm) }
+
 // Close ends all waits, now and later. It is called when the link has broken.
 func (o *Outbox) Close() {
 	o.closed.Store(true)

@@ -3,6 +3,7 @@ package login
 import (
 	"errors"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -132,4 +133,13 @@ func (l *logins) each(f func(key login, n uint64)) {
 // Counts calls f with the number of authentications for each realm, method and result.
 func (g *Gate) Counts(f func(realm, method, result string, n uint64)) {
 	g.logins.each(func(l login, n uint64) { f(l.realm, l.method, l.result, n) })
+}
+
+// Forget drops the counts of realms that are no longer served.
+func (g *Gate) Forget(realms []string) {
+	g.logins.mu.Lock()
+	defer g.logins.mu.Unlock()
+	for _, realm := range realms {
+		maps.DeleteFunc(g.logins.counts, func(key login, _ uint64) bool { return key.realm == realm })
+	}
 }

@@ -26,8 +26,9 @@ var descOmitted = describe("series_omitted", "Number of series with the label re
 // sink takes the metrics of one scrape.
 type sink struct {
 	out chan<- prometheus.Metric
-	// realms are sorted by name.
-	realms []*realms.Realm
+	// realms are those that are served, sorted by name. deleted are the others, which get no series.
+	realms  []*realms.Realm
+	deleted map[string]bool
 	// share is the number of series that each realm may have, and used the number that it has of them.
 	share int
 	used  map[string]int
@@ -41,8 +42,15 @@ func (r *Collector) newSink(out chan<- prometheus.Metric) *sink {
 	if r.Memory.Limit() > 0 {
 		most = int(min(max(r.Memory.Limit()/memoryPerSeries, minSeries), maxSeries))
 	}
-	s := &sink{out: out, used: map[string]int{}}
-	s.realms = slices.SortedFunc(r.Realms.All, func(a, b *realms.Realm) int { return cmp.Compare(a.Name, b.Name) })
+	s := &sink{out: out, used: map[string]int{}, deleted: map[string]bool{}}
+	for realm := range r.Realms.All {
+		if realm.Access.Load() == nil {
+			s.deleted[realm.Name] = true
+		} else {
+			s.realms = append(s.realms, realm)
+		}
+	}
+	slices.SortFunc(s.realms, func(a, b *realms.Realm) int { return cmp.Compare(a.Name, b.Name) })
 	s.share = most / 2 / max(1, len(s.realms))
 	s.spare = most - s.share*len(s.realms)
 	for _, realm := range s.realms {
@@ -98,6 +106,8 @@ func (s realmSink) take(series int) bool {
 	realm := s.labels[0]
 	used, served := s.all.used[realm]
 	switch {
+	case s.all.deleted[realm]:
+		return false
 	case served && used+series <= s.all.share:
 		s.all.used[realm] += series
 	case series <= s.all.spare:

@@ -50,7 +50,7 @@ func (r *Set) brokerLimits(realm string) broker.Limits {
 }
 
 // CountList counts a change in the memory that the cluster's lists of a realm take on this replica.
-func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.Get(realm).Lasting.Force(bytes) }
+func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.ForceLasting(realm, bytes) }
 
 // checkSessionCap refuses a session beyond the cap of its realm. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm) *session.Refusal {

@@ -26,8 +26,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Realm is one realm on this replica. When its WampRealm is removed, it remains without access, so
-// that a realm that is declared again continues with its subscriptions.
+// Realm is one realm on this replica. When its WampRealm is removed, it remains without access until
+// Set.Forget, so that a realm that is declared again continues with its subscriptions.
 type Realm struct {
 	// sessions is the number of its sessions on this replica. Set.mu guards it.
 	sessions int
@@ -75,7 +75,8 @@ type Set struct {
 	Refusing atomic.Bool
 
 	ctx    context.Context
-	byName sync.Map // string: *Realm
+	byName sync.Map        // string: *Realm
+	unused map[string]bool // the realms that the last Forget found unused
 	silent silentCallees
 	// services is the index of the documents that are served.
 	services atomic.Pointer[services.Index]

@@ -29,7 +29,10 @@ type Authorizers struct {
 	lines  loglimit.Limit
 	open   opencalls.Limits
 
-	cleared sync.Map // the realm of authorizers: *atomic.Uint64
+	// cleared has the number of the last Clear for the realm of authorizers, as an *atomic.Uint64. Numbers are not
+	// used twice, so no answer becomes current again after Forget.
+	cleared   sync.Map
+	lastClear atomic.Uint64
 	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for
 	// them again.
 	absent sync.Map // auth.Authorizer: struct{}
@@ -43,7 +46,17 @@ func NewAuthorizers(caller auth.Caller, log *slog.Logger) *Authorizers {
 // Clear outdates all answers of the authorizers that are registered in a realm.
 func (z *Authorizers) Clear(realm string) {
 	count, _ := z.cleared.LoadOrStore(realm, new(atomic.Uint64))
-	count.(*atomic.Uint64).Add(1)
+	count.(*atomic.Uint64).Store(z.lastClear.Add(1))
+}
+
+// Forget drops what is known about the authorizers in a realm that is no longer served.
+func (z *Authorizers) Forget(realm string) {
+	z.cleared.Delete(realm)
+	for by := range z.absent.Range {
+		if by.(auth.Authorizer).Realm == realm {
+			z.absent.Delete(by)
+		}
+	}
 }
 
 func (z *Authorizers) clears(realm string) uint64 {

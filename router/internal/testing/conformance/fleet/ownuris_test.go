@@ -85,7 +85,7 @@ func TestDeviceGetsOnlyItsOwnEvents(t *testing.T) {
 		if len(events) != 2 || (<-events).Args[0] != "d1" || (<-events).Args[0] != "d1" {
 			t.Error("d1 did not get exactly its own two events")
 		}
-		if history := must(d1.Call("wamp.subscription.get_events", uint64(id))).Args[0].([]any); len(history) != 2 {
+		if history := must(d1.Call("wamp.subscription.get_events", uint64(id))).Args; len(history) != 2 {
 			t.Errorf("history %v", history)
 		}
 	})

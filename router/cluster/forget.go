@@ -1,0 +1,37 @@
+package cluster
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// ForgetRealm drops what the node keeps for the name of a realm. The realm must have been without sessions here, and
+// without registrations and subscriptions anywhere, for a while. The name can be used again later.
+func (n *Node) ForgetRealm(name string) {
+	n.realms.Delete(name)
+	n.step(func(m *control.Machine) {
+		delete(m.KeptRealms, name)
+		m.Table.ForgetRealm(name)
+	})
+	n.core.ForgetRealm(name)
+	n.events.ForgetRealm(name)
+}
+
+// ForgetMembers drops the references to members that have been gone since its previous call. It must be called by one
+// goroutine.
+func (n *Node) ForgetMembers() {
+	before := n.goneMembers
+	n.goneMembers = map[*registry.Member]bool{}
+	for _, m := range n.table.AllMembers() {
+		for key := range m.LastLostCallVia.Range {
+			lost := key.(*registry.Member)
+			switch {
+			case n.table.Member(lost.Hash) == lost:
+			case before[lost]:
+				m.LastLostCallVia.Delete(lost)
+			default:
+				n.goneMembers[lost] = true
+			}
+		}
+	}
+}

@@ -1,0 +1,15 @@
+package calls
+
+// ForgetRealm drops the machine for the waiting calls of a realm that has no sessions and no callees any more.
+func (x *Router) ForgetRealm(realm string) {
+	found, ok := x.queued.byRealm.Load(realm)
+	if !ok {
+		return
+	}
+	queues := found.(*realmQueues)
+	queues.lock(nil)
+	defer queues.unlock()
+	if _, hasQueues := queues.machine.Deadline(); !hasQueues {
+		x.queued.byRealm.Delete(realm)
+	}
+}

@@ -1,0 +1,15 @@
+package events
+
+// ForgetRealm drops the windows of a realm that has published nothing here for a while.
+func (r *Router) ForgetRealm(realm string) {
+	for _, m := range r.table.AllMembers() {
+		current := m.Link.Load()
+		if current == nil {
+			continue
+		}
+		if carrier, ok := (*current).(Carrier); ok {
+			carrier.Events().outbox.Forget(realm)
+			carrier.Events().turns.byRealm.Delete(realm)
+		}
+	}
+}

@@ -1,0 +1,20 @@
+package registry
+
+import (
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+)
+
+// ForgetRealm drops the name of a realm, and its indexes if they are empty. Only package control's steps may call it.
+func (t *Table) ForgetRealm(name string) {
+	delete(t.realms, name)
+	dropIfEmpty[*Procedure](&t.patterns, name)
+	dropIfEmpty[*Topic](&t.Topics.patterns, name)
+}
+
+func dropIfEmpty[V any](byRealm *sync.Map, realm string) {
+	if index, ok := byRealm.Load(realm); ok && index.(*pattern.Index[V]).Empty() {
+		byRealm.Delete(realm)
+	}
+}

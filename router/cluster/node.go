@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
+	mathrand "math/rand/v2"
 	"net"
 	"strconv"
 	"sync"
@@ -131,7 +131,7 @@ func Start(c Config) (*Node, error) {
 		c.speaks = member.Versions{Least: protocol.Oldest, Most: protocol.Current}
 	}
 	d := &driver{}
-	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: randomBelow, Pending: c.Host.Pending}))
+	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: mathrand.Int64N, Pending: c.Host.Pending}))
 	d.node = n
 	n.host = c.Host
 	if observer, ok := c.Host.(peerObserver); ok {
@@ -247,14 +247,6 @@ func (n *Node) startNetwork(c *Config) error {
 	n.wg.Go(func() { n.gossip.JoinShared(n.ctx) })
 	n.wg.Go(n.waitToServe)
 	return nil
-}
-
-func randomBelow(n int64) int64 {
-	v, err := rand.Int(rand.Reader, big.NewInt(n))
-	if err != nil {
-		return 0
-	}
-	return v.Int64()
 }
 
 func (n *Node) tick() {

@@ -19,8 +19,9 @@ const (
 	// not read.
 	MaxWaiting = 1024
 	// maxRequestsPerStep is the largest number of requests in one step. Calls are delayed by the
-	// work that a step causes at all replicas.
-	maxRequestsPerStep = 16
+	// work that a step causes at all replicas. But each step also costs several writes on each link, and a
+	// busy router takes only some tens of these steps in a second.
+	maxRequestsPerStep = 64
 )
 
 // request is a request of a session for the machine.

@@ -29,6 +29,7 @@ var metadataFields = []struct{ key, field string }{
 var (
 	semantic   = regexp.MustCompile(`^(\d+\.\d+\.\d+)(?:-([0-9A-Za-z]+(?:[.-][0-9A-Za-z]+)*))?$`)
 	preRelease = regexp.MustCompile(`^(alpha|beta|rc)\.?(\d+)$`)
+	extraLine  = regexp.MustCompile(`(?m)^(\w+) = \[(.*)\]$`)
 	quoted     = regexp.MustCompile(`"([^"]*)"`)
 )
 
@@ -67,7 +68,20 @@ func metadata(source fs.FS, version string) ([]byte, error) {
 			out = fmt.Appendf(out, "%s: %s\n", m.field, item[1])
 		}
 	}
+	for _, extra := range extras(project) {
+		out = fmt.Appendf(out, "Provides-Extra: %s\n", extra[1])
+		for _, item := range quoted.FindAllSubmatch(extra[2], -1) {
+			out = fmt.Appendf(out, "Requires-Dist: %s; extra == %q\n", item[1], extra[1])
+		}
+	}
 	return fmt.Appendf(out, "\n%s", readme), nil
+}
+
+// extras returns a match of extraLine for each optional dependency in pyproject.toml.
+func extras(project []byte) [][][]byte {
+	_, table, _ := bytes.Cut(project, []byte("\n[project.optional-dependencies]\n"))
+	table, _, _ = bytes.Cut(table, []byte("\n["))
+	return extraLine.FindAllSubmatch(table, -1)
 }
 
 // wheel returns the wheel of a project, with the given semantic version.

@@ -5,13 +5,25 @@ const { CANCELED, CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, n
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
+const { randomHash } = require('./node/values');
 const { REFUSALS } = require('./session');
 
 /** @import { CallOptions } from '..' */
 /** @import { Connection } from './connection' */
+/** @import { Deadlines } from './deadlines' */
+/** @import { Counter } from './flag' */
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
+
+/**
+ * What the calls of a Service share.
+ * @typedef {object} Caller
+ * @property {Connection} connection
+ * @property {Deadlines} deadlines
+ * @property {Counter} requests keeps the connection open
+ * @property {(uri: string) => LocalSession | undefined} localSession an attempt goes to the routers unless this returns one
+ */
 
 const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal'];
 const DEFAULT_TIMEOUT = 10_000;
@@ -22,7 +34,6 @@ const MIN_ATTEMPT = 100;
 // The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
 // timeout, but at most by this time.
 const MAX_GRACE = 1000;
-const MAX_DELAY = 2 ** 31 - 1;
 
 /** One call with all its attempts. */
 class Call {
@@ -42,8 +53,6 @@ class Call {
   #progressed = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
   #open;
-  /** Ends the open attempt. @type {any} */
-  #timer;
 
   /**
    * @param {string} uri
@@ -72,11 +81,11 @@ class Call {
 
   /**
    * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
-   * @param {Connection} connection
-   * @param {(uri: string) => LocalSession | undefined} local an attempt goes to the routers unless this returns a session
+   * @param {Caller} caller
    * @param {TraceOptions | undefined} trace
    */
-  async perform(connection, local, trace) {
+  async perform(caller, trace) {
+    const { connection, deadlines, requests } = caller;
     this.signal?.throwIfAborted();
     const onAbort = () => this.cancel(this.signal?.reason);
     this.signal?.addEventListener('abort', onAbort);
@@ -84,14 +93,15 @@ class Call {
     let repeatUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
+    requests.add();
     try {
       for (let backoff = FIRST_BACKOFF; ; backoff = Math.min(2 * backoff, MAX_BACKOFF)) {
         const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-        const session = local(this.uri) ?? connection.usable ?? (await connection.wait(patience, this.canceled));
+        const session = caller.localSession(this.uri) ?? connection.usable ?? (await connection.wait(patience, this.canceled));
         if (this.canceled.isSet) throw this.reason;
         if (!session) throw failure ?? notConnected(connection.failure);
         try {
-          return toValue(await this.#attempt(session, trace));
+          return toValue(await this.#attempt(session, deadlines, trace));
         } catch (error) {
           if (this.canceled.isSet || !(error instanceof CallError)) throw error;
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
@@ -101,12 +111,13 @@ class Call {
           if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) throw error;
         } finally {
           this.#open = undefined;
-          clearTimeout(this.#timer);
+          deadlines.delete(this);
         }
         const pause = (backoff * (1 + Math.random())) / 2;
         await waitAny([this.canceled], Math.min(pause, repeatUntil - performance.now() - MIN_ATTEMPT));
       }
     } finally {
+      requests.done();
       this.signal?.removeEventListener('abort', onAbort);
     }
   }
@@ -134,6 +145,11 @@ class Call {
     session.cancel(request);
   }
 
+  /** Ends the open attempt at its deadline. */
+  expire() {
+    this.abort(new CallError(TIMEOUT, [`no result from ${this.uri} within ${this.#timeout} ms`]));
+  }
+
   /** @param {boolean} behind */
   setBehind(behind) {
     this.#open?.session.setBehind(this.#open.request, behind);
@@ -152,9 +168,10 @@ class Call {
 
   /**
    * @param {Session | LocalSession} session
+   * @param {Deadlines} deadlines
    * @param {TraceOptions | undefined} trace
    */
-  #attempt(session, trace) {
+  #attempt(session, deadlines, trace) {
     const { abilities } = session;
     const remaining = this.#deadline - performance.now();
     const options = {
@@ -164,28 +181,21 @@ class Call {
       _traceparent: trace?._traceparent,
       _tracestate: trace?._tracestate,
     };
-    this.#setTimer(remaining + (abilities.x_marks_timeouts ? Math.min(MAX_GRACE, this.#timeout / 4) : 0));
+    deadlines.set(this, this.#deadline + (abilities.x_marks_timeouts ? Math.min(MAX_GRACE, this.#timeout / 4) : 0));
     const rest = `,${JSON.stringify(options)},${JSON.stringify(this.uri)}${this.#payload}`;
-    const request = session.request(CALL, rest, this.onProgress && ((result, size) => this.#onAnswer(result, size)));
+    const request = session.request(CALL, rest, this.onProgress && ((result, size) => this.#onAnswer(result, size, deadlines)));
     this.#open = { session, request };
     return request.answer;
-  }
-
-  /** @param {number} delay */
-  #setTimer(delay) {
-    clearTimeout(this.#timer);
-    if (delay === Infinity) return;
-    const timeOut = () => this.abort(new CallError(TIMEOUT, [`no result from ${this.uri} within ${this.#timeout} ms`]));
-    this.#timer = setTimeout(timeOut, Math.min(Math.max(0, Math.ceil(delay)), MAX_DELAY));
   }
 
   /**
    * @param {any[]} result
    * @param {number} size
+   * @param {Deadlines} deadlines
    */
-  #onAnswer(result, size) {
+  #onAnswer(result, size, deadlines) {
     if (!result[2].progress) return;
-    if (!this.#progressed) this.#setTimer(this.#deadline - performance.now()); // the router has nothing to add to a timeout now
+    if (!this.#progressed) deadlines.set(this, this.#deadline); // the router has nothing to add to a timeout now
     this.#progressed = true;
     this.onProgress?.(toValue(result), size);
   }
@@ -199,12 +209,6 @@ function toValue(result) {
   const args = result[3] ?? [];
   const kwargs = result[4];
   return args.length > 1 || (kwargs && Object.keys(kwargs).length > 0) ? new platform.Result(args, kwargs) : (args[0] ?? null);
-}
-
-/** Returns 32 hexadecimal digits. A page that was loaded without TLS has no randomUUID, which is the faster way. */
-function randomHash() {
-  if (crypto.randomUUID) return crypto.randomUUID().replaceAll('-', '');
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /**

@@ -4,12 +4,12 @@
 /** Unlike a promise in Promise.race, a Flag keeps nothing of a wait that has ended. */
 class Flag {
   isSet = false;
-  /** @type {Set<() => void>} */
-  waiters = new Set();
+  /** Most flags never have any. @type {Set<() => void> | undefined} */
+  waiters;
 
   set() {
     this.isSet = true;
-    if (this.waiters.size === 0) return;
+    if (!this.waiters?.size) return;
     for (const wake of [...this.waiters]) wake();
   }
 
@@ -30,10 +30,10 @@ function waitAny(flags, milliseconds = Infinity) {
     const timer = milliseconds < 2 ** 31 ? setTimeout(wake, Math.max(0, Math.ceil(milliseconds))) : undefined;
     function wake() {
       clearTimeout(timer);
-      for (const flag of flags) flag.waiters.delete(wake);
+      for (const flag of flags) flag.waiters?.delete(wake);
       resolve();
     }
-    for (const flag of flags) flag.waiters.add(wake);
+    for (const flag of flags) (flag.waiters ??= new Set()).add(wake);
   });
 }
 

@@ -1,6 +1,7 @@
 // The time from one start of a Service to its stop.
 'use strict';
 const { Connection } = require('./connection');
+const { Deadlines } = require('./deadlines');
 const { SessionLostError, notConnected } = require('./errors');
 const { Subscription } = require('./events');
 const { Counter, Flag, waitAny } = require('./flag');
@@ -40,6 +41,9 @@ class Run {
   stopping = new Flag();
   /** The running handlers of procedures and events. */
   handlers = new Counter();
+  /** The open calls, streams and publications. */
+  requests = new Counter();
+  deadlines = new Deadlines();
   /** Set by start. It settles when the service has stopped. @type {Promise<void> | undefined} */
   running;
   /** Whether the run has started and not yet stopped. */
@@ -52,8 +56,6 @@ class Run {
   #subscriptions = [];
   /** @type {Jobs | undefined} */
   #jobs;
-  /** The open calls, streams and publications. */
-  #requests = new Counter();
   /** True from the moment at which a stopping service begins to unregister. */
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
@@ -81,13 +83,18 @@ class Run {
   /** @param {Call} call */
   call(call) {
     if (!this.running || this.#closed) return this.#refuse();
-    return this.#keepOpen(sending(call.uri, 'CLIENT', (trace) => call.perform(this.connection, this.#localSession, trace)));
+    return sending(call.uri, 'CLIENT', (trace) => call.perform(this, trace));
   }
 
   /** @param {Publication} publication */
-  publish(publication) {
-    if (!this.running || this.#closed) return this.#refuse();
-    return this.#keepOpen(sending(publication.topic, 'PRODUCER', (trace) => this.#publisher.publish(publication, trace)));
+  async publish(publication) {
+    if (!this.running || this.#closed) await this.#refuse();
+    this.requests.add();
+    try {
+      await sending(publication.topic, 'PRODUCER', (trace) => this.#publisher.publish(publication, trace));
+    } finally {
+      this.requests.done();
+    }
   }
 
   /** Rejects a request of a service that is not started or has stopped. */
@@ -95,19 +102,6 @@ class Run {
     if (!this.running) throw new Error('the Service is not started: use run(main) or start()');
     await waitAny([], STOPPED_PAUSE);
     throw notConnected('the service has stopped');
-  }
-
-  /**
-   * Keeps the connection open until a request has ended.
-   * @param {Promise<any>} request
-   */
-  async #keepOpen(request) {
-    this.#requests.add();
-    try {
-      return await request;
-    } finally {
-      this.#requests.done();
-    }
   }
 
   async #run() {
@@ -118,7 +112,8 @@ class Run {
     await this.#finishHandlers();
     this.#closed = true;
     this.connection.shortenWaits();
-    await this.#requests.idle();
+    await this.requests.idle();
+    this.deadlines.close();
     await this.connection.leave();
     await connecting;
     this.active = false;
@@ -136,13 +131,13 @@ class Run {
    * Returns a session for a handler's call to a procedure that this service has unregistered, or undefined.
    * @param {string} uri
    */
-  #localSession = (uri) => {
+  localSession(uri) {
     if (!this.#unregistered) return undefined;
     const outer = scopes.getStore();
     const procedure = this.#procedures.get(`exact ${uri}`);
     if (!procedure || outer?.owner !== this || !outer.inProcedure) return undefined;
     return new LocalSession(procedure, outer.term ?? 0, this.connection.maxMessageSize);
-  };
+  }
 
   async #finishHandlers() {
     this.#unregistered = true;

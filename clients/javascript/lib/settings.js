@@ -32,8 +32,8 @@ function readSettings(options, env) {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
     instance: options.instance || env.INSTANCE || defaults.instance,
-    login: login(options, env),
     dial: platform.dialer(options, env),
+    login: login(options, env),
     /** If it is undefined, the choice depends on what the router announces. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,

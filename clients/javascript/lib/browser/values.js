@@ -20,4 +20,5 @@ module.exports = {
     return btoa(binary);
   },
   fromBase64: (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0)),
+  randomHash: () => Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join(''),
 };

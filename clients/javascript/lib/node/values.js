@@ -1,6 +1,12 @@
 // Conversions of values in Node.js. package.json replaces this file with ../browser/values.js in a page.
 'use strict';
+const { randomBytes } = require('node:crypto');
 const { inspect } = require('node:util');
+
+const HASH_SIZE = 16;
+// Random bytes are fetched for many hashes at once.
+let pool = Buffer.alloc(0);
+let used = 0;
 
 module.exports = {
   /** @type {(value: unknown) => string} */
@@ -11,4 +17,13 @@ module.exports = {
   toBase64: (bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64'),
   /** @type {(text: string) => Uint8Array} */
   fromBase64: (text) => Buffer.from(text, 'base64'),
+  /** Returns 32 random hexadecimal digits. */
+  randomHash() {
+    if (used === pool.length) {
+      pool = randomBytes(256 * HASH_SIZE);
+      used = 0;
+    }
+    used += HASH_SIZE;
+    return pool.toString('hex', used - HASH_SIZE, used);
+  },
 };

@@ -20,4 +20,5 @@ module.exports = [
       strict: 'error',
     },
   },
+  { files: ['examples/shop/page/*.js'], languageOptions: { sourceType: 'module', globals: globals.browser } },
 ];

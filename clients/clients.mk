@@ -10,10 +10,10 @@ CLIENTS_CONDA += pydantic=2.14.1 opentelemetry-sdk=1.44.0 fastapi-core=0.136.3 h
 CLIENTS_ENV = $(WAMP_CACHE)/clients/$(shell echo '$(CLIENTS_CONDA)' | cksum | cut -d ' ' -f 1)
 CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
 OLDEST_PYTHON ?= /usr/bin/python3
-CLIENTS_MODULES := clients/node_modules/.package-lock.json test/contract/oldest/node_modules/.package-lock.json
+CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20)
 
-PYTHON_SOURCES := clients/python/wamp_service clients/python/tests test/contract/programs/program.py test/chaos/ledger/service.py examples/python
-JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript
+PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python
+JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript examples/shop/page
 
 CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract
 CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
@@ -29,8 +29,12 @@ test-contract: clients-tools tested-programs
 	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS)
 
 .PHONY: test-clients-long
-test-clients-long: clients-tools tested-programs ## Run the contract suite three times, and all of it with the oldest and the newest Autobahn
-	@$(CONTRACT) -count=3 -parallel 6 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS) -long
+test-clients-long: clients-tools tested-programs chromium ## Run the contract suite three times, with each tested Autobahn, and the shop's page in Chromium
+	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=3 -parallel 6 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS) -long
+
+.PHONY: bench-clients
+bench-clients: clients-tools tested-programs ## Measure the CPU time of a small call with the packages and with bare Autobahn
+	@$(CONTRACT) -count=1 -v -run TestCost -args $(CONTRACT_FLAGS) -cost
 
 .PHONY: test-clients-unit
 test-clients-unit: clients-tools

@@ -14,6 +14,8 @@ const (
 	echo   = "com.billing.echo"
 	fail   = "com.billing.fail"
 	nested = "com.billing.nested"
+	relay  = "com.billing.relay" // calls the URI in its argument
+	stall  = "com.billing.stall" // opens the stream in its argument, and stops reading after the first item
 	send   = "com.mail.send"
 )
 
@@ -94,6 +96,8 @@ func (p *process) probe(uri string) receipt {
 type load struct {
 	caller *process
 	begun  int
+	// next, if set, returns another command in place of a call.
+	next func(id string, number int) command
 }
 
 const openCalls = 16
@@ -104,7 +108,11 @@ func (l *load) until(what string, holds func() bool) {
 	eventually(l.caller.t, what, func() bool {
 		for open := l.begun - l.answered(); open < openCalls; open++ {
 			id := fmt.Sprint("load-", l.begun)
-			l.caller.begin(callOf(id, charge, id, l.begun%30)) // of different lengths, so that some call is always open
+			c := callOf(id, charge, id, l.begun%30) // of different lengths, so that some call is always open
+			if l.next != nil {
+				c = l.next(id, l.begun)
+			}
+			l.caller.begin(c)
 			l.begun++
 		}
 		return holds()

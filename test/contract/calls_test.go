@@ -7,6 +7,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
 // Arguments arrive as they were sent, also under names that libraries use themselves, and partial results in order.
@@ -144,4 +148,22 @@ func blockingHandler(t *testing.T, w *world) {
 		t.Errorf("the handler has term %d, and the job %d", e.Term, term)
 	}
 	caller.probe(charge)
+}
+
+// A result above the limit that the router announces fails its call, and no other.
+func sizeLimit(t *testing.T, w *world) {
+	w.start(setup{configure: func(c *v1alpha1.RouterConfiguration) {
+		c.Limits.MessageSize = resource.NewQuantity(1<<20, resource.BinarySI)
+	}})
+	one := w.service("one")
+	caller := w.caller()
+	caller.begin(callOf("other", charge, "other", forever))
+	one.first("executed", "other")
+	if answer := caller.do(callOf("large", fail, "large")); answer.Error != "wamp.error.payload_size_exceeded" {
+		t.Errorf("got the error %q", answer.Error)
+	}
+	caller.probe(charge)
+	if answers := caller.all("answer", "other"); len(answers) > 0 {
+		t.Errorf("another call has ended too: %+v", answers)
+	}
 }

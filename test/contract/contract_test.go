@@ -10,6 +10,7 @@ var scenarios = []struct {
 	library bool
 }{
 	{"Rollout", rollout, false},
+	{"RolloutOfPublisher", rolloutOfPublisher, false},
 	{"FrozenRouter", frozenRouter, false},
 	{"KilledRouter", killedRouter, false},
 	{"CutInstance", cutInstance, false},
@@ -20,6 +21,8 @@ var scenarios = []struct {
 	{"Spread", spread, false},
 	{"Switchover", switchover, false},
 	{"SIGTERM", sigterm, false},
+	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
+	{"UnlistedProcedure", unlistedProcedure, false},
 	{"TwoServices", twoServices, false},
 	{"FailingJob", failingJob, false},
 	{"ReturningJob", returningJob, false},
@@ -28,6 +31,10 @@ var scenarios = []struct {
 	{"PassedOnError", passedOnError, false},
 	{"RefusedCall", refusedCall, false},
 	{"Timeout", timeout, true},
+	{"Cancellation", cancellation, false},
+	{"Trace", trace, false},
+	{"SlowReader", slowReader, false},
+	{"SizeLimit", sizeLimit, false},
 	{"Values", values, true},
 	{"LogIn", logIn, true},
 	{"BadSettings", badSettings, false},

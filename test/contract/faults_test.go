@@ -35,6 +35,35 @@ func rollout(t *testing.T, w *world) {
 	}
 }
 
+// While its routers restart, a publisher loses no event and sends none twice.
+func rolloutOfPublisher(t *testing.T, w *world) {
+	w.start(setup{routers: 3})
+	subscriber := w.caller(at(w.address(2)), "FOLLOW=com.news")
+	l := load{caller: w.caller(at(w.address(0), w.address(1))), next: func(id string, number int) command {
+		return callOf(id, "com.news", number).as("publish")
+	}}
+	for i := range 2 {
+		l.flows()
+		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
+		w.startRouter(i)
+		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+	}
+	l.caller.nth(l.begun, "answer", "")
+	for _, answer := range l.caller.all("answer", "") {
+		if answer.Error != "" {
+			t.Fatalf("publication %s failed: %s", answer.ID, answer.Error)
+		}
+	}
+	subscriber.nth(l.begun, "received", "")
+	seen := map[int]bool{}
+	for _, e := range subscriber.all("received", "") {
+		if seen[e.Args[0]] {
+			t.Errorf("event %d has arrived twice", e.Args[0])
+		}
+		seen[e.Args[0]] = true
+	}
+}
+
 // A call that is lost with its instance is repeated only if it is idempotent, and then with the same transaction hash.
 func killedInstance(t *testing.T, w *world) {
 	w.start(setup{})

@@ -55,13 +55,14 @@ func serveExample(t *testing.T, project, interpreter, example string) {
 
 // describeInstalled prints what pip has installed, apart from the version.
 const describeInstalled = `
+import re
 from importlib.metadata import distribution
 d = distribution("wamp-service")
 print(sorted(str(f) for f in d.files if f.parts[0] == "wamp_service" and f.suffix != ".pyc"))
-for field in "Name", "Summary", "Classifier", "Requires-Python":
+for field in "Name", "Summary", "Classifier", "Requires-Python", "Provides-Extra":
     print(field, d.metadata.get_all(field))
-# "a (>=1)" and "a>=1" are the same requirement.
-print([requirement.translate(str.maketrans("", "", " ()")) for requirement in d.requires])
+# Tools differ in the spaces, parentheses, quotes and order of a requirement.
+print([sorted(re.findall(r"[<>=]*[\w.]+", requirement)) for requirement in d.requires])
 `
 
 // The Python package installs from its wheel and from a git URL, with the same result. Autobahn and setuptools come
@@ -74,7 +75,7 @@ func TestInstallPython(t *testing.T) {
 	run(t, repository, "git", "add", ".")
 	run(t, repository, "git", "-c", "user.name=test", "-c", "user.email=test@example.invalid", "-c", "commit.gpgsign=false", "commit", "--quiet", "-m", "test")
 
-	var installed []string
+	var described []string
 	for _, source := range []string{
 		filepath.Join(built(t, archives), "wamp_service-1.2.3rc1-py3-none-any.whl"),
 		"git+file://" + repository + "#subdirectory=clients/python",
@@ -83,36 +84,55 @@ func TestInstallPython(t *testing.T) {
 		interpreter := filepath.Join(project, ".venv", "bin", "python")
 		run(t, project, *pythonOldest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
 		run(t, project, interpreter, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", source)
-		installed = append(installed, run(t, project, interpreter, "-c", describeInstalled))
+		described = append(described, run(t, project, interpreter, "-c", describeInstalled))
 		serveExample(t, project, interpreter, "python/*.py")
 	}
-	if installed[0] != installed[1] {
-		t.Errorf("the wheel has\n%s\nand setuptools makes\n%s", installed[0], installed[1])
+	if described[0] != described[1] {
+		t.Errorf("the wheel has\n%s\nand setuptools makes\n%s", described[0], described[1])
 	}
 }
 
-// usesTypes compiles only if the declarations are found and are not all any.
-const usesTypes = `
-import { CallError, Service } from 'wamp-service';
-const service = new Service({ realm: 'realm1' });
-service.procedure('com.billing.charge', async ([account, amount]: [string, number]) => [account, amount, service.term]);
-service.job((lease) => lease.sleep());
-// @ts-expect-error
-await service.call('com.billing.charge', [], { idempotant: true }).catch((error) => error instanceof CallError);
-`
-
-// The JavaScript package installs from its archive, for CommonJS, ES modules and TypeScript. npm cannot install a
-// subdirectory of a git repository.
-func TestInstallJavaScript(t *testing.T) {
-	t.Parallel()
+// javascriptProject copies a folder out of the checkout, and installs the archive of the package there.
+func javascriptProject(t *testing.T, source string) string {
+	t.Helper()
 	project := t.TempDir()
+	files, err := os.ReadDir(source)
+	must(t, err)
+	for _, file := range files {
+		if file.Type().IsRegular() {
+			content, err := os.ReadFile(filepath.Join(source, file.Name()))
+			must(t, err)
+			must(t, os.WriteFile(filepath.Join(project, file.Name()), content, 0o600))
+		}
+	}
 	must(t, os.WriteFile(filepath.Join(project, "package.json"), []byte("{}"), 0o600))
-	must(t, os.WriteFile(filepath.Join(project, "types.mts"), []byte(usesTypes), 0o600))
 	run(t, project, "npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund",
 		filepath.Join(built(t, archives), "wamp-service-1.2.3-rc.1.tgz"))
-	run(t, project, "node", "--input-type=module", "-e", "import { ApplicationError, CallError, Result, Service, run } from 'wamp-service'")
-	tsc, err := filepath.Abs(newestModules + "/.bin/tsc")
+	return project
+}
+
+// installed returns the path of something in the newest modules.
+func installed(t *testing.T, name string) string {
+	t.Helper()
+	path, err := filepath.Abs(filepath.Join(newestModules, name))
 	must(t, err)
-	run(t, project, tsc, "--noEmit", "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "types.mts")
+	return path
+}
+
+// The JavaScript package installs from its archive, for CommonJS, ES modules and strict TypeScript with zod. npm cannot
+// install a subdirectory of a git repository.
+func TestInstallJavaScript(t *testing.T) {
+	t.Parallel()
+	project := javascriptProject(t, "testdata/typescript")
+	run(t, project, "node", "--input-type=module", "-e", "import { ApplicationError, CallError, Result, Service, run } from 'wamp-service'")
 	serveExample(t, project, "node", "javascript/*.js")
+
+	must(t, os.Symlink(installed(t, "zod"), filepath.Join(project, "node_modules", "zod")))
+	run(t, project, installed(t, ".bin/tsc"), "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "shop.mts")
+	w := newWorld(t)
+	w.start(setup{})
+	shop := startProcess(t, "shop", []string{"node", filepath.Join(project, "shop.mjs")}, w.settings("shop")...)
+	if shop.exitCode() != 0 || !strings.HasPrefix(shop.output(), "200 6 wamp.error.invalid_argument: args.0.quantity: ") {
+		t.Error("the typed program has failed")
+	}
 }

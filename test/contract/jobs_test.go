@@ -5,6 +5,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // Two jobs keep the lease until both have returned. The standby's jobs begin afterwards, in a higher term.
@@ -113,4 +115,18 @@ func restartedJob(t *testing.T, w *world, job string) *process {
 		t.Errorf("the job was started %d times in %v", starts, took)
 	}
 	return one
+}
+
+// The job runs although the first procedure belongs to no WampService, also in the instance that cannot register it.
+func unlistedProcedure(t *testing.T, w *world) {
+	w.start(setup{})
+	w.active("one", "steady", "UNLISTED=1")
+	two := w.launch("service", "two", "JOBS=steady", "UNLISTED=1")
+	eventually(t, "the refusal", func() bool { return strings.Contains(two.log(), "procedure_already_exists") })
+	peer := w.peer(0)
+	eventually(t, "a switchover", func() bool { // the other registrations may still be under way
+		_, err := peer.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
+		return err == nil
+	})
+	two.first("job_started", "")
 }

@@ -50,12 +50,14 @@ var languages = []language{
 	{name: "go", prepare: func(t *testing.T) ([]string, []string) { return []string{built(t, goProgram)}, nil }},
 	{name: "python-newest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonNewest) }},
 	{name: "javascript-oldest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, oldestModules) }},
+	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
 }
 
 // make test-clients installs these.
 const (
 	newestModules = "../../clients/node_modules"
 	oldestModules = "oldest/node_modules"
+	node20Modules = "node20/node_modules"
 )
 
 func python(t *testing.T, interpreter string) (command, env []string) {

@@ -40,6 +40,9 @@ type setup struct {
 	realm        string // YAML: further fields of the WampRealm's spec
 	documents    string // YAML: further documents
 	tls          *v1alpha1.RouterTLS
+	configure    func(*v1alpha1.RouterConfiguration)
+	// shop replaces all documents with those of examples/shop, which need three routers.
+	shop bool
 }
 
 const documents = `
@@ -99,13 +102,24 @@ func (w *world) start(s setup) {
 	for _, name := range []string{"billing", "mail", "example"} {
 		fmt.Fprintf(&all, serviceDocument, name, cmp.Or(s.hold, "5m"), cmp.Or(s.lease, "5m"), cmp.Or(s.unresponsive, "5m"))
 	}
+	cluster := "contract"
+	if s.shop {
+		cluster = "shop"
+		manifest, err := os.ReadFile(shopSource + "/wamp.yaml")
+		must(w.t, err)
+		all.Reset()
+		all.Write(manifest)
+	}
 	w.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
 	var err error
 	w.replicas, err = routerproc.Cluster{
-		Name: "contract", Host: w.ip, Replicas: names, Dir: w.dir, Documents: w.write("documents.yaml", all.String()+s.documents),
+		Name: cluster, Host: w.ip, Replicas: names, Dir: w.dir, Documents: w.write("documents.yaml", all.String()+s.documents),
 		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
 			c.TLS = s.tls
 			c.DrainTimeout = &metav1.Duration{Duration: 2 * time.Minute}
+			if s.configure != nil {
+				s.configure(c)
+			}
 		},
 	}.Write()
 	must(w.t, err)
@@ -180,6 +194,17 @@ func (w *world) caller(env ...string) *process {
 	p := w.launch("caller", "caller", env...)
 	p.first("ready", "")
 	return p
+}
+
+// peer returns a client of a router, which stays connected until the test ends.
+func (w *world) peer(router int) *client.Client {
+	w.t.Helper()
+	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	defer cancel()
+	c, err := client.Dial(ctx, client.Config{Addresses: []string{w.address(router)}, Realm: "realm1", SilenceTimeout: patience})
+	must(w.t, err)
+	w.t.Cleanup(c.Close)
+	return c
 }
 
 // administer runs a function with a client of the first router.

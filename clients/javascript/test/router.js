@@ -9,7 +9,7 @@ const { Service } = require('..');
 const TYPES = {
   HELLO: 1, WELCOME: 2, ABORT: 3, GOODBYE: 6, ERROR: 8, PUBLISH: 16, PUBLISHED: 17, SUBSCRIBE: 32, SUBSCRIBED: 33, EVENT: 36,
   CALL: 48, CANCEL: 49, RESULT: 50, REGISTER: 64, REGISTERED: 65, UNREGISTER: 66, UNREGISTERED: 67, INVOCATION: 68,
-  INTERRUPT: 69, YIELD: 70,
+  INTERRUPT: 69, YIELD: 70, CHALLENGE: 4, AUTHENTICATE: 5, UNSUBSCRIBE: 34,
 };
 
 /** Waits for a condition. The limit only ends a test that would hang. */
@@ -87,4 +87,4 @@ async function setUp(t, options) {
   return { service, log, join, welcome };
 }
 
-module.exports = { ...TYPES, setUp, until };
+module.exports = { ...TYPES, Peer, setUp, until };

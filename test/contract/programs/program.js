@@ -1,5 +1,6 @@
 // The service and the caller of the contract suite. See ../doc.go.
 'use strict';
+const { once } = require('node:events');
 const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError, CallError, Service, run } = require('wamp-service');
@@ -30,6 +31,7 @@ function executed(service, id, invocation) {
 function makeCharge(service) {
   return async ([id, ms], _, invocation) => {
     executed(service, id, invocation);
+    invocation.signal.addEventListener('abort', () => emit('interrupted', { id }));
     await sleep(ms, null, { signal: invocation.signal });
     return { instance: service.instance, term: service.term };
   };
@@ -37,7 +39,13 @@ function makeCharge(service) {
 
 /** @param {Service} service */
 function addProcedures(service) {
+  if (process.env.UNLISTED === '1') service.procedure('com.unlisted.charge', makeCharge(service));
   service.procedure('com.billing.charge', makeCharge(service));
+  service.procedure('com.billing.relay', ([uri], _, { signal }) => service.call(uri, [], { signal, timeout: null }));
+  service.procedure('com.billing.stall', async ([uri], _, { signal }) => {
+    await service.stream(uri, [], { signal }).next();
+    await once(signal, 'abort');
+  });
   service.procedure('com.billing.nested', async ([id], _, invocation) => {
     executed(service, id, invocation);
     await service.call('com.nobody.home', [], { timeout: 300 });
@@ -52,7 +60,7 @@ function addProcedures(service) {
       const error = new Error('handler broke');
       throw Object.assign(error, { request: { error } });
     }
-    return { count: 3n };
+    return kind === 'large' ? 'x'.repeat(2 << 20) : { count: 3n };
   });
   service.procedure('com.billing.block', makeCharge(service));
   service.procedure('com.billing.count', async function* ([n]) {

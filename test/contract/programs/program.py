@@ -28,12 +28,27 @@ def add_charge(service: Service, uri: str) -> None:
     @service.procedure(uri)
     async def charge(id: str, ms: int) -> dict[str, Any]:
         executed(service, id)
-        await asyncio.sleep(ms / 1000)
+        try:
+            await asyncio.sleep(ms / 1000)
+        except asyncio.CancelledError:
+            emit("interrupted", id=id)
+            raise
         return {"instance": service.instance, "term": service.term}
 
 
 def add_procedures(service: Service) -> None:
+    if os.environ.get("UNLISTED") == "1":
+        add_charge(service, "com.unlisted.charge")
     add_charge(service, "com.billing.charge")
+
+    @service.procedure("com.billing.relay")
+    async def relay(uri: str) -> Any:
+        return await service.call(uri, timeout=None)
+
+    @service.procedure("com.billing.stall")
+    async def stall(uri: str) -> None:
+        async for _ in service.stream(uri):
+            await asyncio.Event().wait()
 
     @service.procedure("com.billing.nested")
     async def nested(id: str) -> None:
@@ -49,7 +64,7 @@ def add_procedures(service: Service) -> None:
             raise ApplicationError("wamp.error.no_such_procedure")
         if kind == "crash":
             raise RuntimeError("handler broke")
-        return object()
+        return "x" * (2 << 20) if kind == "large" else object()
 
     @service.procedure("com.billing.block")
     def block(id: str, ms: int) -> dict[str, Any]:

@@ -13,7 +13,20 @@ import (
 
 func billing() *client.Service {
 	service := client.NewService()
+	if os.Getenv("UNLISTED") == "1" {
+		service.Procedure("com.unlisted.charge", timed(service, wait))
+	}
 	service.Procedure("com.billing.charge", timed(service, wait))
+	service.Procedure("com.billing.relay", client.Func(func(ctx context.Context, _ *client.Invocation, uri string) (any, error) {
+		result, err := service.Call(ctx, uri)
+		if err != nil {
+			return nil, err
+		}
+		return first(result), nil
+	}))
+	service.Procedure("com.billing.stall", client.Func(func(ctx context.Context, _ *client.Invocation, uri string) (*client.Result, error) {
+		return service.Call(ctx, uri, client.Progress(func(*client.Result) { <-ctx.Done() }))
+	}))
 	service.Procedure("com.billing.nested", client.Func(func(ctx context.Context, call *client.Invocation, id any) (*client.Result, error) {
 		executed(call, id)
 		return service.Call(ctx, "com.nobody.home", client.CallOptions{Timeout: 300 * time.Millisecond})
@@ -56,6 +69,9 @@ func timed(service *client.Service, work func(context.Context, time.Duration)) c
 		}
 		executed(call, id)
 		work(ctx, time.Duration(milliseconds)*time.Millisecond)
+		if ctx.Err() != nil {
+			emit("interrupted", fields{"id": id})
+		}
 		return map[string]any{"instance": service.Instance(), "term": call.Term()}, nil
 	}
 }
@@ -69,6 +85,8 @@ func fail(_ context.Context, call *client.Invocation, kind string) (any, error) 
 		return nil, client.ErrNoSuchProcedure
 	case "crash":
 		panic("handler broke")
+	case "large":
+		return strings.Repeat("x", 2<<20), nil
 	case "result":
 		return make(chan int), nil
 	}

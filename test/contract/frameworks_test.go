@@ -1,0 +1,98 @@
+package contract
+
+import (
+	"encoding/json"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// pythonProject copies a folder of testdata out of the checkout, and installs the wheel with its extra there. The
+// frameworks come from the environment of the newest Python. It returns the folder and its interpreter.
+func pythonProject(t *testing.T, name string) (project, interpreter string) {
+	t.Helper()
+	if *pythonNewest == "" {
+		t.Skip("no interpreter is given; make test-clients installs one")
+	}
+	project = t.TempDir()
+	must(t, os.CopyFS(project, os.DirFS(filepath.Join("testdata", name))))
+	interpreter = filepath.Join(project, ".venv", "bin", "python")
+	run(t, project, *pythonNewest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+	wheel := filepath.Join(built(t, archives), "wamp_service-1.2.3rc1-py3-none-any.whl")
+	if out := run(t, project, interpreter, "-m", "pip", "install", "--no-index", "--no-cache-dir", wheel+"[pydantic]"); strings.Contains(out, "does not provide") {
+		t.Errorf("the wheel lacks its extra:\n%s", out)
+	}
+	return project, interpreter
+}
+
+// Each test of an application enters its lifespan anew, in another event loop.
+func TestFastAPI(t *testing.T) {
+	t.Parallel()
+	project, interpreter := pythonProject(t, "fastapi")
+	w := newWorld(t)
+	w.start(setup{})
+	pytest := startProcess(t, "pytest", []string{interpreter, "-m", "pytest", "--quiet", project}, w.settings("app")...)
+	if code := pytest.exitCode(); code != 0 || !strings.Contains(pytest.output(), "3 passed") {
+		t.Errorf("pytest exited with %d", code)
+	}
+
+	beside := startProcess(t, "daphne", []string{interpreter, "-c", "import daphne.server, wamp_service"})
+	if beside.exitCode() == 0 || !strings.Contains(beside.log(), "Serve the application with uvicorn or gunicorn") {
+		t.Error("the import beside daphne should fail with the remedy")
+	}
+}
+
+// Workers that are forked from a process with a running Service make their own calls, also the one that replaces another.
+func TestFlask(t *testing.T) {
+	t.Parallel()
+	project, interpreter := pythonProject(t, "flask")
+	w := newWorld(t)
+	w.command, w.env = python(t, *pythonOldest)
+	w.start(setup{})
+	w.service("one")
+	command := []string{
+		interpreter, "-m", "gunicorn", "--preload", "--no-control-socket", "--timeout=0", "--graceful-timeout=600",
+		"--chdir", project, "--bind", net.JoinHostPort(w.ip, "0"), "app:app",
+	}
+	gunicorn := startProcess(t, "gunicorn", command, w.settings("app")...)
+	listening := regexp.MustCompile(`Listening at: (\S+)`)
+	eventually(t, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.running() })
+	if !gunicorn.running() {
+		t.Fatal("gunicorn has exited")
+	}
+	defer gunicorn.stop()
+
+	get := func() (worker int) {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, listening.FindStringSubmatch(gunicorn.log())[1], nil)
+		must(t, err)
+		response, err := (&http.Client{Timeout: patience}).Do(request)
+		must(t, err)
+		defer func() { _ = response.Body.Close() }()
+		body, err := io.ReadAll(response.Body)
+		must(t, err)
+		var got struct {
+			PID  int
+			Args []string
+		}
+		if json.Unmarshal(body, &got) != nil || !slices.Equal(got.Args, []string{"preloaded", "worker"}) {
+			t.Fatalf("got %s", body)
+		}
+		return got.PID
+	}
+	first := get()
+	must(t, syscall.Kill(first, syscall.SIGTERM))
+	eventually(t, "another worker", func() bool { return strings.Count(gunicorn.log(), "Booting worker") > 1 })
+	if get() == first {
+		t.Error("the first worker still answers")
+	}
+	if log := gunicorn.log(); strings.Contains(log, "Traceback") || strings.Contains(log, "not connected") {
+		t.Error("the log has an error")
+	}
+}

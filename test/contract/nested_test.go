@@ -1,0 +1,129 @@
+package contract
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// inner is a procedure that the test itself serves, and that handlers of the service call.
+const inner = "com.other.inner"
+
+func (w *world) serveInner(handler client.Handler) *client.Client {
+	w.t.Helper()
+	peer := w.peer(0)
+	_, err := peer.Register(w.t.Context(), inner, handler)
+	must(w.t, err)
+	return peer
+}
+
+// A caller that gives up cancels the handler's own call too, and a handler is told when its session ends.
+func cancellation(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.service("one")
+	ctx, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+	var canceled atomic.Bool
+	peer := w.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
+		giveUp()
+		<-ctx.Done()
+		canceled.Store(true)
+		return nil, ctx.Err()
+	})
+	if _, err := peer.Call(ctx, relay, inner); err == nil {
+		t.Error("the canceled call has a result")
+	}
+	eventually(t, "the nested call to be canceled", canceled.Load)
+
+	w.caller().begin(callOf("open", charge, "open", forever))
+	one.first("executed", "open")
+	must(t, w.routers[0].Kill())
+	one.first("interrupted", "open")
+}
+
+// A nested call continues its handler's trace, without a tracer in the program.
+func trace(t *testing.T, w *world) {
+	w.start(setup{})
+	w.service("one")
+	peer := w.serveInner(func(_ context.Context, call *client.Invocation) (any, error) {
+		return fmt.Sprint(call.Details()["_traceparent"], " ", call.Details()["_tracestate"]), nil
+	})
+	parent := "00-" + strings.Repeat("a", 32) + "-" + strings.Repeat("b", 16) + "-01"
+	result, err := peer.Call(t.Context(), relay, inner, client.Options{"_traceparent": parent, "_tracestate": "vendor=1"})
+	must(t, err)
+	var got string
+	must(t, result.Decode(&got))
+	if want := parent + " vendor=1"; got != want {
+		t.Errorf("the nested call has the context %q, want %q", got, want)
+	}
+}
+
+// An instance that does not read an endless stream loses that stream, and keeps its session and its lease.
+func slowReader(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady")
+	var ended atomic.Bool
+	other := w.peer(0)
+	w.serveInner(func(ctx context.Context, call *client.Invocation) (any, error) {
+		defer ended.Store(true)
+		part := strings.Repeat("x", 1<<20)
+		for range 200 {
+			if err := call.Progress(ctx, part); err != nil {
+				return nil, err
+			}
+			// A call after each part keeps the router's own buffer for the instance small.
+			if _, err := other.Call(ctx, echo); err != nil {
+				return nil, err
+			}
+		}
+		t.Error("the instance has buffered 200 MiB")
+		return nil, nil
+	})
+	caller := w.caller()
+	caller.begin(callOf("stall", stall, inner))
+	eventually(t, "the stream to end", ended.Load)
+	caller.probe(charge)
+	if jobs := one.all("job_ended", ""); len(jobs) > 0 {
+		t.Errorf("the job has ended: %+v", jobs)
+	}
+}
+
+// After SIGTERM the job ends at once, and the instance serves the call back that its open call waits for.
+func callBackAtSIGTERM(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.active("one", "steady")
+	two := w.service("two", "JOBS=steady")
+	var begun atomic.Bool
+	signaled := make(chan struct{})
+	other := w.peer(0)
+	w.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
+		begun.Store(true)
+		select {
+		case <-signaled:
+		case <-ctx.Done():
+		}
+		result, err := other.Call(ctx, charge, "back", 0)
+		if err != nil {
+			return nil, err
+		}
+		return result.Args()[0], nil
+	})
+	caller := w.caller()
+	caller.begin(callOf("outer", relay, inner))
+	eventually(t, "the nested call", begun.Load)
+
+	one.signal(syscall.SIGTERM)
+	one.first("job_ended", "")
+	caller.probe(charge)
+	close(signaled)
+	caller.receipt("outer")
+	if code := one.exitCode(); code != 0 {
+		t.Errorf("exit code %d", code)
+	}
+	two.first("job_started", "")
+}

@@ -1,0 +1,190 @@
+package contract
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// bundlers build the shop's page in a project into the folder dist.
+var bundlers = map[string]func(t *testing.T, project string){
+	"vite": func(t *testing.T, project string) {
+		t.Helper()
+		out := run(t, project, installed(t, ".bin/vite"), "build")
+		if strings.Contains(out, "externalized") {
+			t.Errorf("the bundle refers to modules of Node.js:\n%s", out)
+		}
+	},
+	"esbuild": func(t *testing.T, project string) {
+		t.Helper()
+		run(t, project, installed(t, ".bin/esbuild"), "--bundle", "--format=esm", "--loader:.html=copy", "--outdir=dist", "page.js", "index.html")
+	},
+}
+
+// The shop's page builds from the archive of the package, without shims for Node.js and without Autobahn.
+func TestBundlers(t *testing.T) {
+	t.Parallel()
+	project := javascriptProject(t, shopSource+"/page")
+	must(t, os.RemoveAll(filepath.Join(project, "node_modules", "autobahn")))
+	must(t, os.RemoveAll(filepath.Join(project, "node_modules", "ws")))
+	for _, bundle := range bundlers {
+		bundle(t, project)
+	}
+}
+
+// page is the shop's page in Chromium.
+type page struct {
+	t   *testing.T
+	ctx context.Context
+}
+
+// openPage builds the page for the given routers, serves it from their host, and waits until its stream is open.
+func (w *world) openPage(bundler string, routers ...int) *page {
+	t := w.t
+	t.Helper()
+	var ports []string
+	for _, i := range routers {
+		_, port, err := net.SplitHostPort(w.replicas[i].Address)
+		must(t, err)
+		ports = append(ports, port)
+	}
+	project := javascriptProject(t, shopSource+"/page")
+	script := filepath.Join(project, "page.js")
+	source, err := os.ReadFile(script)
+	must(t, err)
+	source = bytes.Replace(source, []byte("8080, 8090, 8100"), []byte(strings.Join(ports, ", ")), 1)
+	// In the order of the addresses, so that the test knows the page's router.
+	source = bytes.Replace(source, []byte("new Service({"), []byte("new Service({ spread: false,"), 1)
+	must(t, os.WriteFile(script, source, 0o600))
+	bundlers[bundler](t, project)
+
+	server := httptest.NewUnstartedServer(http.FileServer(http.Dir(filepath.Join(project, "dist"))))
+	must(t, server.Listener.Close())
+	server.Listener, err = (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
+	must(t, err)
+	server.Start()
+	t.Cleanup(server.Close)
+
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")),
+		chromedp.StartTimeout(patience), chromedp.Flag("disable-gpu", true))
+	if os.Geteuid() == 0 {
+		options = append(options, chromedp.NoSandbox)
+	}
+	allocated, stop := chromedp.NewExecAllocator(context.Background(), options...)
+	t.Cleanup(stop)
+	ctx, closeWindow := chromedp.NewContext(allocated)
+	t.Cleanup(closeWindow)
+	must(t, chromedp.Do(ctx, chromedp.Navigate(server.URL)))
+	p := &page{t: t, ctx: ctx}
+	eventually(t, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
+	return p
+}
+
+func (p *page) texts(selector string) []string {
+	p.t.Helper()
+	texts, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](fmt.Sprintf("[...document.querySelectorAll(%q)].map(e => e.textContent)", selector)))
+	must(p.t, err)
+	return texts
+}
+
+func (p *page) click(action string) {
+	p.t.Helper()
+	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("document.querySelector('[value=%s]').click()", action))))
+}
+
+// answers waits for the answers to a number of clicks, and fails the test for each error among them.
+func (p *page) answers(clicks int) []string {
+	p.t.Helper()
+	eventually(p.t, "the answers", func() bool { return len(p.texts("#answers li")) >= clicks })
+	answers := p.texts("#answers li")
+	for _, answer := range answers {
+		if strings.HasPrefix(answer, "failed") {
+			p.t.Error(answer)
+		}
+	}
+	return answers
+}
+
+// The page has the package's default timeouts, which a starved machine can exceed. So these tests need -long.
+func TestShopPage(t *testing.T) {
+	if !*long {
+		t.Skip("make test-clients-long runs this")
+	}
+	// The services stay at router 2, so that only the page's own connection is under test.
+	open := func(t *testing.T, bundler string) (*world, *page) {
+		t.Helper()
+		w := newWorld(t)
+		w.start(setup{routers: 3, shop: true, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
+		w.openShop(2, *pythonOldest, "-B")
+		return w, w.openPage(bundler, 0, 1)
+	}
+	t.Run("Rollout", func(t *testing.T) {
+		w, p := open(t, "vite")
+		pageThroughRollout(t, w, p)
+	})
+	t.Run("FrozenRouter", func(t *testing.T) {
+		w, p := open(t, "esbuild")
+		must(t, w.routers[0].Signal(syscall.SIGSTOP))
+		frozen := time.Now()
+		p.click("price")
+		p.answers(1)
+		t.Logf("the call was answered %v after the router froze", time.Since(frozen).Round(time.Millisecond))
+	})
+}
+
+// pageThroughRollout restarts the page's router three times. No call fails, and each order's event arrives once.
+func pageThroughRollout(t *testing.T, w *world, p *page) {
+	t.Helper()
+	// The page shows 1,000 lines, and each order makes three events.
+	const pause = 400 * time.Millisecond
+	clicks := 0
+	during := func(step func() error) {
+		result := make(chan error, 1)
+		go func() { result <- step() }()
+		for len(result) == 0 {
+			p.click([]string{"order", "price"}[clicks%2])
+			clicks++
+			time.Sleep(pause)
+		}
+		must(t, <-result)
+	}
+	for _, i := range []int{0, 1, 0} {
+		during(func() error { return w.routers[i].Terminate(patience) })
+		w.startRouter(i)
+		during(func() error { return w.awaitReady(i) })
+	}
+	var want []string
+	for _, answer := range p.answers(clicks) {
+		if words := strings.Fields(answer); words[0] == "ordered" {
+			want = append(want, "com.shop.news.placed "+words[1]+" chair")
+		}
+	}
+	var placed []string
+	eventually(t, "the events", func() bool {
+		placed = slices.DeleteFunc(p.texts("#news li"), func(line string) bool {
+			return !strings.HasPrefix(line, "com.shop.news.placed") && line != "news may be missing"
+		})
+		return len(placed) >= len(want)
+	})
+	slices.Sort(placed)
+	slices.Sort(want)
+	if !slices.Equal(placed, want) {
+		t.Errorf("the page shows the events\n%s\nand has ordered\n%s", strings.Join(placed, "\n"), strings.Join(want, "\n"))
+	}
+	t.Logf("%d clicks and %d orders", clicks, len(want))
+}

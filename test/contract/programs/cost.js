@@ -1,0 +1,54 @@
+// Prints the CPU time of a small call in microseconds. Caller and callee are in this process. See ../cost_test.go.
+'use strict';
+const assert = require('node:assert/strict');
+const autobahn = require('autobahn');
+const { Service } = require('wamp-service');
+const { WebSocket } = require('ws');
+
+/** @type {any} */ (globalThis).WebSocket ??= WebSocket; // the newest Autobahn expects that of Node.js 22
+
+const CALLS = 10_000;
+
+/** @param {number[]} args */
+const add = async ([a, b]) => a + b;
+
+/** @param {{call(uri: string, args: number[]): PromiseLike<number>}} caller */
+async function measure(caller) {
+  let began;
+  for (const calls of [CALLS, CALLS]) { // the first round warms up
+    began = process.cpuUsage();
+    for (let i = 0; i < calls; i++) assert.equal(await caller.call('com.cost.add', [i, 1]), i + 1);
+  }
+  const { user, system } = process.cpuUsage(began);
+  console.log((user + system) / CALLS);
+}
+
+async function withPackage() {
+  const services = [new Service(), new Service()];
+  const [callee, caller] = services;
+  callee.procedure('com.cost.add', add);
+  for (const service of services) service.start();
+  await callee.ready();
+  await measure(caller);
+  await Promise.all(services.map((service) => service.stop()));
+}
+
+/** @returns {Promise<any>} */
+function join() {
+  const serializers = [new autobahn.serializer.JSONSerializer()];
+  const connection = new autobahn.Connection({ url: process.env.WAMP_ADDRESS, realm: 'realm1', serializers });
+  return new Promise((resolve) => {
+    connection.onopen = resolve;
+    connection.open();
+  });
+}
+
+async function withAutobahn() {
+  const callee = await join();
+  const registration = await callee.register('com.cost.add', add);
+  await measure(await join());
+  await registration.unregister();
+  process.exit();
+}
+
+(process.argv[2] === 'package' ? withPackage : withAutobahn)();

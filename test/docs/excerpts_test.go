@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The code of these pages is taken from programs that make interop, make test-ui and make guarantees run.
+// The code of these pages is taken from programs that make interop, make test-clients and make guarantees run.
 func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 	read := func(file string) string {
 		content, err := os.ReadFile(file)
@@ -19,13 +19,16 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 	}
 	withoutIndentation := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	var sources strings.Builder
-	for _, pattern := range []string{"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go", "../test/chaos/ledger/*.py"} {
+	for _, pattern := range []string{
+		"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go",
+		"../test/chaos/ledger/*.py", "../test/contract/testdata/fastapi/*.py", "../test/contract/testdata/typescript/*.mts",
+	} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			sources.WriteString(withoutIndentation(read(file)))
 		}
 	}
-	block := regexp.MustCompile("(?s)```(?:python|js|go|sh)\n(.*?)```")
+	block := regexp.MustCompile("(?s)```(?:python|js|ts|go|sh)\n(.*?)```")
 	for _, page := range []string{"clients.md", "testing.md"} {
 		blocks := block.FindAllStringSubmatch(read(page), -1)
 		if len(blocks) == 0 {

@@ -33,14 +33,15 @@
 //
 // # Rules
 //
-//  1. Choice. Package succession says who should be the holder: by health, number of required procedures, preference and
+//  1. Choice. Package succession says who should be the holder: by health, procedures (comparison.go), preference and
 //     place. The holder's router acts on that. Without a holder, the router of the chosen candidate does, and a named successor
 //     comes first, then a candidate that resumes. A barred candidate never claims, and a drained one only as in rule 3.
 //  2. Claim. The chosen candidate claims (claim.go). Package tenure decides whether it wins, and whether it gets the lease
 //     (lease.go). That package proves P8 of docs/guarantees.md for any choice that this one makes. A claim also waits for
 //     the votes of all reachable routers, for at most 2 s. A holder that loses its majority resumes.
-//  3. Handover. The holder's router always replaces the holder in the same steps: the job stops, the open calls finish, the
-//     tenure ends (handover.go). If the declarations give the holder another scope, it takes these steps and resumes. If they
+//  3. Handover. The holder's router always replaces the holder in the same steps: long calls run out (runout.go), the
+//     job stops, the open calls finish, the tenure ends (handover.go). A session that is about to end asks for that
+//     (leave.go). If the declarations give the holder another scope, it takes these steps and resumes. If they
 //     merge elections into one service, those holders take each step together (grouping.go). Meanwhile a holder's session,
 //     even a drained one, may claim a single procedure of that service that has no holder, as a stand-in (standin.go). It does
 //     so if its job or open calls may be waiting for the procedure. It also does so if it has ended its tenure for the

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -56,6 +57,9 @@ type runOutSeat struct {
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
+	// callee and realm are those of the session.
+	callee registry.CalleeHandle
+	realm  string
 	// finishWithin is the largest of the elections. hurried reports that the session is leaving or a switchover is forced.
 	finishWithin time.Duration
 	hurried      bool
@@ -132,7 +136,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) *runOut {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
-		r = &runOut{since: m.now}
+		r = &runOut{since: m.now, callee: c.entry.Handle, realm: c.key.Realm}
 		m.runOuts[session] = r
 		if len(longCallsOf(c.entry.Handle, noTime)) == 0 { // otherwise the next tick decides, when the other elections have joined
 			r.pause = minPause
@@ -247,14 +251,9 @@ func (m *Machine) advanceRunOuts() {
 
 // oldestAwaited returns the oldest long call that the handovers of a session wait for, or the zero value.
 func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest contract.LongCall) {
-	var member *candidate
-	for key := range r.elections {
-		member = m.lookUp(key, session)
-		break
-	}
 	holders := map[Key]*candidate{}
-	for _, call := range longCallsOf(member.entry.Handle, m.now.Add(-r.finishWithin)) {
-		procedure := Key{Realm: member.key.Realm, Match: call.Match, URI: call.URI}
+	for _, call := range longCallsOf(r.callee, m.now.Add(-r.finishWithin)) {
+		procedure := Key{Realm: r.realm, Match: call.Match, URI: call.URI}
 		c, known := holders[procedure]
 		if !known {
 			c = m.pausingHolder(procedure, session)
@@ -296,7 +295,7 @@ func (m *Machine) noteOutlasting(r *runOut, c *candidate, call contract.LongCall
 }
 
 // longCallsOf returns the long calls of all procedures of a session, except those that ended for their callers before a time.
-func longCallsOf(handle any, ended time.Time) []contract.LongCall {
+func longCallsOf(handle registry.CalleeHandle, ended time.Time) []contract.LongCall {
 	callee, ok := handle.(contract.ServiceCallee)
 	if !ok {
 		return nil

@@ -12,7 +12,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/index"
-	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
@@ -20,7 +19,7 @@ import (
 // changed.
 func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	m := s.memory
-	routers := routersToCount(s)
+	routers := int32(s.step.Count)
 	if m.generation != s.cluster.Generation || m.routers != routers {
 		m.dirty.Store(true)
 	}
@@ -42,15 +41,6 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	m.pace.done(s.now)
 	r.snapshots().Decide(s.name, compiled)
 	return nil
-}
-
-// routersToCount is how many routers there are or shall be, whichever is more: two halves of a cluster
-// that shrinks must not both take themselves for the majority.
-func routersToCount(s *scope) int32 {
-	if s.cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
-		return 0
-	}
-	return max(routersThere(s), resource.Replicas(s.cluster))
 }
 
 // routersThere counts the pods that have, or may get, a router that runs.

@@ -79,6 +79,8 @@ func progressing(o observation) conditions.State {
 		return conditions.True(o.uncertified.Reason, o.uncertified.Message)
 	case o.lost != nil:
 		return conditions.True(o.lost.Reason, o.lost.Message)
+	case o.scaling.action == actionWait && o.outdated == 0:
+		return conditions.True(o.scaling.reason, o.scalingProgress())
 	case o.outdated > 0 || o.unobserved:
 		return rollingOut(o.replacing())
 	case int32(len(o.pods)) > o.desired:
@@ -95,6 +97,9 @@ func progressing(o observation) conditions.State {
 func complete(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
 		return conditions.False(o.lost.Reason, o.readiness()+" "+o.waiting())
+	}
+	if o.scaling.action == actionWait && o.outdated == 0 {
+		return conditions.False(ReasonRollingOut, o.scalingProgress())
 	}
 	if o.outdated > 0 || o.unobserved {
 		return conditions.False(ReasonRollingOut, o.replacing())
@@ -248,6 +253,6 @@ func ready(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
 		return complete(o)
 	}
-	all := conditions.True(ReasonReady, fmt.Sprintf("%d routers act as one dealer.", o.desired))
+	all := conditions.True(ReasonReady, strings.TrimSpace(fmt.Sprintf("%d routers act as one dealer. %s", o.desired, o.refusedObjects)))
 	return conditions.FirstNot(all, available(o), complete(o), programmed(o), consistent(o), certified(o))
 }

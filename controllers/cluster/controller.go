@@ -17,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
@@ -101,6 +102,8 @@ type scope struct {
 	// rotation is the progress of the replacement of the gossip key. It is empty when none is under way.
 	// keyMismatch lists the routers whose keys differ from those of the Secret.
 	rotation, keyMismatch string
+	// step is the size and the count of routers for this pass.
+	step scaling.Step
 	// decision is what becomes of the pods of an older template, and events what was done in this pass, of
 	// which an event tells.
 	decision decision
@@ -184,6 +187,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			"The API server rejected an object of this WampCluster: %v. Correct its spec.", refused))
 		s.problem, err = &state, nil
 	}
+	if isDenied(err) && s.problem == nil {
+		// A quota or a policy can change at any time, so the pass is repeated.
+		s.problem = new(conditions.False(ReasonRefused, fmt.Sprintf(
+			"The API server denies a request for this WampCluster: %v. Check quotas, admission policies and the operator's role.", err)))
+	}
 	if failing := s.failing(err); err != nil && failing < gracePeriod {
 		// One request that fails says nothing of the cluster; the status stays as it is.
 		r.emitEvents(s)
@@ -227,6 +235,7 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 	phases := []phase{
 		r.adoptOrphans,
 		r.readRouters,
+		r.planScaling,
 		r.assessPlacement,
 		r.readWinners,
 		r.compileSnapshot,

@@ -18,6 +18,8 @@
 // serves no client is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
 // the pod template as it is.
 //
+// With partitionPolicy Majority, the number of pods changes in the steps of package scaling (scale.go).
+//
 // # Snapshots, keys and peers
 //
 // Changes close together make one snapshot, at most every two seconds while they go on (publish.go). Its Secret has the

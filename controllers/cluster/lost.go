@@ -20,6 +20,10 @@ const ReasonRouterLost = "RouterLost"
 // this time its node is taken for lost.
 const deletionOverdue = 30 * time.Second
 
+func isOverdue(pod *corev1.Pod, now time.Time) bool {
+	return pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
+}
+
 // lostRouters returns the state that names the lost routers, their nodes and the remedy, or nil. It includes pods that
 // are being deleted: Kubernetes evicts the pods of a lost node, but a StatefulSet replaces them only when the node is
 // back or declared dead.
@@ -27,9 +31,8 @@ func lostRouters(pods []corev1.Pod, view routerstate.View, now time.Time) *condi
 	var routers, nodes []string
 	for i := range pods {
 		pod := &pods[i]
-		overdue := pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
 		cutOff := isReady(pod) && pod.DeletionTimestamp == nil && isCutOff(view, pod.Name)
-		if !overdue && !cutOff && !lostrouters.Lost(pod) {
+		if !isOverdue(pod, now) && !cutOff && !lostrouters.Lost(pod) {
 			continue
 		}
 		routers = append(routers, pod.Name+" on node "+pod.Spec.NodeName)

@@ -28,12 +28,13 @@ type memory struct {
 	// dirty: a realm, a procedure, a namespace or a Secret changed since the last compilation.
 	dirty      atomic.Bool
 	generation int64
-	routers    int32
-	compiler   snapshot.Compiler
-	compiled   *snapshot.Snapshot
-	pace       pace
-	secrets    secretCache
-	listener   listenerSecrets
+	// routers is the count of routers in the compiled snapshot, or 0 without partitionPolicy Majority.
+	routers  int32
+	compiler snapshot.Compiler
+	compiled *snapshot.Snapshot
+	pace     pace
+	secrets  secretCache
+	listener listenerSecrets
 	// unsupported keeps objects that routers refuse out of the snapshot.
 	unsupported unsupported
 	// salt of the credentials, and left, the credentials that an earlier operator published.
@@ -54,8 +55,11 @@ type memory struct {
 	refused            refusedPod
 	refreshes          map[types.UID]volumeRefreshes
 	rollout            rollout
+	scale              scale
 	founding           founding
 	conflicts          conflicts
+	// refusedObjects has the refused optional objects, by kind and name.
+	refusedObjects map[string]refusedObject
 	// disagreeing, split and waiting last while serving routers disagree, while two routers miss each other, and while a
 	// router waits for others. repairable lasts while nothing keeps the operator from repairing the placement.
 	disagreeing, split, waiting, repairable spell
@@ -79,7 +83,7 @@ func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
 	if have := m.clusters[name]; have != nil && have.uid == uid {
 		return have
 	}
-	fresh := &memory{uid: uid, refreshes: map[types.UID]volumeRefreshes{}}
+	fresh := &memory{uid: uid, refreshes: map[types.UID]volumeRefreshes{}, refusedObjects: map[string]refusedObject{}}
 	fresh.dirty.Store(true)
 	m.clusters[name] = fresh
 	return fresh

@@ -39,11 +39,13 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		{resource.RouterConfigMap(s.cluster, peers), &corev1.ConfigMap{}},
 		{resource.HeadlessService(s.cluster), &corev1.Service{}},
 		{resource.ClientService(s.cluster), &corev1.Service{}},
-		{resource.PodDisruptionBudget(s.cluster), &policyv1.PodDisruptionBudget{}},
 	} {
 		if err := r.applier.Apply(ctx, s.cluster, o.desired, o.current); err != nil {
 			return err
 		}
+	}
+	if err := r.disruptionBudget(ctx, s); err != nil {
+		return err
 	}
 	if err := r.networkPolicy(ctx, s); err != nil {
 		return err
@@ -58,23 +60,46 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 			return err
 		}
 		set := resource.StatefulSet(s.cluster, image, parts)
+		size := s.size()
+		set.Spec.WithReplicas(size)
 		if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
 			return err
 		}
 		if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {
 			return err
 		}
+		s.memory.scale.size = size
 	}
-	return r.podMonitor(ctx, s)
+	return r.applyOptional(s, "PodMonitor "+resource.PodMonitorName(s.name.Name), "Prometheus may not find the routers", func() error {
+		return r.podMonitor(ctx, s)
+	})
 }
 
-// networkPolicy applies the NetworkPolicy, or removes the one that was made before.
+func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
+	object := "PodDisruptionBudget " + resource.PodDisruptionBudgetName(s.name.Name)
+	return r.applyOptional(s, object, "a drain can evict several routers at once", func() error {
+		return r.applier.Apply(ctx, s.cluster, resource.PodDisruptionBudget(s.cluster), &policyv1.PodDisruptionBudget{})
+	})
+}
+
+// networkPolicy applies the NetworkPolicy, or removes the one that was made before. A policy for which the spec lists
+// peers is not optional: routers would admit whom the user has excluded.
 func (r *Reconciler) networkPolicy(ctx context.Context, s *scope) error {
-	if resource.WantsNetworkPolicy(s.cluster) {
+	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
+	object := "NetworkPolicy " + name.Name
+	apply := func() error {
 		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(r.withMeshLabel(ctx, s)), &networkingv1.NetworkPolicy{})
 	}
-	return r.applier.Remove(ctx, s.cluster, client.ObjectKey{
-		Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}, &networkingv1.NetworkPolicy{})
+	shape := s.cluster.Spec.NetworkPolicy
+	wanted := resource.WantsNetworkPolicy(s.cluster)
+	if wanted && len(shape.Clients) == 0 && len(shape.Monitoring) == 0 {
+		return r.applyOptional(s, object, "the ports between routers are protected only by the gossip key", apply)
+	}
+	delete(s.memory.refusedObjects, object)
+	if wanted {
+		return apply()
+	}
+	return r.applier.Remove(ctx, s.cluster, name, &networkingv1.NetworkPolicy{})
 }
 
 // withMeshLabel returns the WampCluster, with the pod label of Istio's ambient mode if its routers are in that mesh

@@ -26,8 +26,10 @@ type observation struct {
 	// updated is the number of pods of the latest template, and decision what is done about the others.
 	updated  int32
 	decision decision
-	view     routerstate.View
-	hash     string
+	// scaling is what the next step to spec.replicas waits for. It is zero without one.
+	scaling decision
+	view    routerstate.View
+	hash    string
 	// disagreement is what routers do not agree about, if that lasts.
 	disagreement string
 	// waitsLong: a router has been waiting for others for long.
@@ -47,6 +49,8 @@ type observation struct {
 	refusal string
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
+	// refusedObjects has a warning for each optional object that Kubernetes refuses.
+	refusedObjects string
 	// paused is spec.paused.
 	paused bool
 	// last is what the status says of the routers, as long as some of them have still to be heard
@@ -172,6 +176,15 @@ func (o observation) warnings() string {
 		return fmt.Sprintf("%s reports %d warnings, the first: %s", pod.name, 2+strings.Count(rest, "\n"), sentence(first))
 	}
 	return ""
+}
+
+// scalingProgress says how far scaling is, and why a pod is missing or not ready.
+func (o observation) scalingProgress() string {
+	unready := slices.ContainsFunc(o.pods, func(p podState) bool { return !p.ready })
+	if !unready && o.refusal == "" {
+		return o.scaling.message
+	}
+	return strings.TrimSpace(o.scaling.message + " " + o.waiting())
 }
 
 // replacing says how far the replacement of pods is.

@@ -17,7 +17,7 @@ const ReasonPaused = "Paused"
 
 // pausedPhases returns the phases of a paused WampCluster. They keep the status up to date and write nothing.
 func (r *Reconciler) pausedPhases() []phase {
-	return []phase{r.readRouters, r.assessPlacement, r.readWinners, r.compileSnapshot, r.readAdminToken, r.watchRouters}
+	return []phase{r.readRouters, r.planScaling, r.assessPlacement, r.readWinners, r.compileSnapshot, r.readAdminToken, r.watchRouters}
 }
 
 // readAdminToken reads the token with which routers are watched, if no earlier pass has.

@@ -85,7 +85,7 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 // routersAtMost is how many routers there are or shall be, whichever is more. With too low a number some
 // routers could take themselves for all; too high a one only makes them wait.
 func (r *Reconciler) routersAtMost(ctx context.Context, s *scope) (int32, error) {
-	most := max(resource.Replicas(s.cluster), routersThere(s))
+	most := max(s.size(), routersThere(s))
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil {
 		return most, err

@@ -58,7 +58,7 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	var placed []*corev1.Pod
 	for i := range s.pods {
 		pod := &s.pods[i]
-		if pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() && !surplus(s, pod) {
+		if pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() && !surplus(s, pod, int32(replicas)) {
 			placed = append(placed, pod)
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
 const (
@@ -37,7 +35,7 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	if set == nil || unobserved(set) || int32(len(s.pods)) >= resource.Replicas(s.cluster) {
+	if set == nil || unobserved(set) || int32(len(s.pods)) >= sizeOf(set) {
 		*m = refusedPod{}
 		return nil
 	}

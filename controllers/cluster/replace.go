@@ -148,7 +148,8 @@ var verbs = map[action]string{actionDrain: "Drain", actionRemove: "Remove"}
 func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView {
 	m := &s.memory.rollout
 	v := rolloutView{
-		desired:  int(resource.Replicas(s.cluster)),
+		desired:  int(sizeOf(set)),
+		scaling:  scalingWait(s),
 		majority: s.cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority,
 		rotation: s.rotation,
 		files:    s.files,
@@ -180,7 +181,7 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		name:     pod.Name,
 		uid:      pod.UID,
 		outdated: isOutdated(set, pod),
-		surplus:  surplus(s, pod),
+		surplus:  surplus(s, pod, sizeOf(set)),
 		stopping: stopped || !pod.DeletionTimestamp.IsZero(),
 		ready:    isReady(pod),
 		running:  routerRuns(pod),
@@ -201,14 +202,10 @@ func isOutdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 	return set.Status.UpdateRevision != "" && pod.Labels[appsv1.StatefulSetRevisionLabel] != set.Status.UpdateRevision
 }
 
-// surplus reports whether there are to be fewer routers than the number of this pod.
-func surplus(s *scope, pod *corev1.Pod) bool {
-	for i := range resource.Replicas(s.cluster) {
-		if pod.Name == fmt.Sprintf("%s-%d", resource.StatefulSetName(s.name.Name), i) {
-			return false
-		}
-	}
-	return true
+// surplus reports whether a StatefulSet of a size does not have a pod.
+func surplus(s *scope, pod *corev1.Pod, size int32) bool {
+	number, own := ordinal(s, pod)
+	return !own || number >= int(size)
 }
 
 // runsOf names the runs of the routers that clients may be connected to.

@@ -63,8 +63,9 @@ func (d decision) ordinary() bool {
 
 // rolloutView is what is decided from; nothing in it is read again.
 type rolloutView struct {
-	// desired is the number of routers that the spec asks for.
+	// desired is the size of the StatefulSet, and scaling what its next change waits for.
 	desired int
+	scaling decision
 	// majority: the policy for partitions is Majority.
 	majority bool
 	// pods in the order of their numbers.
@@ -159,6 +160,10 @@ func decide(v rolloutView) decision {
 // hold is what keeps a router that serves from being stopped, nil when nothing does.
 func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 	held := func(d decision) *decision { return &d }
+	// Scaling goes first, unless it is blocked by something that new pods may correct.
+	if v.scaling.action == actionWait && v.scaling.ordinary() {
+		return &v.scaling
+	}
 	for _, p := range serving {
 		switch {
 		case p.heard:

@@ -154,6 +154,8 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		o.updated, o.outdated = byTemplate(s, set)
 	}
 	o.decision = s.decision
+	o.scaling = scalingWait(s)
+	o.refusedObjects = refusedObjects(s)
 	o.disagreement = s.patiently(disagreement(s.view))
 	o.waitsLong = s.waitsLong()
 	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupPatience)

@@ -38,7 +38,8 @@ func TestMajority(t *testing.T) {
 	w.patch(cluster, `{"spec":{"partitionPolicy":"Majority"}}`)
 	w.Eventually(told).Should(Equal("  partitionPolicy: Majority\n  replicas: 3\n"))
 	w.patch(cluster, `{"spec":{"replicas":2}}`)
-	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionProgressing)).Should(be(metav1.ConditionTrue, "RollingOut"))
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionProgressing)).Should(
+		And(be(metav1.ConditionTrue, "RollingOut"), HaveField("Message", ContainSubstring("being stopped"))))
 	w.Expect(told()).To(ContainSubstring("replicas: 3"), "the third router still counts")
 	w.deletePod("demo-2")
 	w.Eventually(told).Should(ContainSubstring("replicas: 2"))

@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+)
+
+// reasonObjectRefused is the reason of the event about an optional object that Kubernetes refuses.
+const reasonObjectRefused = "ObjectRefused"
+
+// refusedObject is an object without which routers can run, and which the API server has refused.
+type refusedObject struct {
+	warning string
+	// The object is applied again at retry, or when the WampCluster has another generation.
+	retry      time.Time
+	generation int64
+}
+
+// isDenied reports whether a quota, a role or an admission webhook has refused a request.
+func isDenied(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) }
+
+// applyOptional calls apply for an object without which routers can run. A refusal becomes a warning, which names the
+// object and what is lost with it.
+func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() error) error {
+	last, refused := s.memory.refusedObjects[object]
+	if refused && s.now.Before(last.retry) && last.generation == s.cluster.Generation {
+		return nil
+	}
+	err := apply()
+	// A ValidatingAdmissionPolicy answers with Invalid by default.
+	if !isDenied(err) && !apierrors.IsInvalid(err) {
+		if err == nil {
+			delete(s.memory.refusedObjects, object)
+		}
+		return err
+	}
+	warning := fmt.Sprintf("Kubernetes refuses %s, so %s: %s", object, loss, sentence(err.Error()))
+	s.memory.refusedObjects[object] = refusedObject{warning: warning, retry: s.now.Add(r.Resync), generation: s.cluster.Generation}
+	if !refused {
+		event := conditions.Event{Type: corev1.EventTypeWarning, Reason: reasonObjectRefused, Action: "Apply", Note: warning}
+		s.events = append(s.events, podEvent{Event: event})
+	}
+	return nil
+}
+
+// refusedObjects returns the warnings about all refused optional objects, or "".
+func refusedObjects(s *scope) string {
+	var warnings []string
+	for _, object := range slices.Sorted(maps.Keys(s.memory.refusedObjects)) {
+		warnings = append(warnings, "Warning: "+s.memory.refusedObjects[object].warning)
+	}
+	return strings.Join(warnings, " ")
+}

@@ -1,0 +1,182 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+// scale is what is remembered of the steps of package scaling. The cache may not show the last one yet.
+type scale struct {
+	// restored is set when size and memory.routers have been read from the StatefulSet and the snapshot.
+	restored bool
+	// size is the last one that was applied to the StatefulSet.
+	size int32
+	// announcing is set from a change of the count until the routers have it.
+	announcing bool
+}
+
+// planScaling decides the size of the StatefulSet, and the count of routers in the snapshot.
+func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
+	set, err := r.statefulSet(ctx, s)
+	if err != nil {
+		return err
+	}
+	err = r.restoreScale(ctx, s, set)
+	if err != nil {
+		return err
+	}
+	desired := int(resource.Replicas(s.cluster))
+	if s.cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
+		s.step = scaling.Step{Size: desired}
+		return nil
+	}
+	m := &s.memory.scale
+	state := scaling.State{
+		Desired:    desired,
+		Size:       int(m.size),
+		Count:      int(s.memory.routers),
+		Announcing: m.announcing,
+		Split:      isSplit(s.view),
+		Pods:       scalingPods(s),
+	}
+	if set != nil && (unobserved(set) || sizeOf(set) != m.size) {
+		state.Unsettled = int(max(sizeOf(set), set.Status.Replicas))
+	}
+	s.step = scaling.Next(state)
+	changed := s.step.Count != state.Count && state.Count != 0
+	m.announcing = changed || m.announcing && s.step.Wait != scaling.Done
+	return nil
+}
+
+// restoreScale reads where an earlier operator has stopped.
+func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.StatefulSet) error {
+	if s.memory.scale.restored {
+		return nil
+	}
+	parts, err := r.published(ctx, s)
+	if err != nil {
+		return err
+	}
+	if parts[0] != nil {
+		s.memory.routers = countIn([]byte(parts[0].Data[resource.SnapshotFile]))
+	}
+	if set != nil {
+		s.memory.scale.size = sizeOf(set)
+	}
+	s.memory.scale.restored = true
+	return nil
+}
+
+// countIn returns the count of routers in the first part of a snapshot, or 0. The WampCluster is the first document.
+func countIn(part []byte) int32 {
+	const separator = "\n---\n"
+	_, documents, _ := bytes.Cut(part, []byte(separator))
+	first, _, _ := bytes.Cut(documents, []byte(separator))
+	var cluster v1alpha1.WampCluster
+	err := yaml.Unmarshal(first, &cluster)
+	if err != nil || cluster.Kind != v1alpha1.KindWampCluster || cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
+		return 0
+	}
+	return resource.Replicas(&cluster)
+}
+
+func sizeOf(set *appsv1.StatefulSet) int32 {
+	if set.Spec.Replicas == nil {
+		return 1
+	}
+	return *set.Spec.Replicas
+}
+
+// size returns the size to apply to the StatefulSet. A step waits until its count has been compiled.
+func (s *scope) size() int32 {
+	if s.step.Count != 0 && int32(s.step.Count) != s.memory.routers {
+		return s.memory.scale.size
+	}
+	return int32(s.step.Size)
+}
+
+// ordinal returns the number in the name of a router pod, or false if the pod is not of the StatefulSet.
+func ordinal(s *scope, pod *corev1.Pod) (int, bool) {
+	digits, hasPrefix := strings.CutPrefix(pod.Name, resource.StatefulSetName(s.name.Name)+"-")
+	number, err := strconv.Atoi(digits)
+	return number, hasPrefix && err == nil
+}
+
+func scalingPods(s *scope) (pods []scaling.Pod) {
+	reporting := routersWith(s.view, heard)
+	for i := range s.pods {
+		pod := &s.pods[i]
+		number, own := ordinal(s, pod)
+		if !own || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+			continue
+		}
+		replica := s.view.Replicas[pod.Name]
+		p := scaling.Pod{
+			Name:     pod.Name,
+			Number:   number,
+			Runs:     routerRuns(pod) || heard(replica), // the kubelet reports a start late
+			Stopping: !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
+			Lost:     lostrouters.Lost(pod) || isOverdue(pod, s.now),
+		}
+		p.Serves = !p.Stopping && isReady(pod) && !isCutOff(s.view, pod.Name)
+		if heard(replica) {
+			apart := func(other string) bool { return misses(s.view, pod.Name, other) || misses(s.view, other, pod.Name) }
+			p.Serves = !p.Stopping && replica.State.Ready
+			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(reporting, apart)
+			p.Current = s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
+		}
+		pods = append(pods, p)
+	}
+	return pods
+}
+
+// scalingWait returns what scaling waits for. It is zero when scaling is done.
+func scalingWait(s *scope) decision {
+	if s.step.Wait == scaling.Done {
+		return decision{}
+	}
+	reason, why := ReasonRollingOut, ""
+	switch s.step.Wait {
+	case scaling.Join:
+		why = fmt.Sprintf("Router %s-%d counts when it has joined.", resource.StatefulSetName(s.name.Name), s.step.Size-1)
+	case scaling.Stop:
+		why = "A router is being stopped."
+	case scaling.Majority:
+		reason = ReasonMajorityAtRisk
+		why = fmt.Sprintf("Stopping %s would lose the majority, because other routers are not ready.", s.step.Pod)
+	case scaling.Healing:
+		why = "Some routers do not reach each other: see the condition Consistent."
+	case scaling.Snapshot:
+		reason, why = snapshotWait(s.step.Pod, s)
+	}
+	progress := fmt.Sprintf("Scaling to %d routers, one at a time: the majority is counted among %d. ", resource.Replicas(s.cluster), s.step.Count)
+	return decision{action: actionWait, reason: reason, message: progress + why}
+}
+
+// snapshotWait returns why a router does not have the count of routers. name may be empty.
+func snapshotWait(name string, s *scope) (reason, why string) {
+	switch replica := s.view.Replicas[name]; {
+	case heard(replica) && replica.State.Documents.Error != "":
+		return ReasonSnapshotRefused, fmt.Sprintf("Router %s cannot load the snapshot with that number: %s", name, sentence(replica.State.Documents.Error))
+	case !heard(replica) && replica.Trouble != "" && slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return pod.Name == name && isReady(&pod) }):
+		return ReasonRouterNotHeard, fmt.Sprintf(
+			"The operator cannot read the state of router %s (%s): allow it to connect to port %d of the router pods, or delete that pod.",
+			name, strings.TrimRight(replica.Trouble, "."), resource.PortAdmin)
+	case name == "":
+		return ReasonRollingOut, "The routers have yet to get that number."
+	}
+	return ReasonRollingOut, fmt.Sprintf("Router %s has yet to report that it has that number.", name)
+}

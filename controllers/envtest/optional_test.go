@@ -1,0 +1,49 @@
+package envtest
+
+import (
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// forbid creates a quota that allows no object of these resources.
+func (w *world) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
+	none := corev1.ResourceList{}
+	for _, name := range resources {
+		none[name] = resource.MustParse("0")
+	}
+	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("forbidden"), Spec: corev1.ResourceQuotaSpec{Hard: none}}
+	w.create(quota)
+	quota.Status = corev1.ResourceQuotaStatus{Hard: none, Used: none}
+	w.Expect(admin.Status().Update(w.ctx, quota)).To(Succeed())
+	return quota
+}
+
+func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	quota := w.forbid("count/poddisruptionbudgets.policy", "count/networkpolicies.networking.k8s.io")
+	w.startOperator()
+	cluster := w.cluster("demo", 1)
+	w.create(cluster)
+	w.startPods("demo", 1)
+	ready := w.served("demo", 1, cluster, v1alpha1.ConditionReady)
+	w.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", And(
+		ContainSubstring("refuses PodDisruptionBudget demo"), ContainSubstring("refuses NetworkPolicy demo"), ContainSubstring("exceeded quota")))))
+	w.Eventually(func() []string { return w.notes(cluster, "ObjectRefused") }).Should(HaveLen(2))
+
+	// Routers must not admit clients that the spec keeps out.
+	w.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"podSelector":{}}]}}}`)
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
+		HaveField("Message", ContainSubstring("NetworkPolicy"))))
+
+	w.Expect(admin.Delete(w.ctx, quota)).To(Succeed())
+	w.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", Not(ContainSubstring("refuses")))))
+	w.Expect(admin.Get(w.ctx, w.key("demo"), &policyv1.PodDisruptionBudget{})).To(Succeed())
+}

@@ -1,0 +1,46 @@
+package envtest
+
+import (
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// A router counts when it has joined, also for an operator that has restarted meanwhile.
+func TestScalingWaitsForTheNewRouter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	w.create(cluster)
+	w.startPods("demo", 3)
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	snapshot := w.snapshot("demo")
+	size := func() int32 { return *w.set("demo")().Spec.Replicas }
+
+	w.patch(cluster, `{"spec":{"replicas":6}}`)
+	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
+	w.Eventually(progressing).Should(HaveField("Message", MatchRegexp(`^Scaling to 6 routers.* among 3\. Router demo-3 counts when it has joined`)))
+	w.stop()
+	w.startOperator()
+	w.patch(cluster, `{"spec":{"replicas":5}}`)
+	w.Eventually(progressing).Should(HaveField("Message", HavePrefix("Scaling to 5 routers")))
+	w.Expect(size()).To(BeEquivalentTo(4))
+	w.Expect(w.snapshot("demo")).To(Equal(snapshot))
+
+	for _, name := range []string{"demo-0", "demo-1", "demo-2", "demo-3"} {
+		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
+			s.Members = strings.Fields("demo-0 demo-1 demo-2 demo-3")
+			s.ListHash = "same"
+		})
+	}
+	w.startPod("demo", "demo-3")
+	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 4. Router demo-0 has yet to report")))
+	w.Expect(size()).To(BeEquivalentTo(4))
+	w.Eventually(w.served("demo", 4, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-4 counts when")))
+	w.Eventually(size).Should(BeEquivalentTo(5))
+}

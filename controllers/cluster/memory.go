@@ -57,6 +57,7 @@ type memory struct {
 	rollout            rollout
 	scale              scale
 	founding           founding
+	room               roomSearch
 	conflicts          conflicts
 	// refusedObjects has the refused optional objects, by kind and name.
 	refusedObjects map[string]refusedObject

@@ -13,6 +13,7 @@ import (
 	appsv1ac "k8s.io/client-go/applyconfigurations/apps/v1"
 	"k8s.io/client-go/discovery"
 
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -58,6 +59,9 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 	}
 	if current == nil || resource.BypassesMesh(current) || !runs(current, image) {
 		resource.BypassMesh(desired)
+	}
+	if current == nil || !placement.SpreadsOverNodesOnly(current) || !runs(current, image) {
+		placement.SpreadOverZones(desired, s.cluster.Spec.Pod)
 	}
 	refused := strings.Contains(s.memory.refused.why, "security context constraint")
 	given := s.cluster.Spec.Pod.SecurityContext

@@ -63,7 +63,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		WatchesRawSource(r.secrets()).
 		WatchesRawSource(r.issuers()).
 		WatchesRawSource(r.owners()).
-		WatchesRawSource(r.nodes.Source(r.withMajority)).
+		WatchesRawSource(r.nodes.Source(r.withSeveralRouters)).
 		Complete(r)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -19,6 +20,7 @@ func (w *world) node(name string) *corev1.Node {
 		ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-" + name, Labels: map[string]string{"test": w.namespace}},
 		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
 	}
+	node.Status.Allocatable = corev1.ResourceList{"cpu": resource.MustParse("1"), "memory": resource.MustParse("1Gi"), "pods": resource.MustParse("10")}
 	w.create(node)
 	w.patch(node, `{"spec":{"taints":null}}`) // the API server taints a new node as not ready
 	return node
@@ -59,7 +61,12 @@ func TestPlacementIsRepaired(t *testing.T) {
 	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_cluster_condition Redundant", 0.0))
 	before, _ := w.pods("demo", 3)
 
+	large := w.calleePod("large", w.namespace+"-c")
+	large.Spec.Containers[0].Resources.Requests = corev1.ResourceList{"cpu": resource.MustParse("1")}
+	w.create(large)
 	w.node("c")
+	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("make room on node "+w.namespace+"-c")))
+	w.deletePod("large")
 	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("spec.placementRepair")))
 	spreads.Store(true)
 	w.patch(cluster, `{"spec":{"placementRepair":null}}`)
@@ -79,12 +86,52 @@ func TestRepairsBackOff(t *testing.T) {
 	w.node("c")
 	w.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
 	redundant := w.condition(cluster, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("tries again when the nodes change")))
+	w.node("d")
 	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("replaces demo-2 after")))
 
 	w.stop()
 	w.patch(w.set("demo")(), `{"metadata":{"annotations":{"wamp-operator.io/placement-repairs":"{\"repairs\":6}"}}}`)
 	w.startOperator()
 	w.Eventually(redundant).Should(HaveField("Message", ContainSubstring("has given up")))
+}
+
+func TestAllRoutersOnOneNodeAreNotRedundant(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("a")
+	w.nodeOf = func(string) string { return w.namespace + "-a" }
+	w.startKubernetes()
+	cluster := w.cluster("demo", 2)
+	cluster.Spec.Pod.NodeSelector = map[string]string{"test": w.namespace}
+	w.create(cluster)
+	w.ready(cluster)
+	redundant := w.condition(cluster, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "NoMajorityNeeded"))
+	w.node("b")
+	w.Eventually(redundant).Should(And(be(metav1.ConditionFalse, "AllOnOneNode"), HaveField("Message", ContainSubstring("delete pod demo-1"))))
+}
+
+// The default for zones reaches the StatefulSet of an earlier release only with another image.
+func TestZoneSpreadComesWithTheImage(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.cluster("demo", 0)
+	w.create(cluster)
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	affinity := func() *corev1.Affinity { return w.set("demo")().Spec.Template.Spec.Affinity }
+	byZone := HaveField("PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution",
+		ContainElement(HaveField("PodAffinityTerm.TopologyKey", corev1.LabelTopologyZone)))
+	w.Expect(affinity()).To(byZone)
+
+	w.stop()
+	w.patch(w.set("demo")(), `{"spec":{"template":{"spec":{"affinity":null}}}}`)
+	w.patch(cluster, `{"spec":{"replicas":1}}`)
+	w.startOperator()
+	w.Eventually(func() int32 { return *w.set("demo")().Spec.Replicas }).Should(BeEquivalentTo(1))
+	w.Expect(affinity()).To(BeNil())
+	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:next"}}`)
+	w.Eventually(affinity).Should(And(Not(BeNil()), byZone))
 }
 
 // The pods of a lost node stay ready, and no router is left that could be a witness against them.

@@ -30,6 +30,10 @@ type Risk struct {
 	// Move is the pod to replace. It is nil if that would not help, and Obstacle then states the remedy.
 	Move     *corev1.Pod
 	Obstacle string
+	// Targets are the nodes on which the successor of Move would lessen the risk. FindRoom tells whether it fits there.
+	Targets []*corev1.Node
+	// excess is by how many routers all nodes and zones together have too many.
+	excess int
 }
 
 // String describes the risk in a sentence.
@@ -46,10 +50,31 @@ func Assess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 	for _, level := range []Level{LevelNode, LevelZone} {
 		risk := topology{level: level, nodes: nodes}.assess(replicas, routers)
 		if risk != nil {
+			risk.excess = excess(replicas, routers, nodes)
 			return risk
 		}
 	}
 	return nil
+}
+
+func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) (sum int) {
+	for _, level := range []Level{LevelNode, LevelZone} {
+		for _, pods := range (topology{level: level, nodes: nodes}).occupied(routers) {
+			sum += max(0, len(pods)-Tolerated(replicas))
+		}
+	}
+	return sum
+}
+
+// HasOtherNode reports whether a node other than its own would accept the pod of a router.
+func HasOtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) bool {
+	selected := selectedBy(router)
+	for name, node := range nodes {
+		if name != router.Spec.NodeName && selected(node) && isOpen(node) {
+			return true
+		}
+	}
+	return false
 }
 
 // topology divides nodes into the domains of one level.
@@ -70,9 +95,12 @@ func (t topology) domainOf(name string) string {
 	return node.Labels[corev1.LabelTopologyZone]
 }
 
-// domains returns the domains that have a node for which accepts is true.
-func (t topology) domains(accepts func(*corev1.Node) bool) map[string]bool {
+// domains returns the domains that have a router, or a node for which accepts is true.
+func (t topology) domains(routers []*corev1.Pod, accepts func(*corev1.Node) bool) map[string]bool {
 	found := map[string]bool{}
+	for domain := range t.occupied(routers) {
+		found[domain] = true
+	}
 	for name, node := range t.nodes {
 		if t.domainOf(name) != "" && accepts(node) {
 			found[t.domainOf(name)] = true
@@ -81,7 +109,8 @@ func (t topology) domains(accepts func(*corev1.Node) bool) map[string]bool {
 	return found
 }
 
-func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
+// occupied returns the routers of each domain.
+func (t topology) occupied(routers []*corev1.Pod) map[string][]*corev1.Pod {
 	occupied := map[string][]*corev1.Pod{}
 	for _, pod := range routers {
 		domain := t.domainOf(pod.Spec.NodeName)
@@ -89,6 +118,11 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 			occupied[domain] = append(occupied[domain], pod)
 		}
 	}
+	return occupied
+}
+
+func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
+	occupied := t.occupied(routers)
 	risk := &Risk{Level: t.level}
 	for _, domain := range slices.Sorted(maps.Keys(occupied)) {
 		if len(occupied[domain]) > len(occupied[risk.Domain]) {
@@ -101,44 +135,70 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 	}
 	last := crowded[len(crowded)-1]
 	// Whoever has one zone, or has confined the routers to one, knows what its loss means.
-	if t.level == LevelZone && len(t.domains(selectedBy(last))) < 2 {
+	if t.level == LevelZone && len(t.domains(routers, selectedBy(last))) < 2 {
 		return nil
 	}
 	for _, pod := range crowded {
 		risk.Routers = append(risk.Routers, pod.Name)
 	}
-	risk.Obstacle = t.obstacle(replicas, last, slices.Collect(maps.Keys(occupied)))
-	if risk.Obstacle == "" {
-		risk.Move = last
+	risk.Obstacle = t.obstacle(replicas, last, routers)
+	if risk.Obstacle != "" {
+		return risk
 	}
+	others := slices.DeleteFunc(slices.Clone(routers), func(pod *corev1.Pod) bool { return pod == last })
+	risk.Targets = move{pod: last, others: others, nodes: t.nodes, tolerated: Tolerated(replicas)}.targets(t.level)
+	if len(risk.Targets) == 0 {
+		risk.Obstacle = fmt.Sprintf("The scheduler would not choose a better %s, so the operator moves no router: "+
+			"check the nodes for taints with the effect PreferNoSchedule, and spec.pod for affinities and constraints.", t.level)
+		return risk
+	}
+	risk.Move = last
 	return risk
 }
 
 // obstacle returns the remedy if replacing a pod cannot end the risk, or "".
-func (t topology) obstacle(replicas int, pod *corev1.Pod, occupied []string) string {
+func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod) string {
 	if t.nodes == nil {
-		return "The operator may not list nodes, so it moves no router: apply the ClusterRole of this release."
+		return fmt.Sprintf("The operator may not list nodes, so it moves no router: if another node has room, delete pod %s.", pod.Name)
 	}
 	selected := selectedBy(pod)
-	fits := func(node *corev1.Node) bool { return selected(node) && isOpen(node) }
-	usable := t.domains(fits)
-	for _, domain := range occupied {
-		usable[domain] = true
-	}
+	accepts := func(node *corev1.Node) bool { return selected(node) && isOpen(node) }
 	needed := (replicas + Tolerated(replicas) - 1) / Tolerated(replicas)
 	own := t.nodes[pod.Spec.NodeName]
-	switch {
-	case len(usable) < needed:
-		return fmt.Sprintf("%d routers need %d %ss that accept their pods, and there are fewer: add or uncordon a node.", replicas, needed, t.level)
-	case own == nil || !fits(own):
-		// If the other nodes turned out to be full, the new pod could not return, and would stay pending.
+	switch usable := len(t.domains(routers, accepts)); {
+	case usable < needed:
+		return t.shortage(replicas, needed, usable)
+	case own == nil || !accepts(own):
+		// If another pod took the room meanwhile, the new pod could not return, and would stay pending.
 		return fmt.Sprintf("Node %s accepts no new pod, so the operator moves no router away from it: drain or uncordon it.", pod.Spec.NodeName)
+	case dependsOnOtherPods(pod):
+		return fmt.Sprintf("Where a router can run depends on other pods, so the operator moves none: if another %s can take it, delete pod %s.", t.level, pod.Name)
 	case spreadsBy(pod, corev1.LabelTopologyZone), t.level == LevelNode && spreadsBy(pod, corev1.LabelHostname):
 		return ""
-	case t.level == LevelNode:
-		return "Add a constraint for " + corev1.LabelHostname + " to spec.pod.topologySpreadConstraints."
 	}
-	return "Add a constraint for " + corev1.LabelTopologyZone + " to spec.pod.topologySpreadConstraints."
+	return "Add a constraint for " + t.key() + " to spec.pod.topologySpreadConstraints."
+}
+
+// shortage returns the remedy for too few domains.
+func (t topology) shortage(replicas, needed, usable int) string {
+	remedy := "add or uncordon a node"
+	switch {
+	case replicas%2 == 0 && usable >= 3:
+		return fmt.Sprintf("%d routers need %d %ss, and %d accept their pods: use an odd number of routers.", replicas, needed, t.level, usable)
+	case t.level == LevelZone:
+		remedy = "add a node in a third zone, since one of two always has half of the routers"
+	}
+	return fmt.Sprintf("%d routers need %d %ss that accept their pods, and there are fewer: %s. "+
+		"Karpenter adds one only if spec.pod.topologySpreadConstraints has %s with DoNotSchedule and minDomains: %d.",
+		replicas, needed, t.level, remedy, t.key(), needed)
+}
+
+// key returns the node label whose values are the domains.
+func (t topology) key() string {
+	if t.level == LevelNode {
+		return corev1.LabelHostname
+	}
+	return corev1.LabelTopologyZone
 }
 
 // selectedBy returns a function that reports whether a pod's node selector and affinity allow a node, and whether the

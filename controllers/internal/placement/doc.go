@@ -1,8 +1,9 @@
-// Package placement finds out whether a majority of a WampCluster's routers survives the loss of any one node or zone,
-// and which router to move if it does not.
+// Package placement spreads a WampCluster's routers, finds out whether they survive the loss of any one node or zone,
+// and decides which router to move if they do not.
 //
 // The scheduler spreads routers only when it creates their pods. After each node has been drained in turn, two of
-// three routers share a node although another node is free. The operator then replaces one of them, and relies on the
-// scheduler to choose the free node. The operator does not see the resources that other pods use, so a repair can
-// fail. History therefore spaces repairs out, and ends them after a few.
+// three routers share a node although another node is free. The operator then replaces one of them. An eviction
+// cannot be undone, and a waiting pod may take the router's place. So a router is moved only if there is a node that
+// the scheduler would prefer (targets.go), and that is known to have room (room.go). The scheduler may still choose
+// otherwise. History then ends the repairs until those nodes change.
 package placement

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -116,11 +117,12 @@ var nodeChanged = predicate.Funcs{
 		before := e.ObjectOld.(*corev1.Node)
 		after := e.ObjectNew.(*corev1.Node)
 		sameTaints := slices.EqualFunc(before.Spec.Taints, after.Spec.Taints, func(a, b corev1.Taint) bool { return a.ToString() == b.ToString() })
-		return isOpen(before) != isOpen(after) || !sameTaints || !maps.Equal(before.Labels, after.Labels)
+		sameRoom := maps.EqualFunc(before.Status.Allocatable, after.Status.Allocatable, resource.Quantity.Equal)
+		return isOpen(before) != isOpen(after) || !sameTaints || !sameRoom || !maps.Equal(before.Labels, after.Labels)
 	},
 }
 
-// TrimNode is a cache transform that keeps only the fields of a node that Assess reads.
+// TrimNode is a cache transform that keeps only the fields of a node that this package reads.
 func TrimNode(object any) (any, error) {
 	node, isNode := object.(*corev1.Node)
 	if !isNode {
@@ -134,7 +136,8 @@ func TrimNode(object any) (any, error) {
 			DeletionTimestamp: node.DeletionTimestamp,
 			Labels:            node.Labels,
 		},
-		Spec: corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable, Taints: node.Spec.Taints},
+		Spec:   corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable, Taints: node.Spec.Taints},
+		Status: corev1.NodeStatus{Allocatable: node.Status.Allocatable},
 	}
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {

@@ -18,8 +18,11 @@ func nodesOf(list string) map[string]*corev1.Node {
 	for entry := range strings.FieldsSeq(list) {
 		name, zone, _ := strings.Cut(entry, "/")
 		nodes[name] = &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pool": "general", corev1.LabelTopologyZone: zone}},
+			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pool": "general"}},
 			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+		}
+		if zone != "" {
+			nodes[name].Labels[corev1.LabelTopologyZone] = zone
 		}
 	}
 	return nodes
@@ -29,6 +32,13 @@ func TestAssess(t *testing.T) {
 	type nodes = map[string]*corev1.Node
 	const byHost, byZone = corev1.LabelHostname, corev1.LabelTopologyZone
 	taint := func(n nodes) { n["c"].Spec.Taints = []corev1.Taint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}} }
+	taintAll := func(effect corev1.TaintEffect, names ...string) func(nodes) {
+		return func(n nodes) {
+			for _, name := range names {
+				n[name].Spec.Taints = []corev1.Taint{{Key: "platform", Effect: effect}}
+			}
+		}
+	}
 	for _, test := range []struct {
 		name, routers, nodes, spread string
 		change                       func(nodes)
@@ -55,7 +65,14 @@ func TestAssess(t *testing.T) {
 		{name: "two zones", routers: "a b c", nodes: "a/x b/x c/y d/y", spread: byZone, want: "zone x", obstacle: "need 3 zones"},
 		{name: "a free zone", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byZone, want: "zone x: r1"},
 		{name: "no constraint for zones", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byHost, want: "zone x", obstacle: byZone},
-		{name: "nodes cannot be read", routers: "a a b", spread: byHost, want: "node a", obstacle: "ClusterRole"},
+		{name: "nodes cannot be read", routers: "a a b", spread: byHost, want: "node a", obstacle: "may not list nodes"},
+		{name: "a soft taint on the free node", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "PreferNoSchedule",
+			change: taintAll(corev1.TaintEffectPreferNoSchedule, "c")},
+		{name: "a soft taint on all nodes", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a: r1",
+			change: taintAll(corev1.TaintEffectPreferNoSchedule, "a", "b", "c")},
+		{name: "occupied zones with taints", routers: "a b c", nodes: "a/x b/x c/y", spread: byZone, want: "zone x", obstacle: "third zone",
+			change: taintAll(corev1.TaintEffectNoSchedule, "a", "b", "c")},
+		{name: "four routers in three zones", routers: "a b c d", nodes: "a/x b/x c/y d/z", spread: byZone, want: "zone x", obstacle: "odd number"},
 	} {
 		var routers []*corev1.Pod
 		for i, node := range strings.Fields(test.routers) {
@@ -87,7 +104,7 @@ func TestAssess(t *testing.T) {
 	}
 }
 
-// Repairs that never help become rarer and end, also if the operator restarts after each.
+// Repairs that are undone each time become rarer and end, also if the operator restarts after each.
 func TestRepairsEnd(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	annotations := map[string]string{}
@@ -103,9 +120,10 @@ func TestRepairsEnd(t *testing.T) {
 			pauses = append(pauses, next.Sub(now).String())
 			now = next
 		}
-		history = history.With(pod, now)
+		risk := &Risk{Move: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}}
+		history = history.With(risk, now)
 		again, allowed := history.Next(pod)
-		if !allowed || !again.IsZero() || history.With(pod, now.Add(time.Second)) != history {
+		if !allowed || !again.IsZero() || history.With(risk, now.Add(time.Second)) != history {
 			t.Errorf("the second eviction of pod %s counts as another repair", pod)
 		}
 		encoded, err := json.Marshal(history)
@@ -120,5 +138,28 @@ func TestRepairsEnd(t *testing.T) {
 	history := ParseHistory(annotations)
 	if history.Expired(now.Add(time.Minute)) || !history.Expired(now.Add(time.Hour)) {
 		t.Error("the history does not expire an hour after the last repair")
+	}
+}
+
+func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
+	nodes := nodesOf("c d")
+	risk := func(pod types.UID, excess int, targets ...*corev1.Node) *Risk {
+		return &Risk{Move: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}, Targets: targets, excess: excess}
+	}
+	history := History{}.With(risk("evicted", 2, nodes["c"]), time.Time{})
+	for name, test := range map[string]struct {
+		history History
+		risk    *Risk
+		want    bool
+	}{
+		"the pod came back":         {history, risk("new", 2, nodes["c"]), true},
+		"the eviction was refused":  {history, risk("evicted", 2, nodes["c"]), false},
+		"the repair helped":         {history, risk("new", 1, nodes["c"]), false},
+		"there is another node":     {history, risk("new", 2, nodes["c"], nodes["d"]), false},
+		"a later drain crowds them": {history.Succeeded(), risk("new", 2, nodes["c"]), false},
+	} {
+		if got := test.history.InVain(test.risk); got != test.want {
+			t.Errorf("%s: InVain is %v", name, got)
+		}
 	}
 }

@@ -1,0 +1,159 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+)
+
+// reasonMovingRouter is the reason of the event about a repair of the placement.
+const reasonMovingRouter = "MovingRouter"
+
+// roomSearch is the last search for room on the targets of a repair. No watch reports that room has become free.
+type roomSearch struct {
+	// targets is the fingerprint of the risk.
+	targets  string
+	at       time.Time
+	obstacle string
+}
+
+// planRepair reports s.risk with what happens next. It clears s.risk.Move if no router is to be moved.
+func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
+	if s.risk.Move == nil {
+		s.reportRisk(s.risk.Obstacle)
+		return
+	}
+	switch obstacle := r.findRoom(ctx, s, r.Resync); {
+	case obstacle != "":
+		s.reportRisk(obstacle)
+		s.risk.Move = nil
+	case s.cluster.Spec.Paused || s.cluster.Spec.PlacementRepair == v1alpha1.PlacementRepairNone:
+		s.reportRisk(fmt.Sprintf("Another %s is free, but spec.placementRepair or spec.paused keeps the operator from moving a router: delete pod %s.",
+			s.risk.Level, s.risk.Move.Name))
+		s.risk.Move = nil
+	default:
+		s.reportRisk(fmt.Sprintf("The operator replaces %s when all routers are ready.", s.risk.Move.Name))
+	}
+}
+
+// findRoom returns why the successor of s.risk.Move has no better place, or "". The answer is less than maxAge old. A
+// failed search does not fail the pass, which has yet to publish the snapshot.
+func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duration) string {
+	last := &s.memory.room
+	targets := s.risk.Fingerprint()
+	if last.targets == targets && s.now.Sub(last.at) < maxAge {
+		return last.obstacle
+	}
+	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
+	defer cancel()
+	obstacle, err := placement.FindRoom(bounded, r.Live, s.risk)
+	if err != nil {
+		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
+	}
+	*last = roomSearch{targets: targets, at: s.now, obstacle: obstacle}
+	return obstacle
+}
+
+// repairPlacement replaces one router of a crowded node or zone, under the same conditions as a rollout.
+func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
+	set, err := r.statefulSet(ctx, s)
+	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
+		return err
+	}
+	history := placement.ParseHistory(set.Annotations)
+	if s.risk == nil || s.risk.Move == nil {
+		s.memory.repairable.reset()
+		switch {
+		case !redundant(s).IsTrue():
+		case history.Expired(s.now):
+			return r.writeRepairs(ctx, set, nil)
+		case history != history.Succeeded():
+			return r.writeRepairs(ctx, set, new(history.Succeeded()))
+		}
+		return nil
+	}
+	pod := s.risk.Move
+	if history.InVain(s.risk) {
+		s.reportRisk(fmt.Sprintf("The scheduler did not choose a better %s for the last pod that the operator replaced. It tries again when the nodes change.", s.risk.Level))
+		return nil
+	}
+	next, allowed := history.Next(pod.UID)
+	if !allowed {
+		s.reportRisk(fmt.Sprintf("The operator has replaced a router %d times, and has given up: make room on another %s, and delete pod %s.",
+			history.Repairs, s.risk.Level, pod.Name))
+		return nil
+	}
+	if s.now.Before(next) {
+		s.reportRisk(fmt.Sprintf("The operator replaces %s after %s.", pod.Name, next.UTC().Format(time.RFC3339)))
+		s.requeueAfter(next.Sub(s.now))
+		return nil
+	}
+
+	view := r.rolloutView(s, set)
+	unsettled := func(p rolloutPod) bool { return p.outdated || p.surplus || p.stopping || !p.ready }
+	settled := !unobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
+	// The pause lets the next drain of a series begin first.
+	if !s.hasLasted(&s.memory.repairable, settled, gracePeriod) {
+		return nil
+	}
+	for i := range view.pods {
+		view.pods[i].outdated = view.pods[i].uid == pod.UID
+	}
+	move := decide(view)
+	if move.action != actionDrain {
+		s.reportRisk(fmt.Sprintf("The operator waits before it replaces %s. %s", pod.Name, move.message))
+		return nil
+	}
+	obstacle := r.findRoom(ctx, s, 0)
+	if obstacle != "" {
+		s.reportRisk(obstacle)
+		return nil
+	}
+	// The repair is counted first: an operator that crashes after each eviction must not repeat it forever.
+	if history.Pod != pod.UID {
+		err = r.writeRepairs(ctx, set, new(history.With(s.risk, s.now)))
+		if err != nil {
+			return err
+		}
+	}
+	move.reason = reasonMovingRouter
+	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.risk.Level, s.risk)
+	s.decision = move
+	err = r.act(ctx, s, pod.DeepCopy())
+	if s.decision.action == actionWait {
+		s.reportRisk(s.decision.message)
+	}
+	return err
+}
+
+// writeRepairs stores the history of repairs, or removes it if history is nil.
+func (r *Reconciler) writeRepairs(ctx context.Context, set *appsv1.StatefulSet, history *placement.History) error {
+	var value *string
+	if history != nil {
+		encoded, err := json.Marshal(history)
+		if err != nil {
+			return err
+		}
+		value = new(string(encoded))
+	}
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{placement.Annotation: value}}})
+	if err != nil {
+		return err
+	}
+	err = r.Client.Patch(ctx, set.DeepCopy(), client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
+	if err != nil {
+		return fmt.Errorf("recording the repairs of the placement in StatefulSet %s: %w", set.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package placement
+
+import (
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	appsv1ac "k8s.io/client-go/applyconfigurations/apps/v1"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	metav1ac "k8s.io/client-go/applyconfigurations/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// SpreadOverZones makes the pods of a StatefulSet prefer different zones, unless the WampCluster has its own rules for
+// spreading them.
+//
+// It uses anti-affinity, because a spread constraint for zones gives each node without a zone the score 0, and so ends
+// the spread over such nodes. The term for nodes keeps two routers from sharing the only node of a small zone.
+func SpreadOverZones(set *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1.PodShape) {
+	if shape.TopologySpreadConstraints != nil || shape.Affinity != nil && shape.Affinity.PodAntiAffinity != nil {
+		return
+	}
+	apart := corev1ac.PodAntiAffinity()
+	for _, key := range []string{corev1.LabelTopologyZone, corev1.LabelHostname} {
+		routers := metav1ac.LabelSelector().WithMatchLabels(set.Spec.Selector.MatchLabels)
+		apart.WithPreferredDuringSchedulingIgnoredDuringExecution(corev1ac.WeightedPodAffinityTerm().
+			WithWeight(100).
+			WithPodAffinityTerm(corev1ac.PodAffinityTerm().WithTopologyKey(key).WithLabelSelector(routers)))
+	}
+	pod := set.Spec.Template.Spec
+	if pod.Affinity == nil {
+		pod.Affinity = corev1ac.Affinity()
+	}
+	pod.Affinity.WithPodAntiAffinity(apart)
+}
+
+// SpreadsOverNodesOnly reports whether a StatefulSet has the default spread of the releases before 0.6.0.
+func SpreadsOverNodesOnly(set *appsv1.StatefulSet) bool {
+	pod := &set.Spec.Template.Spec
+	if len(pod.TopologySpreadConstraints) != 1 || pod.Affinity != nil && pod.Affinity.PodAntiAffinity != nil {
+		return false
+	}
+	constraint := pod.TopologySpreadConstraints[0]
+	return constraint.TopologyKey == corev1.LabelHostname && constraint.WhenUnsatisfiable == corev1.ScheduleAnyway
+}

@@ -1,0 +1,169 @@
+package placement
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/utils/ptr"
+
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+// move is the replacement of one router's pod.
+type move struct {
+	pod *corev1.Pod
+	// others are the routers that stay.
+	others []*corev1.Pod
+	nodes  map[string]*corev1.Node
+	// tolerated is the most routers that a node or zone may have.
+	tolerated int
+}
+
+// targets returns the nodes on which the pod would lessen the risk at a level, and which the scheduler would prefer to
+// all other nodes. It does not consider room.
+func (m move) targets(level Level) (targets []*corev1.Node) {
+	selected := selectedBy(m.pod)
+	allowed := m.hardSpread()
+	var rivals []*corev1.Node
+	for _, name := range slices.Sorted(maps.Keys(m.nodes)) {
+		switch node := m.nodes[name]; {
+		case !selected(node) || !isOpen(node) || !allowed(node):
+		case m.improves(level, node):
+			targets = append(targets, node)
+		default:
+			rivals = append(rivals, node)
+		}
+	}
+	// The scheduler weighs soft taints more than the spread, and a preferred node affinity as much.
+	fewestTaints, highestAffinity := math.MaxInt, int64(0)
+	affinity := m.affinityScore()
+	for _, rival := range rivals {
+		fewestTaints = min(fewestTaints, m.softTaints(rival))
+		highestAffinity = max(highestAffinity, affinity(rival))
+	}
+	targets = slices.DeleteFunc(targets, func(node *corev1.Node) bool {
+		return m.softTaints(node) > fewestTaints || affinity(node) < highestAffinity
+	})
+	slices.SortStableFunc(targets, func(a, b *corev1.Node) int { return cmp.Compare(m.onNode(a), m.onNode(b)) })
+	return targets
+}
+
+// improves reports whether a node lessens the risk at a level, and adds none at the other level.
+func (m move) improves(level Level, node *corev1.Node) bool {
+	if m.onNode(node) >= m.tolerated {
+		return false
+	}
+	zone, hasZone := node.Labels[corev1.LabelTopologyZone]
+	inZone := m.byLabel(corev1.LabelTopologyZone)
+	if level == LevelZone {
+		return hasZone && inZone[zone] < m.tolerated
+	}
+	return !hasZone || inZone[zone] < m.tolerated || inZone[zone] <= inZone[m.nodes[m.pod.Spec.NodeName].Labels[corev1.LabelTopologyZone]]
+}
+
+// onNode returns the number of other routers on a node.
+func (m move) onNode(node *corev1.Node) (routers int) {
+	for _, other := range m.others {
+		if other.Spec.NodeName == node.Name {
+			routers++
+		}
+	}
+	return routers
+}
+
+// byLabel returns the number of other routers for each value of a node label.
+func (m move) byLabel(key string) map[string]int {
+	routers := map[string]int{}
+	for _, other := range m.others {
+		node := m.nodes[other.Spec.NodeName]
+		if node != nil {
+			routers[node.Labels[key]]++
+		}
+	}
+	return routers
+}
+
+// hardSpread returns a function that reports whether the constraints with DoNotSchedule allow a node. Nodes with
+// taints count as domains, as they do by default.
+func (m move) hardSpread() func(*corev1.Node) bool {
+	affinity := nodeaffinity.GetRequiredNodeAffinity(m.pod)
+	var filters []func(*corev1.Node) bool
+	for _, constraint := range m.pod.Spec.TopologySpreadConstraints {
+		if constraint.WhenUnsatisfiable != corev1.DoNotSchedule {
+			continue
+		}
+		routers := m.byLabel(constraint.TopologyKey)
+		ignoresAffinity := ptr.Deref(constraint.NodeAffinityPolicy, "") == corev1.NodeInclusionPolicyIgnore
+		domains := map[string]bool{}
+		fewest := math.MaxInt
+		for _, node := range m.nodes {
+			domain, labeled := node.Labels[constraint.TopologyKey]
+			matches, _ := affinity.Match(node)
+			if labeled && (matches || ignoresAffinity) {
+				domains[domain] = true
+				fewest = min(fewest, routers[domain])
+			}
+		}
+		if len(domains) < int(ptr.Deref(constraint.MinDomains, 1)) {
+			fewest = 0
+		}
+		filters = append(filters, func(node *corev1.Node) bool {
+			domain, labeled := node.Labels[constraint.TopologyKey]
+			return labeled && routers[domain]+1-fewest <= int(constraint.MaxSkew)
+		})
+	}
+	return func(node *corev1.Node) bool {
+		return !slices.ContainsFunc(filters, func(allows func(*corev1.Node) bool) bool { return !allows(node) })
+	}
+}
+
+// softTaints returns the number of taints with the effect PreferNoSchedule that the pod does not tolerate.
+func (m move) softTaints(node *corev1.Node) (taints int) {
+	for i := range node.Spec.Taints {
+		taint := &node.Spec.Taints[i]
+		if taint.Effect == corev1.TaintEffectPreferNoSchedule && !scheduling.TolerationsTolerateTaint(logr.Discard(), m.pod.Spec.Tolerations, taint, true) {
+			taints++
+		}
+	}
+	return taints
+}
+
+// affinityScore returns a function that sums the weights of the pod's preferred node affinity for a node.
+func (m move) affinityScore() func(*corev1.Node) int64 {
+	var terms []corev1.PreferredSchedulingTerm
+	if affinity := m.pod.Spec.Affinity; affinity != nil && affinity.NodeAffinity != nil {
+		terms = affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	}
+	preferred, err := nodeaffinity.NewPreferredSchedulingTerms(terms)
+	if err != nil {
+		return func(*corev1.Node) int64 { return 0 }
+	}
+	return preferred.Score
+}
+
+// dependsOnOtherPods reports whether a pod has a hard rule that only the pods of a whole zone or cluster can decide.
+func dependsOnOtherPods(pod *corev1.Pod) bool {
+	countsOthers := func(constraint corev1.TopologySpreadConstraint) bool {
+		selector := constraint.LabelSelector
+		onlyRouters := selector == nil || selector.MatchLabels[resource.LabelCluster] != ""
+		return constraint.WhenUnsatisfiable == corev1.DoNotSchedule && !onlyRouters
+	}
+	beyondNode := func(term corev1.PodAffinityTerm) bool { return term.TopologyKey != corev1.LabelHostname }
+	affinity := pod.Spec.Affinity
+	needsCompany := affinity != nil && affinity.PodAffinity != nil && len(affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
+	return needsCompany || slices.ContainsFunc(requiredAntiAffinity(pod), beyondNode) ||
+		slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, countsOthers)
+}
+
+func requiredAntiAffinity(pod *corev1.Pod) []corev1.PodAffinityTerm {
+	if pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAntiAffinity == nil {
+		return nil
+	}
+	return pod.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+}

@@ -47,10 +47,10 @@ type Reconciler struct {
 
 // namespaceState is what the Reconciler remembers of a namespace. All of it can be read again after a restart.
 type namespaceState struct {
-	// clusters are the WampClusters that the declarations refer to, and nodes the node of each callee's session.
+	// clusters are the WampClusters that the declarations refer to, and locations the location of each callee's session.
 	// Reconciler.mu guards both.
-	clusters map[types.NamespacedName]bool
-	nodes    map[session]string
+	clusters  map[types.NamespacedName]bool
+	locations map[session]Location
 
 	// The other fields belong to Reconcile, which never runs twice at once for one namespace.
 
@@ -80,7 +80,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	retry, lookupErr := r.lookUpPods(ctx, namespace, state, declared.callees)
-	r.publishNodes(state, declared.callees)
+	r.publishLocations(state, declared.callees)
 	pods := podsOf(state, declared.callees)
 	wait, gateErr := r.openGates(ctx, namespace, state, pods, declared)
 	err = errors.Join(lookupErr, gateErr, r.moveLabels(ctx, namespace, state, pods, declared.complete))

@@ -33,14 +33,17 @@ type callee struct {
 	active bool
 	// procedures is the number of its registrations for these declarations.
 	procedures int
-	// lacksListed and lacksServed are what it lacks of the procedures that a WampService lists, and that others serve.
-	lacksListed, lacksServed lack
+	// lacksListed is what it lacks of the procedures that a WampService lists.
+	lacksListed lack
+	// role is its pod, if that is known and has opted in. It is set by podsOf.
+	role *podRole
 }
 
 // declarations is a summary of the WampProcedures and WampServices of a namespace.
 type declarations struct {
-	count   int
-	callees map[session]*callee
+	count    int
+	callees  map[session]*callee
+	services []service
 	// complete reports that the callees of all declarations are known.
 	complete bool
 	// dispensable has the declarations that a pod need not register for although its predecessors do: they are optional
@@ -109,24 +112,26 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 	return nil
 }
 
-func (r *Reconciler) addService(ctx context.Context, all *declarations, service *v1alpha1.WampService) error {
-	key := snapshot.ServiceKey(client.ObjectKeyFromObject(service))
-	reported, err := r.isReported(ctx, all, service, key, service.Spec.ClusterRef)
+func (r *Reconciler) addService(ctx context.Context, all *declarations, object *v1alpha1.WampService) error {
+	key := snapshot.ServiceKey(client.ObjectKeyFromObject(object))
+	reported, err := r.isReported(ctx, all, object, key, object.Spec.ClusterRef)
 	if !reported {
 		return err
 	}
-	cluster := service.Spec.ClusterRef.Key(service.Namespace)
-	live, _ := r.Resolver.Watcher.Service(cluster, service.ID())
+	cluster := object.Spec.ClusterRef.Key(object.Namespace)
+	live, _ := r.Resolver.Watcher.Service(cluster, object.ID())
 	active := live.Active()
-	required := slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return !entry.Optional })
-	all.dispensable[key] = !required || service.Spec.Invoke == v1alpha1.InvokeSingle || live.Omitted > 0
+	required := slices.ContainsFunc(object.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return !entry.Optional })
+	all.dispensable[key] = !required || object.Spec.Invoke == v1alpha1.InvokeSingle || live.Omitted > 0
+	summary := service{name: object.Name, traffic: object.Spec.Traffic.Shares(), comparisons: live.Comparisons}
 	for i := range live.Instances {
-		instance := &live.Instances[i]
-		added := all.add(cluster, key, &instance.RouterCalleeState, active)
-		added.procedures += instance.Procedures
-		added.lacksListed = added.lacksListed.or(lack{service.Name, instance.LacksListed, instance.LackedListed.URIs()})
-		added.lacksServed = added.lacksServed.or(lack{service.Name, instance.Lacks, instance.Lacked.URIs()})
+		state := &live.Instances[i]
+		added := all.add(cluster, key, &state.RouterCalleeState, active)
+		added.procedures += state.Procedures
+		added.lacksListed = added.lacksListed.or(lack{object.Name, state.LacksListed, state.LackedListed.URIs()})
+		summary.instances = append(summary.instances, instance{RouterInstanceState: state, callee: added, active: active != nil && active.Stamp == state.Stamp})
 	}
+	all.services = append(all.services, summary)
 	return nil
 }
 

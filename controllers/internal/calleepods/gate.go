@@ -1,6 +1,7 @@
 package calleepods
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -50,6 +51,10 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	if err != nil {
 		return 0, err
 	}
+	// A pod whose gate opens is the measure for later releases and for its siblings.
+	slices.SortStableFunc(closed, func(a, b *podRole) int {
+		return cmp.Or(a.release.created.Compare(b.release.created), cmp.Compare(b.procedures, a.procedures))
+	})
 	var retry time.Duration
 	var errs []error
 	for _, p := range closed {
@@ -58,7 +63,8 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 			p.registered = p.procedures
 			p.grewAt = now
 		}
-		message, wait := obstacle(p, pods, declared.dispensable, now)
+		message, wait := obstacle(p, pods, declared, now)
+		p.opening = wait > 0
 		retry = sooner(retry, wait)
 		errs = append(errs, r.setGate(ctx, p.pod, message))
 	}

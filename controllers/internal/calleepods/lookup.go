@@ -48,6 +48,8 @@ type pod struct {
 	optedIn bool
 	// node is empty for a pod that may be a proxy in front of the callee.
 	node string
+	// namesCallee reports that the callee is shown by the pod's name. A pod that may be a proxy stands in only for an address.
+	namesCallee bool
 	// gate is the status of the condition of ReadinessGate, or empty without that condition.
 	gate corev1.ConditionStatus
 	// gateMessage is the message of that condition.
@@ -65,6 +67,7 @@ func newPod(object *corev1.Pod, c *callee) *pod {
 	if found.optedIn || object.Name == c.Instance {
 		found.node = object.Spec.NodeName
 	}
+	found.namesCallee = found.optedIn || object.Name == c.Instance || c.Instance == ""
 	return found
 }
 
@@ -216,10 +219,12 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 type podRole struct {
 	*pod
 	active bool
-	// declarations, procedures and the lacks sum up those of its callees.
-	declarations             map[snapshot.ObjectKey]bool
-	procedures               int
-	lacksListed, lacksServed lack
+	// declarations, procedures and lacksListed sum up those of its callees.
+	declarations map[snapshot.ObjectKey]bool
+	procedures   int
+	lacksListed  lack
+	// opening reports that only time has to pass until its gate opens.
+	opening bool
 	// release is set by readReleases.
 	release release
 }
@@ -242,10 +247,10 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 			role.gate = corev1.ConditionTrue
 		}
 		l.pod = role.pod
+		c.role = role
 		role.active = role.active || c.active
 		role.procedures += c.procedures
 		role.lacksListed = role.lacksListed.or(c.lacksListed)
-		role.lacksServed = role.lacksServed.or(c.lacksServed)
 		for _, key := range c.declarations {
 			role.declarations[key] = true
 		}

@@ -12,21 +12,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// NodeOf returns the node of a callee of a declaration in a namespace, or "" if its pod is not known. r may be nil.
-func (r *Reconciler) NodeOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) string {
+// Location is where a callee runs. What is not known is empty.
+type Location struct{ Pod, Node string }
+
+// LocationOf returns the location of a callee of a declaration in a namespace. r may be nil.
+func (r *Reconciler) LocationOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) Location {
 	if r == nil {
-		return ""
+		return Location{}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	state := r.namespaces[namespace]
 	if state == nil {
-		return ""
+		return Location{}
 	}
-	return state.nodes[sessionOf(cluster, callee)]
+	return state.locations[sessionOf(cluster, callee)]
 }
 
-// NodeSource returns a source that wakes the reconciler of a kind when the node of a callee becomes known. r may be nil.
+// NodeOf returns the node of LocationOf.
+func (r *Reconciler) NodeOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) string {
+	return r.LocationOf(namespace, cluster, callee).Node
+}
+
+// NodeSource returns a source that wakes the reconciler of a kind when the location of a callee becomes known. r may be nil.
 func (r *Reconciler) NodeSource(kind string) source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		if r == nil {
@@ -43,22 +51,22 @@ func (r *Reconciler) NodeSource(kind string) source.Source {
 	})
 }
 
-// publishNodes makes the results of the lookups available to NodeOf, and notifies the subscribers of new ones.
-func (r *Reconciler) publishNodes(state *namespaceState, callees map[session]*callee) {
-	nodes := map[session]string{}
+// publishLocations makes the results of the lookups available to LocationOf, and notifies the subscribers of new ones.
+func (r *Reconciler) publishLocations(state *namespaceState, callees map[session]*callee) {
+	locations := map[session]Location{}
 	for id, l := range state.lookups {
-		if l.pod != nil && l.pod.node != "" {
-			nodes[id] = l.pod.node
+		if l.pod != nil && l.pod.namesCallee {
+			locations[id] = Location{Pod: l.pod.name.Name, Node: l.pod.node}
 		}
 	}
 	r.mu.Lock()
-	before := state.nodes
-	state.nodes = nodes
+	before := state.locations
+	state.locations = locations
 	subscribers := r.subscribers
 	r.mu.Unlock()
 
-	for id, node := range nodes {
-		if before[id] == node {
+	for id, location := range locations {
+		if before[id] == location {
 			continue
 		}
 		for _, key := range callees[id].declarations {

@@ -45,47 +45,69 @@ func (l lack) procedures() string {
 	return strings.Join(l.named, ", ")
 }
 
-// obstacle returns why the gate of a pod stays closed, or "" if it opens. all are the pods of its namespace, and
-// dispensable the declarations that a successor need not have. If only time has to pass, wait is how much.
+// obstacle returns why the gate of a pod stays closed, or "" if it opens. all are the pods of its namespace. If only
+// time has to pass, wait is how much.
 //
-// A pod needs the procedures that the manifest lists, and those that its predecessors serve. A later release of its own
-// workload is no predecessor: the pod is then part of a rollback, which is meant to take away what that release added.
-func obstacle(p *podRole, all []*podRole, dispensable map[snapshot.ObjectKey]bool, now time.Time) (message string, wait time.Duration) {
+// A pod needs the procedures that the manifest lists, and those of the ready pods of its own revision. The first pod of
+// a revision needs those of its predecessors instead. If its workload has a later release, it has no predecessors: the
+// pod is part of a rollback, which is meant to take away what that release added.
+func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) (message string, wait time.Duration) {
 	if p.lacksListed.count > 0 {
 		return fmt.Sprintf("The callee has not registered %s, which WampService %s lists. "+
 			"If this release does not have them, set optional: true in their entries of spec.procedures.",
 			p.lacksListed.procedures(), p.lacksListed.service), 0
 	}
-	var predecessors []*podRole
+	var siblings, earlier []*podRole
 	rollback := false
 	for _, other := range all {
 		switch {
-		case p.release.workload == "" || other.release.workload != p.release.workload || other.gate != corev1.ConditionTrue:
+		case other.gate != corev1.ConditionTrue:
+		case p.sharesRevision(other):
+			siblings = append(siblings, other)
+		case !p.sharesWorkload(other):
 		case other.release.created.After(p.release.created):
 			rollback = true
-		case p.revision.kind == kindReplicaSet: // the pods of other workloads may be shards
-			predecessors = append(predecessors, other)
+		default:
+			earlier = append(earlier, other)
 		}
 	}
-	absent := absentDeclarations(p, predecessors, dispensable)
-	if len(absent) > 0 {
+	if len(siblings) > 0 {
+		earlier = siblings
+		rollback = false
+	}
+	absent := absentDeclarations(p, earlier, declared.dispensable)
+	if len(absent) > 0 && p.revision.kind == kindReplicaSet { // the pods of other workloads may be shards
 		return fmt.Sprintf("The callee has not registered for %s %s, which the ready pods of its Deployment serve (%d such declarations). "+
 			"If this release drops it on purpose, delete it, or set optional: true in all entries of its spec.procedures.",
 			absent[0].Kind, absent[0].Name, len(absent)), 0
 	}
-	if rollback {
-		wait = rollbackPause - now.Sub(p.grewAt)
-		if wait > 0 {
-			return "The pod has an earlier release than the ready pods, and may still be registering.", wait
+	var lacked lack
+	unproven := rollback
+	for i := range declared.services {
+		if !rollback {
+			found, laterOnly := declared.services[i].lackOf(p)
+			lacked = lacked.or(found)
+			unproven = unproven || laterOnly
 		}
-		return "", 0
 	}
-	if p.lacksServed.count > 0 {
+	if lacked.count > 0 {
 		return fmt.Sprintf("The callee has not registered %s, which other instances of WampService %s serve. "+
 			"If this release removes them on purpose, add entries with optional: true to spec.procedures.",
-			p.lacksServed.procedures(), p.lacksServed.service), 0
+			lacked.procedures(), lacked.service), 0
+	}
+	wait = rollbackPause - now.Sub(p.grewAt)
+	if unproven && wait > 0 {
+		return "Other pods have a later release or are canaries, and this pod may still be registering.", wait
 	}
 	return "", 0
+}
+
+func (p *podRole) sharesRevision(other *podRole) bool {
+	return p.revision != revision{} && p.revision == other.revision
+}
+
+func (p *podRole) sharesWorkload(other *podRole) bool {
+	return p.release.workload != "" && p.release.workload == other.release.workload
 }
 
 // absentDeclarations returns the declarations that all predecessors have registered for and a pod has not. One that

@@ -1,0 +1,118 @@
+package calleepods
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// service is a WampService with its instances.
+type service struct {
+	name        string
+	traffic     []v1alpha1.TrafficShare
+	instances   []instance
+	comparisons []v1alpha1.RouterSetComparison
+}
+
+// instance is a session that has registered procedures of a service.
+type instance struct {
+	*v1alpha1.RouterInstanceState
+	callee *callee
+	active bool
+}
+
+// lackOf returns what a pod lacks of the service's other instances. laterOnly reports that it had nothing to be
+// compared with but later releases and canaries.
+func (s *service) lackOf(p *podRole) (found lack, laterOnly bool) {
+	own := filter(s.instances, func(i instance) bool { return i.callee.role == p })
+	if len(own) == 0 {
+		return lack{}, false
+	}
+	ready := filter(s.instances, func(i instance) bool {
+		other := i.callee.role
+		// A stalled release must not pass while the replacement of the last old pod waits out rollbackPause.
+		return other == nil || other.gate == corev1.ConditionTrue || other.opening && !p.sharesRevision(other) && other != p
+	})
+	siblings := filter(ready, func(i instance) bool { return i.callee.role != nil && p.sharesRevision(i.callee.role) })
+	// A procedure that only some siblings have is no part of the release, so one complete match is enough.
+	others, choose := siblings, slices.MinFunc[[]lack]
+	if len(siblings) == 0 {
+		others, choose = s.predecessors(p, ready), slices.MaxFunc[[]lack]
+	}
+	if len(others) == 0 {
+		return lack{}, slices.ContainsFunc(ready, func(i instance) bool { return !i.Drained }) || slices.ContainsFunc(s.instances, p.precedes)
+	}
+	for _, i := range own {
+		lacks := make([]lack, len(others))
+		for at, other := range others {
+			lacks[at] = s.compare(i, other, len(siblings) > 0)
+		}
+		found = found.or(choose(lacks, func(a, b lack) int { return cmp.Compare(a.count, b.count) }))
+	}
+	return found, false
+}
+
+// predecessors returns the ready instances whose procedures the first pod of a revision needs. Those of its own workload
+// come first, because its rollout removes them.
+func (s *service) predecessors(p *podRole, ready []instance) []instance {
+	largest := int32(0)
+	for _, i := range ready {
+		largest = max(largest, s.shareOf(i))
+	}
+	stable := filter(ready, func(i instance) bool {
+		canary := s.shareOf(i) < largest
+		return !i.Drained && !p.precedes(i) && !canary
+	})
+	stable = preferring(stable, func(i instance) bool { return i.callee.role != nil && p.sharesWorkload(i.callee.role) })
+	return preferring(stable, func(i instance) bool { return i.active })
+}
+
+// precedes reports whether an instance is of a later release than the pod, in whatever workload.
+func (p *podRole) precedes(i instance) bool {
+	return i.callee.role != nil && p.release.workload != "" && i.callee.role.release.created.After(p.release.created)
+}
+
+// shareOf returns the percentage of the calls that the group of an instance gets.
+func (s *service) shareOf(i instance) int32 {
+	rest := int32(100)
+	for _, entry := range s.traffic {
+		if entry.Instances == i.Traffic {
+			return entry.Percent
+		}
+		rest -= entry.Percent
+	}
+	return rest
+}
+
+// compare returns what an instance lacks of another. Without a comparison, as from routers before 0.6.0, it returns what
+// the instance lacks of all that get calls. A sibling then proves only how many procedures the release has.
+func (s *service) compare(i, other instance, sibling bool) lack {
+	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
+		return lack{}
+	}
+	for _, c := range s.comparisons {
+		if c.Set == i.ProcedureSet && c.Other == other.ProcedureSet {
+			return lack{s.name, c.Lacks, c.Lacked.URIs()}
+		}
+	}
+	if sibling && i.Lacks <= other.Lacks {
+		return lack{}
+	}
+	return lack{s.name, i.Lacks, i.Lacked.URIs()}
+}
+
+func filter(all []instance, keep func(instance) bool) []instance {
+	return slices.DeleteFunc(slices.Clone(all), func(i instance) bool { return !keep(i) })
+}
+
+// preferring returns the instances that match, or all if none does.
+func preferring(all []instance, matches func(instance) bool) []instance {
+	some := filter(all, matches)
+	if len(some) == 0 {
+		return all
+	}
+	return some
+}

@@ -22,7 +22,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/winners"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -53,8 +52,11 @@ var ownedKinds = map[string]schema.GroupVersionKind{
 // isOrphan reports whether the operator created an object for a WampCluster of this name, and the object has lost its
 // owner, as in a restore from a backup or in kubectl delete --cascade=orphan. The caller checks the object's name.
 func isOrphan(object metav1.Object, cluster *v1alpha1.WampCluster) bool {
-	own := labels.SelectorFromSet(resource.Labels(cluster.Name))
-	return len(object.GetOwnerReferences()) == 0 && object.GetDeletionTimestamp() == nil && own.Matches(labels.Set(object.GetLabels()))
+	return len(object.GetOwnerReferences()) == 0 && object.GetDeletionTimestamp() == nil && hasLabelsOf(object, cluster.Name)
+}
+
+func hasLabelsOf(object metav1.Object, cluster string) bool {
+	return labels.SelectorFromSet(resource.Labels(cluster)).Matches(labels.Set(object.GetLabels()))
 }
 
 // adoptOrphans adopts the orphans among the objects of a WampCluster, before the first pass reads any of them: keys,
@@ -64,7 +66,7 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 		return nil
 	}
 	name := s.name.Name
-	configMaps := []string{resource.ConfigName(name), winners.ConfigMapName(name)}
+	configMaps := []string{resource.ConfigName(name)}
 	for part := range v1alpha1.MaxSnapshotParts {
 		configMaps = append(configMaps, resource.SnapshotName(name, part))
 	}

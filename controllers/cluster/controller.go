@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -136,6 +138,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	cluster := &v1alpha1.WampCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, cluster); err != nil {
 		if apierrors.IsNotFound(err) {
+			r.releaseWinners(ctx, request.NamespacedName)
 			r.forget(request.NamespacedName)
 			r.elsewhere.Delete(request.NamespacedName)
 			return ctrl.Result{}, nil
@@ -143,6 +146,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, fmt.Errorf("reading WampCluster %s: %w", request.NamespacedName, err)
 	}
 	if !cluster.DeletionTimestamp.IsZero() {
+		if !slices.Contains(cluster.Finalizers, metav1.FinalizerOrphanDependents) {
+			r.releaseWinners(ctx, request.NamespacedName)
+		}
 		// The garbage collector is at work; making things anew would only be in its way.
 		r.forget(request.NamespacedName)
 		return ctrl.Result{}, nil

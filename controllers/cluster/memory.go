@@ -90,6 +90,17 @@ func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
 	return fresh
 }
 
+// uidOf returns the UID of a cluster that has had a pass.
+func (m *memories) uidOf(name types.NamespacedName) (types.UID, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	have := m.clusters[name]
+	if have == nil {
+		return "", false
+	}
+	return have.uid, true
+}
+
 // mark notes that what a cluster serves may have changed.
 func (m *memories) mark(name types.NamespacedName) {
 	m.mu.Lock()

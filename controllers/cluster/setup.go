@@ -53,6 +53,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Owns(&networkingv1.NetworkPolicy{}).
+		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(ofWinners)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofPod)).
 		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.ofRealm), attached).
 		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.ofProcedure), attached).

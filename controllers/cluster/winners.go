@@ -6,14 +6,17 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/winners"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // conflicts is what is remembered of the winners of conflicts; see package winners.
@@ -31,13 +34,13 @@ type conflicts struct {
 func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
-	name := types.NamespacedName{Namespace: s.name.Namespace, Name: winners.ConfigMapName(s.name.Name)}
+	name := winnersName(s.name)
 	err := r.Client.Get(ctx, name, current)
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("reading ConfigMap %s: %w", name, err)
 	}
 	stored := ""
-	if err == nil && (metav1.IsControlledBy(current, s.cluster) || isOrphan(current, s.cluster)) {
+	if err == nil && hasLabelsOf(current, s.name.Name) {
 		stored = current.Data[winners.File]
 	}
 	overdue := len(m.record.Awaited(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
@@ -112,6 +115,9 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 }
 
 // writeWinners stores the record of winners. A WampCluster that has never had a conflict has no such ConfigMap.
+//
+// The ConfigMap has no owner. A backup would keep the reference, and the garbage collector would delete the restored
+// ConfigMap, since the restored WampCluster has another UID.
 func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	if len(m.record) == 0 && m.stored == "" {
@@ -121,10 +127,61 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	m.written = text
-	// The ConfigMap has the labels, annotations and owner of an empty part of the snapshot.
-	desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").
-		WithName(winners.ConfigMapName(s.name.Name)).
-		WithData(map[string]string{winners.File: text})
-	return r.applier.Apply(ctx, s.cluster, desired, &corev1.ConfigMap{})
+	name := winnersName(s.name)
+	return r.applyOptional(s, "ConfigMap "+name.Name, "a restore may change which of two conflicting objects is accepted", func() error {
+		current := &corev1.ConfigMap{}
+		err := r.Client.Get(ctx, name, current)
+		if apierrors.IsNotFound(err) {
+			err = r.Live.Get(ctx, name, current)
+		}
+		switch {
+		case apierrors.IsNotFound(err):
+		case err != nil:
+			return fmt.Errorf("reading ConfigMap %s: %w", name, err)
+		case !hasLabelsOf(current, s.name.Name):
+			return &ssa.NameTakenError{Kind: "ConfigMap", Name: name}
+		case current.Data[winners.File] == text && len(current.OwnerReferences) == 0 && resource.HasCommonMetadata(current, s.cluster):
+			return nil
+		}
+		m.written = text
+		// The ConfigMap has the labels and annotations of an empty part of the snapshot.
+		desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").WithName(name.Name).WithData(map[string]string{winners.File: text})
+		desired.OwnerReferences = nil
+		err = r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
+		if err == nil && len(desired.OwnerReferences) > 0 { // an adoption or a restore has set the reference
+			err = r.Client.Patch(ctx, current, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`)))
+		}
+		if err != nil {
+			return fmt.Errorf("applying ConfigMap %s: %w", name, err)
+		}
+		return nil
+	})
+}
+
+// releaseWinners hands the record of a deleted WampCluster to the garbage collector. Otherwise the next WampCluster of
+// that name would take it for a restored one. The record stays if the operator misses the deletion.
+func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.NamespacedName) {
+	uid, known := r.memories.uidOf(cluster)
+	current := &corev1.ConfigMap{}
+	if !known || r.Client.Get(ctx, winnersName(cluster), current) != nil || !hasLabelsOf(current, cluster.Name) {
+		return
+	}
+	owned := current.DeepCopy()
+	owned.OwnerReferences = []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampCluster, Name: cluster.Name, UID: uid}}
+	err := r.Client.Patch(ctx, owned, client.MergeFromWithOptions(current, client.MergeFromWithOptimisticLock{}))
+	if client.IgnoreNotFound(err) != nil {
+		ctrl.LoggerFrom(ctx).Info("the ConfigMap of winners outlives its WampCluster", "name", current.Name, "reason", err.Error())
+	}
+}
+
+func winnersName(cluster types.NamespacedName) types.NamespacedName {
+	return types.NamespacedName{Namespace: cluster.Namespace, Name: winners.ConfigMapName(cluster.Name)}
+}
+
+// ofWinners wakes a WampCluster for its record of winners, which has no owner.
+func ofWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
+	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
+		return nil
+	}
+	return ofPod(ctx, configMap)
 }

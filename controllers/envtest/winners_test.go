@@ -47,6 +47,7 @@ func TestRestoreKeepsTheWinners(t *testing.T) {
 		_ = admin.Get(w.ctx, w.key("demo-winners"), record)
 		return record.Data["winners.json"]
 	}).Should(And(ContainSubstring("WampRealm"), ContainSubstring("WampService")))
+	w.Expect(record.OwnerReferences).To(BeEmpty(), "the garbage collector would delete a restored copy")
 
 	w.stop()
 	for _, object := range w.clusterObjects("demo") {
@@ -76,4 +77,14 @@ func TestRestoreKeepsTheWinners(t *testing.T) {
 	w.Eventually(accepted(stray)).Should(be(metav1.ConditionTrue, "Accepted"))
 	recreate(service)
 	w.Eventually(accepted(service)).Should(be(metav1.ConditionFalse, "Conflict"))
+
+	w.Eventually(func() string {
+		w.Expect(admin.Get(w.ctx, w.key("demo-winners"), record)).To(Succeed())
+		return record.Data["winners.json"]
+	}).Should(ContainSubstring("WampProcedure"))
+	w.Expect(admin.Delete(w.ctx, cluster)).To(Succeed())
+	w.Eventually(func() []metav1.OwnerReference {
+		w.Expect(admin.Get(w.ctx, w.key("demo-winners"), record)).To(Succeed())
+		return record.OwnerReferences
+	}).Should(ConsistOf(HaveField("UID", cluster.UID)), "the record goes with its WampCluster")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,6 +56,8 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	}
 	secretTemplate := map[string]any{"labels": plain(certificateSecretLabels(cluster))}
 	annotations := objectAnnotations(cluster)
+	// cert-manager refuses its own annotations there.
+	maps.DeleteFunc(annotations, func(name, _ string) bool { return strings.HasPrefix(name, CertificateKind.Group+"/") })
 	if len(annotations) > 0 {
 		secretTemplate["annotations"] = plain(annotations)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -76,5 +77,17 @@ func TestTLSSecretName(t *testing.T) {
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "mine"}
 	if name := TLSSecretName(cluster); name != "mine" || WantsCertificate(cluster) {
 		t.Errorf("with a Secret: %q", name)
+	}
+}
+
+func TestSecretTemplateHasNoAnnotationOfCertManager(t *testing.T) {
+	const temporary = "cert-manager.io/issue-temporary-certificate"
+	cluster := &v1alpha1.WampCluster{}
+	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{Certificate: &v1alpha1.ListenerCertificate{}}
+	cluster.Spec.CommonMetadata = &v1alpha1.CommonMetadata{Annotations: map[string]string{temporary: "true", "team": "a"}}
+	certificate := Certificate(cluster)
+	template, _, err := unstructured.NestedStringMap(certificate.Object, "spec", "secretTemplate", "annotations")
+	if err != nil || template[temporary] != "" || template["team"] != "a" || certificate.GetAnnotations()[temporary] == "" {
+		t.Errorf("the Secret gets %v (%v), and the Certificate %v", template, err, certificate.GetAnnotations())
 	}
 }

@@ -58,8 +58,8 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, ignored := range docs.Ignored {
-				fmt.Fprintln(cmd.OutOrStdout(), "note:", ignored)
+			for _, note := range append(undeclaredNames(docs), docs.Ignored...) {
+				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {
 				return fmt.Errorf("%s to another namespace would be refused", count(docs.Refused, "reference"))

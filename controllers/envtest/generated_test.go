@@ -1,0 +1,258 @@
+package envtest
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	quantity "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+var (
+	placementSeeds = flag.Uint64("placement.seeds", 11, "how many clusters TestWithScheduler generates")
+	placementFirst = flag.Uint64("placement.first", 1, "the first of their seeds")
+)
+
+// slot is the resource of which each pod of these tests takes one.
+const slot corev1.ResourceName = "example.com/slot"
+
+func TestWithScheduler(t *testing.T) {
+	startScheduler(t)
+	var moved atomic.Int64
+	t.Run("all", func(t *testing.T) {
+		t.Run("defaults", testDefaultSpread)
+		for seed := *placementFirst; seed < *placementFirst+*placementSeeds; seed++ {
+			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { moved.Add(int64(testGeneratedCluster(t, seed))) })
+		}
+	})
+	if moved.Load() == 0 && *placementSeeds >= 10 {
+		t.Error("no router was moved in any cluster")
+	}
+}
+
+// nodeWith creates a node with some slots. zone may be empty.
+func (w *world) nodeWith(name, zone string, slots int, taints ...corev1.Taint) {
+	w.t.Helper()
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-" + name}}
+	node.Labels = map[string]string{"test": w.namespace, corev1.LabelHostname: node.Name}
+	if zone != "" {
+		node.Labels[corev1.LabelTopologyZone] = zone
+	}
+	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+	node.Status.Capacity = corev1.ResourceList{slot: *quantity.NewQuantity(int64(slots), quantity.DecimalSI), corev1.ResourcePods: quantity.MustParse("100")}
+	w.create(node)
+	node.Spec.Taints = taints // in place of the one for a node that is not ready
+	w.Expect(admin.Update(w.ctx, node)).To(Succeed())
+}
+
+// slotCluster returns a WampCluster with partitionPolicy Majority whose routers run on the nodes of the world.
+func (w *world) slotCluster(name string, replicas int) *v1alpha1.WampCluster {
+	cluster := w.cluster(name, int32(replicas))
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	cluster.Spec.Pod.NodeSelector = map[string]string{"test": w.namespace}
+	cluster.Spec.Pod.Resources = &corev1.ResourceRequirements{Limits: corev1.ResourceList{slot: quantity.MustParse("1")}}
+	return cluster
+}
+
+// otherPod creates a pod of another workload. Without a node it waits for a slot.
+func (w *world) otherPod(name, node string) {
+	pod := &corev1.Pod{ObjectMeta: w.meta(name), Spec: corev1.PodSpec{
+		NodeName:     node,
+		NodeSelector: map[string]string{"test": w.namespace},
+		Containers: []corev1.Container{{
+			Name: "other", Image: "example.com/other", Resources: corev1.ResourceRequirements{Limits: corev1.ResourceList{slot: quantity.MustParse("1")}},
+		}},
+	}}
+	w.create(pod)
+}
+
+// By default each router has its own node, and as many zones as possible are used.
+func testDefaultSpread(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for i, test := range []struct {
+		// zones has a letter for each node, or "-" for one without a zone.
+		zones         string
+		routers, used int
+	}{{"aaabbbccc", 3, 3}, {"aaabbbccc", 3, 3}, {"-----", 5, 1}, {"abbbb", 5, 2}} {
+		name := fmt.Sprint("spread", i)
+		cluster := w.slotCluster(name, test.routers)
+		hosts := corev1.NodeSelectorRequirement{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn}
+		zoneOf := map[string]rune{}
+		for number, zone := range test.zones {
+			node := fmt.Sprint(name, "-", number)
+			w.nodeWith(node, strings.Trim(string(zone), "-"), 10)
+			hosts.Values = append(hosts.Values, w.namespace+"-"+node)
+			zoneOf[w.namespace+"-"+node] = zone
+		}
+		cluster.Spec.Pod.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
+			NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{hosts}}},
+		}}}
+		w.create(cluster)
+		placed := w.nodesOf(resource.Selector(name))
+		w.Eventually(placed).Should(HaveLen(test.routers))
+		nodes, zones := map[string]bool{}, map[rune]bool{}
+		for _, node := range placed() {
+			nodes[node] = true
+			zones[zoneOf[node]] = true
+		}
+		if len(nodes) != test.routers || len(zones) != test.used {
+			t.Errorf("%d routers on the nodes %s use %d nodes and %d zones", test.routers, test.zones, len(nodes), len(zones))
+		}
+	}
+}
+
+var countOfRouters = regexp.MustCompile(`(?m)^  replicas: (\d+)$`)
+
+// census follows the running routers of a generated cluster.
+type census struct {
+	mu      sync.Mutex
+	running int
+	// seen has each pod that has run.
+	seen map[types.UID]bool
+	// judging is set when the cluster has started. fault is the first moment without a majority since then.
+	judging bool
+	fault   string
+}
+
+// observe returns the function for startKubelets. The count is that of the round before, since it is read after the pods.
+func (c *census) observe(w *world) func([]corev1.Pod) {
+	before := 0
+	return func(routers []corev1.Pod) {
+		count := 0
+		for _, part := range w.parts("demo") {
+			match := countOfRouters.FindSubmatch(part)
+			if match != nil {
+				count, _ = strconv.Atoi(string(match[1]))
+			}
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.running = len(routers)
+		for i := range routers {
+			c.seen[routers[i].UID] = true
+		}
+		if c.judging && c.fault == "" && 2*len(routers) <= min(count, before) {
+			c.fault = fmt.Sprintf("%d routers run, and %d are counted", len(routers), count)
+		}
+		before = count
+	}
+}
+
+func (c *census) count() (running, seen int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.running, len(c.seen)
+}
+
+// testGeneratedCluster starts routers on too few nodes, surrounds them with further nodes, pods and a quota, and lets the
+// operator repair and scale. It returns how many routers were moved.
+func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
+	t.Parallel()
+	rng := rand.New(rand.NewPCG(seed, 64))
+	w := newWorld(t)
+	routers := &census{seen: map[types.UID]bool{}}
+	running := func() int {
+		n, _ := routers.count()
+		return n
+	}
+	w.startKubelets(routers.observe(w))
+
+	zones := [][]string{{""}, {""}, {"a", "b"}, {"a", "b", "c"}}[rng.IntN(4)]
+	replicas := []int{3, 3, 3, 5}[rng.IntN(4)]
+	w.nodeWith("0", zones[0], replicas/2+1)
+	w.nodeWith("1", zones[1%len(zones)], replicas/2)
+	cluster := w.slotCluster("demo", replicas)
+	cluster.Spec.PlacementRepair = v1alpha1.PlacementRepairNone
+	w.create(cluster)
+	w.ready(cluster)
+	w.Eventually(running).Should(Equal(replicas))
+	room := w.surround(rng, zones, replicas)
+	routers.mu.Lock()
+	routers.judging = true
+	routers.mu.Unlock()
+
+	w.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
+	redundant := w.condition(cluster, v1alpha1.ConditionRedundant)
+	w.Eventually(redundant).Should(And(
+		HaveField("ObservedGeneration", cluster.Generation),
+		HaveField("Status", Not(Equal(metav1.ConditionUnknown))),
+		HaveField("Message", Not(MatchRegexp(`when all routers are ready|waits before|PodDisruptionBudget`)))))
+	w.Eventually(running).Should(Equal(replicas), "a repair has cost a router")
+	_, seen := routers.count()
+	moved = seen - replicas
+	t.Logf("%d routers, zones %q, room for %d more, %d moved: %s", replicas, zones, room, moved, redundant().Message)
+	w.Expect(moved).To(BeNumerically("<=", min(1, room)), "a router was moved without room")
+	w.Expect(redundant().Message).NotTo(ContainSubstring("did not choose"))
+
+	w.patch(cluster, `{"spec":{"placementRepair":"None"}}`)
+	for range 2 {
+		desired := 1 + rng.IntN(7)
+		least := min(desired, running())
+		w.patch(cluster, fmt.Sprintf(`{"spec":{"replicas":%d}}`, desired))
+		done := HaveField("Reason", "Settled")
+		// A new pod that finds no place ends the progress. So does a quota, which is reported only after some seconds.
+		blocked := HaveField("Message", MatchRegexp(`cannot be scheduled|exceeded quota`))
+		w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(HaveField("ObservedGeneration", cluster.Generation), Or(done, blocked)))
+		w.Eventually(running).Should(And(BeNumerically(">=", least), BeNumerically("<=", desired)), "scaling to %d", desired)
+	}
+	routers.mu.Lock()
+	defer routers.mu.Unlock()
+	w.Expect(routers.fault).To(BeEmpty())
+	return moved
+}
+
+// surround adds nodes that may be full or tainted, pods that wait, and a quota. It returns how many more routers could run.
+func (w *world) surround(rng *rand.Rand, zones []string, pods int) (room int) {
+	for number := 2; number < 3+rng.IntN(3); number++ {
+		name := strconv.Itoa(number)
+		zone := zones[number%len(zones)]
+		slots := 1 + rng.IntN(2)
+		switch rng.IntN(6) {
+		case 0, 1:
+			for i := range slots {
+				w.otherPod(fmt.Sprint("filler-", name, "-", i), w.namespace+"-"+name)
+			}
+			pods += slots
+			w.nodeWith(name, zone, slots)
+		case 2:
+			w.nodeWith(name, zone, slots, corev1.Taint{Key: "dedicated", Effect: corev1.TaintEffectNoSchedule})
+		case 3:
+			room += slots
+			w.nodeWith(name, zone, slots, corev1.Taint{Key: "DeletionCandidateOfClusterAutoscaler", Effect: corev1.TaintEffectPreferNoSchedule})
+		default:
+			room += slots
+			w.nodeWith(name, zone, slots)
+		}
+	}
+	if room == 0 {
+		w.otherPod("waiting", "")
+		pods++
+	}
+	if rng.IntN(3) > 0 {
+		return room
+	}
+	// The quota may have been lowered below what is in use.
+	spare := rng.IntN(3) - 1
+	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("pods")}
+	quota.Spec.Hard = corev1.ResourceList{corev1.ResourcePods: *quantity.NewQuantity(int64(pods+spare), quantity.DecimalSI)}
+	w.create(quota)
+	w.Eventually(func() int64 {
+		w.Expect(admin.Get(w.ctx, w.key(quota.Name), quota)).To(Succeed())
+		return quota.Status.Used.Pods().Value()
+	}).Should(BeEquivalentTo(pods))
+	return min(room, max(0, spare))
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -38,6 +39,7 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 			v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 			v1alpha1.FeatureOptionalProcedures,
 		},
+		RefusedRegistrations: r.realms.RefusedRegistrations(),
 	}
 }
 
@@ -128,7 +130,7 @@ func (r *Router) hasJoined() bool {
 
 // watchReadiness notifies the state stream when the readiness of the replica changes, when it joins
 // or leaves a minority, and at most once a second when it waits for something else, the addresses
-// of the others change, or a token has an unknown key.
+// of the others change, a token has an unknown key, or a registration is refused.
 func (r *Router) watchReadiness() {
 	look := time.NewTicker(readinessEvery)
 	defer look.Stop()
@@ -137,6 +139,7 @@ func (r *Router) watchReadiness() {
 	var lookup *v1alpha1.RouterLookupState
 	var told time.Time
 	var unknownKeys map[string]int64
+	var refused []v1alpha1.RouterRefusedRegistration
 	for {
 		if time.Since(told) >= time.Second {
 			if why, found := r.waiting(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
@@ -147,6 +150,13 @@ func (r *Router) watchReadiness() {
 		if now := r.realms.UnknownTokenKeys(); time.Since(told) >= time.Second && !maps.Equal(now, unknownKeys) {
 			unknownKeys, told = now, time.Now()
 			r.admin.Changed(admin.ProcedureKey{})
+		}
+		if time.Since(told) >= time.Second {
+			if now := r.realms.RefusedRegistrations(); !slices.Equal(now, refused) {
+				refused = now
+				told = time.Now()
+				r.admin.Changed(admin.ProcedureKey{})
+			}
 		}
 		if now := len(r.Missing()) == 0; now != ready {
 			ready = now

@@ -58,6 +58,22 @@ type RouterReplicaState struct {
 	CPUShortage string `json:"cpuShortage,omitempty"`
 	// Features are the parts of the API that this router supports and that routers before 0.4.0 ignore.
 	Features []RouterFeature `json:"features,omitempty"`
+	// RefusedRegistrations has the latest refused REGISTER of each declared procedure within the last hour, the newest
+	// first. At most 50.
+	RefusedRegistrations []RouterRefusedRegistration `json:"refusedRegistrations,omitempty"`
+}
+
+// RouterRefusedRegistration is a REGISTER that a router has refused.
+type RouterRefusedRegistration struct {
+	Realm string      `json:"realm"`
+	URI   string      `json:"uri"`
+	Match MatchPolicy `json:"match"`
+	// Service is the WampService.ID of the service that the procedure belongs to, if any.
+	Service string `json:"service,omitempty"`
+	// Reason is the text of the error that the client got.
+	Reason string `json:"reason"`
+	// At is the time in seconds since 1970. While the refusal is repeated, it advances once a minute.
+	At int64 `json:"at"`
 }
 
 // RouterLookupState is what is wrong with the host names of the other replicas.

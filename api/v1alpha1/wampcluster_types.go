@@ -112,14 +112,14 @@ type PodShape struct {
 	// +optional
 	// +mapType=atomic
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
-	// affinity of the pods.
+	// affinity of the pods. A podAntiAffinity replaces the default spread over zones.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`
 	// tolerations of the pods.
 	// +optional
 	// +listType=atomic
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
-	// topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+	// topologySpreadConstraints replaces the default, a best-effort spread over zones and nodes. A constraint without
 	// labelSelector selects the router pods.
 	// +optional
 	// +listType=atomic
@@ -248,15 +248,14 @@ type WampClusterSpec struct {
 	// partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
 	// sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
 	// With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
-	// and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
-	// each other. With Majority, do not double the number of routers in one step, or the running routers lose their
-	// majority until the new ones start.
+	// and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
+	// With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
 	// +optional
 	// +kubebuilder:default=Available
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
-	// With Auto, the operator then replaces one router as soon as another node can take it. With None, it only sets the
-	// condition Redundant to False. Defaults to Auto.
+	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
+	// sets the condition Redundant to False. Defaults to Auto.
 	// +optional
 	PlacementRepair PlacementRepairMode `json:"placementRepair,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.

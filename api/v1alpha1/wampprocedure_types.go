@@ -211,6 +211,10 @@ type WampProcedureStatus struct {
 	// cases as activeCallee.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
+	// activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
+	// Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
+	// +optional
+	ActivePod string `json:"activePod,omitempty"`
 	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
 	// it as a fencing token.
 	// +optional
@@ -242,9 +246,10 @@ type WampProcedureStatus struct {
 // +kubebuilder:printcolumn:name="URI",type=string,JSONPath=".spec.uri"
 // +kubebuilder:printcolumn:name="Policy",type=string,JSONPath=".spec.invoke"
 // +kubebuilder:printcolumn:name="Callees",type=integer,JSONPath=".status.callees"
-// +kubebuilder:printcolumn:name="Active",type=string,JSONPath=".status.activeCallee"
+// +kubebuilder:printcolumn:name="Pod",type=string,JSONPath=".status.activePod"
+// +kubebuilder:printcolumn:name="Active",type=string,priority=1,JSONPath=".status.activeCallee"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=".status.conditions[?(@.type==\"Ready\")].status"
-// +kubebuilder:printcolumn:name="Instance",type=string,JSONPath=".status.activeInstance"
+// +kubebuilder:printcolumn:name="Instance",type=string,priority=1,JSONPath=".status.activeInstance"
 // +kubebuilder:printcolumn:name="Redundant",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Redundant\")].status"
 // +kubebuilder:printcolumn:name="Match",type=string,priority=1,JSONPath=".spec.match"
 // +kubebuilder:printcolumn:name="Cluster",type=string,priority=1,JSONPath=".spec.clusterRef.name"

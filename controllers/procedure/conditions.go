@@ -88,14 +88,14 @@ func available(o observation) conditions.State {
 		return conditions.Unknown(ReasonRoutersOutdated, "Routers before 0.4.0 do not report the instances of a WampService: see the condition Programmed.")
 	case len(o.live.Callees) == 0 && o.service != nil:
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
-			"No instance has registered a procedure of spec.procedures in the realm %s: start one.", o.procedure.Spec.Realm))
+			"No instance has registered a procedure of spec.procedures in the realm %s: start one.", o.procedure.Spec.Realm)+noCalleeHints(o))
 	case len(o.live.Callees) == 0 && o.procedure.Spec.HTTP != nil:
 		return conditions.False(ReasonNoCallee,
 			"No router has registered the HTTP service: see the condition ResolvedRefs, and upgrade routers that are older than spec.http.")
 	case len(o.live.Callees) == 0:
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
 			"No callee has registered %s in the realm %s: start a callee that registers it with %sinvoke: %s.",
-			o.procedure.Spec.URI, o.procedure.Spec.Realm, matchOption(o.procedure), cmp.Or(o.ServiceInvoke, o.procedure.Spec.Invoke)))
+			o.procedure.Spec.URI, o.procedure.Spec.Realm, matchOption(o.procedure), cmp.Or(o.ServiceInvoke, o.procedure.Spec.Invoke))+noCalleeHints(o))
 	case o.live.Unreachable() == len(o.live.Callees):
 		return conditions.False(ReasonCalleesUnreachable,
 			"No callee's host acknowledges TCP: check the nodes and the network of the callees in "+o.calleeList()+".")

@@ -92,8 +92,12 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	}
 	view := r.Watcher.View(o.Cluster)
 	o.missingFeatures = view.MissingFeatures()
+	o.refusal = latestRefusal(view, o)
 	o.nodeOf = func(callee *v1alpha1.RouterCalleeState) string {
 		return r.Pods.NodeOf(o.procedure.Namespace, o.Cluster, callee)
+	}
+	o.podOf = func(callee *v1alpha1.RouterCalleeState) string {
+		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Pod
 	}
 	if o.procedure.Spec.Failover == nil {
 		return nil

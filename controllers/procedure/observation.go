@@ -1,6 +1,7 @@
 package procedure
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -16,6 +17,11 @@ type observation struct {
 	live      routerstate.Procedure
 	// service is set for a WampService only. live is then its Procedure.
 	service *routerstate.Service
+	// serviceID is the ID of a WampService, and entryURIs are those of its spec.procedures.
+	serviceID string
+	entryURIs []string
+	// refusal is the latest refused registration for the declaration, or nil.
+	refusal *v1alpha1.RouterRefusedRegistration
 	// hasOptional reports that an entry of a WampService's procedures is optional.
 	hasOptional bool
 	// These are set for a declaration with spec.failover: a router does not know that field, and the cluster
@@ -25,6 +31,8 @@ type observation struct {
 	missingFeatures []v1alpha1.RouterFeature
 	// nodeOf returns the node of a callee's pod, or "" if that is not known. It may be nil.
 	nodeOf func(*v1alpha1.RouterCalleeState) string
+	// podOf does the same for the name of that pod.
+	podOf func(*v1alpha1.RouterCalleeState) string
 }
 
 // awaitsReport reports whether no router has reported yet, so that the last status stays.
@@ -43,6 +51,19 @@ func (o observation) active() *v1alpha1.RouterCalleeState {
 		return o.service.Active()
 	}
 	return o.live.Active()
+}
+
+// activePod returns the shortest name by which users find the active callee, or "" if there is none.
+func (o observation) activePod() string {
+	active := o.active()
+	if active == nil {
+		return ""
+	}
+	pod := ""
+	if o.podOf != nil {
+		pod = o.podOf(active)
+	}
+	return cmp.Or(pod, active.Instance, active.Address, active.AuthID)
 }
 
 // usable returns the callees that get calls or could take over.

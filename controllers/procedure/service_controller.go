@@ -61,6 +61,10 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 	}
 	o := observation{Facts: facts, procedure: asProcedure(service), service: &routerstate.Service{}}
 	o.hasOptional = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return entry.Optional })
+	o.serviceID = service.ID()
+	for _, entry := range service.Spec.Procedures {
+		o.entryURIs = append(o.entryURIs, entry.URI)
+	}
 	if facts.Accepted.IsTrue() && facts.Reachability == routerstate.Reachable {
 		*o.service, _ = r.Watcher.Service(facts.Cluster, service.ID())
 		o.live = o.service.Procedure

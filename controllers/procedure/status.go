@@ -33,6 +33,7 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	} else {
 		listCallees(&out, o)
 		out.ActiveInstance = cmp.Or(out.ActiveInstance, out.ActiveCallee)
+		out.ActivePod = cmp.Or(o.activePod(), out.ActiveCallee)
 		out.LastActiveChange = p.Status.LastActiveChange.DeepCopy()
 		if changes := newChanges(&p.Status, o.live.ActiveChanges); len(changes) > 0 {
 			out.LastActiveChange = activeChange(changes[len(changes)-1])

@@ -134,6 +134,7 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 			change.Services = slices.AppendSeq(change.Services, maps.Keys(next.services))
 		}
 		change.Procedures = changed
+		change.addRefusals(before.RefusedRegistrations, next.replica.RefusedRegistrations)
 		change.Replicas = !r.connected || !sameButSessions(before, next.replica)
 		r.report, r.connected, r.trouble = next, true, ""
 	})

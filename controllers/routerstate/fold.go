@@ -94,3 +94,16 @@ func sortedNames(reports map[string]*report) []string {
 	slices.Sort(names)
 	return names
 }
+
+// addRefusals adds the procedures and services whose refused registration is in only one of two lists.
+func (c *Change) addRefusals(before, after []v1alpha1.RouterRefusedRegistration) {
+	for _, refused := range slices.Concat(before, after) {
+		if slices.Contains(before, refused) && slices.Contains(after, refused) {
+			continue
+		}
+		c.Procedures = append(c.Procedures, snapshot.ProcedureKey{Realm: refused.Realm, URI: refused.URI, Match: refused.Match})
+		if refused.Service != "" {
+			c.Services = append(c.Services, refused.Service)
+		}
+	}
+}

@@ -15,6 +15,7 @@ type callLog struct {
 	logger   *slog.Logger // nil if nothing is logged
 	givenUp  loglimit.Limit
 	timeouts loglimit.Limit
+	refused  refusedRegistrations
 	ignored  sync.Map // the names of the ignored options that were logged
 }
 

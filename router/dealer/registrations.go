@@ -71,10 +71,14 @@ func (cl *Client) Register(m *wamp.Message) {
 		refuse(wamp.ErrInvalidURI, err.Error())
 		return
 	}
+	refuse = func(uri, sentence string) {
+		cl.noteRefusedRegistration(options.match, m.URI, sentence)
+		s.Refuse(wamp.Register, request, uri, sentence)
+	}
 	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
 	options.answer = answer
 	if !decision.Allows(auth.Register) {
-		s.NotAuthorized(wamp.Register, request, auth.Register, m.URI)
+		refuse(s.Denial(auth.Register, m.URI))
 		return
 	}
 	mayKnow := !options.discloseCaller || decision.Allows(auth.Disclose)
@@ -163,9 +167,11 @@ func (cl *Client) applyOptions(r *registration, o *registerOptions) {
 func (cl *Client) finishRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
 	cl.registered(id, request, options, err)
-	if err == nil {
-		cl.Recheck(id, reg.Match, reg.URI)
+	if err != nil {
+		cl.noteRefusedRegistration(reg.Match, reg.URI, err.Error())
+		return
 	}
+	cl.Recheck(id, reg.Match, reg.URI)
 }
 
 // registered answers a REGISTER, and then writes the calls that were queued for it.

@@ -1102,9 +1102,8 @@ spec:
                   partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
                   sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
                   With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
-                  and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
-                  each other. With Majority, do not double the number of routers in one step, or the running routers lose their
-                  majority until the new ones start.
+                  and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
+                  With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
                 enum:
                 - Available
                 - Majority
@@ -1117,8 +1116,8 @@ spec:
               placementRepair:
                 description: |-
                   placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
-                  With Auto, the operator then replaces one router as soon as another node can take it. With None, it only sets the
-                  condition Redundant to False. Defaults to Auto.
+                  With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
+                  sets the condition Redundant to False. Defaults to Auto.
                 enum:
                 - Auto
                 - None
@@ -1127,7 +1126,8 @@ spec:
                 description: pod customizes the router pods.
                 properties:
                   affinity:
-                    description: affinity of the pods.
+                    description: affinity of the pods. A podAntiAffinity replaces
+                      the default spread over zones.
                     properties:
                       nodeAffinity:
                         description: Describes node affinity scheduling rules for
@@ -2777,7 +2777,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   topologySpreadConstraints:
                     description: |-
-                      topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+                      topologySpreadConstraints replaces the default, a best-effort spread over zones and nodes. A constraint without
                       labelSelector selects the router pods.
                     items:
                       description: TopologySpreadConstraint specifies how to spread

@@ -31,14 +31,19 @@ spec:
     - jsonPath: .status.callees
       name: Callees
       type: integer
+    - jsonPath: .status.activePod
+      name: Pod
+      type: string
     - jsonPath: .status.activeCallee
       name: Active
+      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
     - jsonPath: .status.activeInstance
       name: Instance
+      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Redundant")].status
       name: Redundant
@@ -695,6 +700,11 @@ spec:
                 description: |-
                   activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
                   cases as activeCallee.
+                type: string
+              activePod:
+                description: |-
+                  activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
+                  Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
                 type: string
               calleeList:
                 description: calleeList lists the first 20 callees, in policy order.

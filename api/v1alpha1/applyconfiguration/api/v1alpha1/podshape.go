@@ -15,11 +15,11 @@ type PodShapeApplyConfiguration struct {
 	Resources *v1.ResourceRequirements `json:"resources,omitempty"`
 	// nodeSelector of the pods.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
-	// affinity of the pods.
+	// affinity of the pods. A podAntiAffinity replaces the default spread over zones.
 	Affinity *v1.Affinity `json:"affinity,omitempty"`
 	// tolerations of the pods.
 	Tolerations []v1.Toleration `json:"tolerations,omitempty"`
-	// topologySpreadConstraints replaces the default, a best-effort spread over nodes. A constraint without
+	// topologySpreadConstraints replaces the default, a best-effort spread over zones and nodes. A constraint without
 	// labelSelector selects the router pods.
 	TopologySpreadConstraints []v1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	// priorityClassName of the pods.

@@ -18,13 +18,12 @@ type WampClusterSpecApplyConfiguration struct {
 	// partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
 	// sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
 	// With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
-	// and roundrobin calls with wamp.error.unavailable. Change this field and replicas only while all routers reach
-	// each other. With Majority, do not double the number of routers in one step, or the running routers lose their
-	// majority until the new ones start.
+	// and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
+	// With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
-	// With Auto, the operator then replaces one router as soon as another node can take it. With None, it only sets the
-	// condition Redundant to False. Defaults to Auto.
+	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
+	// sets the condition Redundant to False. Defaults to Auto.
 	PlacementRepair *apiv1alpha1.PlacementRepairMode `json:"placementRepair,omitempty"`
 	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`

@@ -29,6 +29,9 @@ type WampProcedureStatusApplyConfiguration struct {
 	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
 	// cases as activeCallee.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
+	// activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
+	// Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
+	ActivePod *string `json:"activePod,omitempty"`
 	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
 	// it as a fencing token.
 	Term *int64 `json:"term,omitempty"`
@@ -108,6 +111,14 @@ func (b *WampProcedureStatusApplyConfiguration) WithActiveCallee(value string) *
 // If called multiple times, the ActiveInstance field is set to the value of the last call.
 func (b *WampProcedureStatusApplyConfiguration) WithActiveInstance(value string) *WampProcedureStatusApplyConfiguration {
 	b.ActiveInstance = &value
+	return b
+}
+
+// WithActivePod sets the ActivePod field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ActivePod field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithActivePod(value string) *WampProcedureStatusApplyConfiguration {
+	b.ActivePod = &value
 	return b
 }
 

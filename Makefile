@@ -89,7 +89,7 @@ OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) 
 
 # The slowest tests are left to make test-slow: installations of the chart, long histories of the operator, floods and storms.
 SLOW_TESTS := Lifecycle UpgradeWithoutNamespace MakeInstallUndeployAndUninstall TemplateHasWhatInstallMakes UpgradeWithReusedValues \
-	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt EveryValue \
+	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt EveryValue UpgradeKeepsTheRightToNodesAsItIs \
 	Faults Rollout SplitSnapshot TwoOperatorsOnOneNamespace ManyTransitionsAtOnce ThousandsOfProcedures ManifestForProduction \
 	RestoredObjectsAreAdopted RestoreKeepsTheWinners UpgradeOfTheOperator RepairsBackOff \
 	Flood BubbleStorm BubbleManyMembers CountedMemoryIsTheLiveHeap NamesAreForgotten DeclaredConcurrencyRefusesNothing \

@@ -52,6 +52,9 @@ rbac:
   # this is automatic. It lets the operator delete the kinds of objects that it owns, which that plugin requires before
   # the operator may adopt restored objects.
   ownerReferencesEnforced: false
+  # -- (bool) Let the operator list nodes, to check the placement of routers. Set it to false if your account may not grant
+  # that right. If unset, the right is granted, except in an upgrade of a release with watchNamespaces that lacks it.
+  nodes:
 
 # -- Labels of every object of the chart. For the objects of a WampCluster, see its spec.commonMetadata.
 commonLabels: {}

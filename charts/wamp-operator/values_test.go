@@ -30,6 +30,7 @@ var effects = map[string]struct{ set, with, object, text string }{
 	"serviceAccount.annotations":         {`{"a":"b"}`, "", "ServiceAccount wamp-operator", "annotations:\n    a: b"},
 	"rbac.aggregate":                     {`false`, "", "!ClusterRole wamp-operator-edit", ""},
 	"rbac.ownerReferencesEnforced":       {`true`, "", "ClusterRole wamp-operator-system:wamp-operator", "- statefulsets\n  verbs:\n  - delete"},
+	"rbac.nodes":                         {`false`, "", "ClusterRole wamp-operator-system:wamp-operator", "!- nodes"},
 	"commonLabels":                       {`{"team":"a"}`, "", "ServiceAccount wamp-operator", "team: a"},
 	"replicas":                           {`3`, "", "Deployment wamp-operator", "replicas: 3"},
 	"podDisruptionBudget.enabled":        {`false`, "replicas=2", "!PodDisruptionBudget wamp-operator", ""},

@@ -90,7 +90,7 @@ groups:
       severity: warning
     annotations:
       summary: The loss of one node or zone would take the majority of {{ $labels.namespace }}/{{ $labels.wamp_cluster }}.
-      description: The routers serve, but too many of them share a node or zone, or there are fewer than three. Without a majority they refuse new clients, registrations and most calls.
+      description: The routers serve, but too many of them share a node or zone, there are fewer than three, or the operator may not list nodes. Without a majority they refuse new clients, registrations and most calls.
       runbook: The condition Redundant (kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }}) names the node or zone, and why the operator has not moved a router.
   - alert: WampClusterStalled
     expr: wamp_operator_cluster_condition{type="Stalled"} == 1
@@ -345,4 +345,4 @@ groups:
     annotations:
       summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} omit {{ $value }} series from their metrics.
       description: The realms have more series than limits.memory allows. Dashboards and alerts do not see the omitted series.
-      runbook: Give the routers more memory in spec.resources of the WampCluster, or declare fewer procedures.
+      runbook: Give the routers more memory in spec.pod.resources of the WampCluster, or declare fewer procedures.

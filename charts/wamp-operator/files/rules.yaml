@@ -13,6 +13,7 @@
   - ""
   resources:
   - events
+  - resourcequotas
   verbs:
   - list
 - apiGroups:

@@ -91,9 +91,38 @@ imagePullSecrets:
 {{- end }}
 {{- end -}}
 
+{{- /* Not empty if the operator may read nodes. The account that upgrades a release without that right may lack it too. */ -}}
+{{- define "wamp-operator.readsNodes" -}}
+{{- $granted := .Values.rbac.nodes }}
+{{- if not (kindIs "bool" $granted) }}
+{{- $granted = true }}
+{{- if and .Values.watchNamespaces .Release.IsUpgrade }}
+{{- with lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (include "wamp-operator.qualifiedName" .) }}
+{{- $granted = false }}
+{{- range .rules }}
+{{- $granted = or $granted (has "nodes" .resources) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $granted }}true{{ end }}
+{{- end -}}
+
 {{- /* The rules of the operator's role in the namespaces that it watches. */ -}}
 {{- define "wamp-operator.rules" -}}
-{{ .Files.Get "files/rules.yaml" }}
+{{- $rules := list }}
+{{- range .Files.Get "files/rules.yaml" | fromYamlArray }}
+{{- /* Whoever grants a right must have it, and these two serve only to place routers. */}}
+{{- if $.Values.watchNamespaces }}
+{{- $_ := set . "resources" (without .resources "nodes" "resourcequotas") }}
+{{- else if not (include "wamp-operator.readsNodes" $) }}
+{{- $_ := set . "resources" (without .resources "nodes") }}
+{{- end }}
+{{- if .resources }}
+{{- $rules = append $rules . }}
+{{- end }}
+{{- end }}
+{{- toYaml $rules }}
 {{- if or .Values.rbac.ownerReferencesEnforced (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
 {{ .Files.Get "files/adoption-rules.yaml" }}
 {{- end }}

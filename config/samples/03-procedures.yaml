@@ -25,6 +25,7 @@ spec:
   uri: com.example.primary
   invoke: first
   standbys: 2
+  timeout: 30s # ends a call that was sent to a callee whose node has just failed
 ---
 # The callee that registered last takes over from the others.
 apiVersion: wamp-operator.io/v1alpha1

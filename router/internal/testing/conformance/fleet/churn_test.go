@@ -107,6 +107,8 @@ func (c *churn) rest() (heap int64, series int) {
 const (
 	// rememberedFor is longer than two periods of realms.ForgetEvery.
 	rememberedFor = 130 * time.Second
+	// warmUpRounds let the lists of the history of changes reach their full capacity.
+	warmUpRounds = 10
 	// boundedGrowth is what the heap of three routers may gain in a pass, in tables that have a fixed bound and are not
 	// full yet, such as the log of changes.
 	boundedGrowth = 160 << 10
@@ -128,6 +130,10 @@ func TestNamesAreForgotten(t *testing.T) {
 						c.Settle()
 					}
 					return c.rest()
+				}
+				for range warmUpRounds {
+					number++
+					c.round(number)
 				}
 				heap, series := pass()
 				heapAfter, seriesAfter := pass()

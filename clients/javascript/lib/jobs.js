@@ -237,6 +237,7 @@ class Jobs {
    * @returns {Promise<Grant | undefined>}
    */
   async #request(session, anchor) {
+    session.hasJob = true;
     const sent = performance.now();
     try {
       const [, , , [answer]] = await this.#call(session, anchor, 'wamp.service.lease', { wait: true });

@@ -32,6 +32,8 @@ export interface Socket {
   /** Closes the connection without waiting for the router. */
   close(): void;
   ping?(): void;
+  /** Resolves when the router has nearly caught up with what was sent, or after a second. */
+  awaitRouter?(): Promise<void>;
   setReading?(reading: boolean): void;
 }
 

@@ -182,6 +182,7 @@ async function stream(session, request, items, { details, signal }) {
     if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item)}`);
     else collected.push(item);
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
+    if ('protectLease' in session) await session.protectLease();
     await platform.nextTurn(); // a generator that never waits must not block renewals of the lease
     signal.throwIfAborted();
   }

@@ -107,6 +107,8 @@ class Session {
   #watch;
   /** @type {Guest | undefined} */
   #guest;
+  /** The session has asked for a lease. */
+  hasJob = false;
 
   /**
    * @param {string} address
@@ -133,6 +135,11 @@ class Session {
   /** The number of bytes that wait to be sent. */
   get backlog() {
     return this.#socket.backlog;
+  }
+
+  /** Keeps a stream from getting so far ahead of the router that a renewal of the lease would arrive late. */
+  async protectLease() {
+    if (this.hasJob) await this.#socket.awaitRouter?.();
   }
 
   /** Whether the program has slept, and the router has not answered since. */

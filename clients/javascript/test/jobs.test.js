@@ -31,6 +31,23 @@ async function hold(t, ...jobs) {
 const steady = (lease) => lease.sleep();
 const failing = () => Promise.reject(new Error('database is down'));
 
+test('a stream waits until the router has read it', async (t) => {
+  const { service, join } = await setUp(t);
+  let produced = 0;
+  service.procedure('com.p', function* () {
+    for (; produced < 20; produced++) yield 'x'.repeat(1 << 19);
+  });
+  service.job(steady);
+  const peer = await join();
+  await peer.acceptRegistration();
+  await grant(peer);
+  const atPings = [];
+  peer.socket.on('ping', (data) => data.toString() === 'read' && atPings.push(produced));
+  peer.send(INVOCATION, 1, 1, { receive_progress: true });
+  await until(() => produced === 20 && atPings.length === 10);
+  assert.ok(atPings[0] < 10, `parts at each ping: ${atPings}`);
+});
+
 test('the lease is requested when everything is registered', async (t) => {
   const { service, join } = await setUp(t);
   service.procedure('com.p', () => 1);

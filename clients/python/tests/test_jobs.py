@@ -1,5 +1,6 @@
 import asyncio
 import threading
+from collections.abc import AsyncIterator
 
 from wamp_service import Lease
 
@@ -31,6 +32,28 @@ class JobsTest(RouterTest):
     async def wait_forever(self, lease: Lease) -> None:
         self.leases.append(lease)
         await asyncio.Event().wait()
+
+    async def test_stream_waits_until_the_router_has_read_it(self) -> None:
+        produced = 0
+
+        @self.service.procedure("com.q")
+        async def download() -> AsyncIterator[str]:
+            nonlocal produced
+            while True:
+                produced += 1
+                yield "x" * (1 << 19)
+
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        await peer.accept_registration(1)
+        await peer.accept_registration(2)
+        await grant(peer)
+        pings: list[bytes] = []
+        peer.onPing = pings.append  # it answers none
+        peer.send(INVOCATION, 1, 2, {"receive_progress": True})
+        await self.until(lambda: b"read" in pings)
+        await asyncio.sleep(0.2)
+        self.assertLess(produced, 20)
 
     async def test_lease_is_requested_when_everything_is_registered(self) -> None:
         self.service.procedure("com.q")(lambda: 2)

@@ -250,6 +250,7 @@ class Jobs:
 
     async def _request(self, session: Session, anchor: Procedure) -> _Grant | None:
         """Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration."""
+        session.has_job = True
         sent = time.monotonic()
         try:
             result = await self._call(session, anchor, "wamp.service.lease", wait=True)

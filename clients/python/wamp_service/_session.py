@@ -54,6 +54,7 @@ class Session(ApplicationSession):
         self._last_call = math.inf
         self._last_publication = math.inf
         self.max_message_size = settings.max_message_size  # WELCOME may lower it
+        self.has_job = False  # the session has asked for a lease
         self.protocol: Protocol  # set when connected is
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
@@ -128,6 +129,7 @@ class Session(ApplicationSession):
         """Sends a message, and reports false if the session has ended. It raises PayloadError."""
         if self.ended.is_set() or not self.protocol.isOpen():
             return False
+        self.protocol.unread += len(rest)
         try:
             self.protocol.sendMessage(_json.encode(kind, request, rest, self.max_message_size))
         except Disconnected:
@@ -136,6 +138,8 @@ class Session(ApplicationSession):
 
     async def wait_until_writable(self) -> None:
         await self.protocol.writable.wait()
+        if self.has_job:  # a renewal of the lease must not wait behind megabytes of a stream
+            await self.protocol.wait_for_router()
 
     def request(self, kind: int, rest: bytes, on_answer: Receiver | None = None) -> Request:
         """Sends a request with the fields that follow its id."""

@@ -9,9 +9,15 @@ from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocket
 from autobahn.wamp.serializer import JsonSerializer
 
 from ._settings import Settings
+from ._tasks import wait_any
 
 # The silence timeout is divided into this many checks.
 _CHECKS = 8
+# The buffers of TCP hold megabytes, which a router reads at the speed of a stream's caller. The answer to a ping shows
+# that the router has read all before it. A router may leave a ping unanswered, so the wait is limited.
+_MAX_UNREAD = 1 << 20
+_READ_PING = b"read"
+_READ_WAIT = 1.0
 
 
 class Protocol(WampWebSocketClientProtocol):
@@ -28,6 +34,23 @@ class Protocol(WampWebSocketClientProtocol):
         # Checks since the last byte. Unlike a clock, they stop while the event loop is blocked.
         self._quiet = 0
         self._reading = True
+        self.unread = 0  # bytes that were sent since the last _READ_PING
+        self._caught_up = asyncio.Event()
+        self._caught_up.set()
+
+    def onPong(self, payload: bytes) -> None:
+        if payload == _READ_PING:
+            self._caught_up.set()
+
+    async def wait_for_router(self) -> None:
+        """Returns when the router has nearly caught up with what was sent, or after a second."""
+        if self.unread > _MAX_UNREAD and self.isOpen():
+            self.unread = 0
+            self._caught_up.clear()
+            self.sendPing(_READ_PING)
+        if not self._caught_up.is_set():
+            await wait_any(self._caught_up, self.closed, timeout=_READ_WAIT)
+            self._caught_up.set()
 
     def onMessage(self, payload: bytes, binary: bool) -> None:
         if not self.intercept(payload):

@@ -8,11 +8,21 @@ const { read } = require('./files');
 /** @import { Platform, Socket, SocketListener } from '../platform' */
 /** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
 
+// The buffers of TCP hold megabytes, which a router reads at the speed of a stream's caller. The answer to a ping shows
+// that the router has read all before it. A router may leave a ping unanswered, so the wait is limited.
+const MAX_UNREAD = 1 << 20;
+const READ_PING = 'read';
+const READ_WAIT = 1000;
+
 /** @implements {Socket} */
 class NodeSocket {
   #socket;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
+  /** About how many bytes were sent since the last READ_PING. */
+  #unread = 0;
+  #caughtUp = Promise.resolve();
+  #onCaughtUp = () => {};
 
   /**
    * @param {string} address
@@ -26,6 +36,9 @@ class NodeSocket {
     });
     this.#socket.on('open', listener.onOpen);
     this.#socket.on('message', (data) => listener.onMessage(data.toString()));
+    this.#socket.on('pong', (data) => {
+      if (data.toString() === READ_PING) this.#onCaughtUp();
+    });
     this.#socket.on('error', (error) => listener.onClose(error.message || text(/** @type {any} */ (error).code)));
     this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
   }
@@ -44,10 +57,24 @@ class NodeSocket {
 
   /** @param {string} message */
   send(message) {
+    this.#unread += message.length;
     this.#socket.send(message);
   }
 
+  awaitRouter() {
+    if (this.#unread > MAX_UNREAD && this.isOpen) {
+      this.#unread = 0;
+      this.#socket.ping(READ_PING);
+      this.#caughtUp = new Promise((resolve) => {
+        this.#onCaughtUp = resolve;
+        setTimeout(resolve, READ_WAIT).unref();
+      });
+    }
+    return this.#caughtUp;
+  }
+
   close() {
+    this.#onCaughtUp();
     this.#socket.terminate();
   }
 

@@ -74,6 +74,9 @@ func (m *Machine) hold(c *candidate) {
 		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
 		c.next.Idle = next.regroups && m.workOf(c).Done()
 		m.limitPause(c)
+		if next.cause == standing.Ejected {
+			m.endStreamsOfEjected(c)
+		}
 		m.poll(c)
 	default:
 		m.complete(c, next)

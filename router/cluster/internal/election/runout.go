@@ -40,6 +40,7 @@ const (
 	maxLateCall = 5 * time.Minute
 
 	streamEndedReason = "the stream was ended because it outlasted failover.finishWithin in a planned handover: open it again"
+	ejectedReason     = "the stream was ended because its callee was ejected: open it again"
 )
 
 // runOutSeat is the part of a seat that concerns the run-out.
@@ -322,4 +323,22 @@ func (m *Machine) endStreams(c *candidate) {
 	m.logger.Info("ending streams that outlast failover.finishWithin",
 		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "streams", len(streams))
 	m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, streamEndedReason) })
+}
+
+// endStreamsOfEjected ends the streams of an exclusive holder that has failed. No standby may begin beside them, so a stream that
+// hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
+func (m *Machine) endStreamsOfEjected(c *candidate) {
+	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	if !ok || !c.list.Exclusive {
+		return
+	}
+	var streams []wamp.ID
+	for _, call := range m.openWorkOf(c).Long {
+		if call.Stream {
+			streams = append(streams, call.ID)
+		}
+	}
+	if len(streams) > 0 {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, ejectedReason) })
+	}
 }

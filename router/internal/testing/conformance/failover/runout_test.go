@@ -246,3 +246,24 @@ func TestLeaveWithoutASuccessorIsAnsweredAtOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestStreamOfAnEjectedInstanceDoesNotDelayTheTakeOver(t *testing.T) {
+	procedures := belowSvc + ", {uri: svc.a, timeout: 1s}"
+	withFenced(t, "first", majorityOfThree+serviceWith("svc", procedures, "outlierDetection: {consecutiveFailures: 1}"), func(t *testing.T, f *fenced) {
+		hung := f.start(0, "hung", "svc.b")
+		hung.offerStream("svc.watch")
+		_, err := hung.Register("svc.a", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
+		f.must(err)
+		f.start(1, "standby")
+		time.Sleep(2 * time.Second)
+		stream := f.openStream(2, "svc.watch")
+		f.startCall("svc.a", 0).await()
+		time.Sleep(time.Second)
+		began := time.Now()
+		f.servedBy("standby", "svc.a")
+		waitedAtMost(t, time.Since(began), time.Second)
+		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
+			t.Errorf("the stream ended with %s %v", end.URI, end.Args)
+		}
+	})
+}

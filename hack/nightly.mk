@@ -13,7 +13,7 @@ NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
 PARTS ?= seeds long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
-NIGHTLY_long = search mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-clients-long release-check
+NIGHTLY_long = search mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-behavior-long test-clients-long release-check
 NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
 
 .PHONY: nightly

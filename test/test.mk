@@ -131,6 +131,17 @@ test-mixed: ## Run the oracle's applications on routers of the previous release 
 test-released: ## Check that the interfaces of all releases still work (part of make test)
 	@cd test/released && $(GO_TEST) -count=1 ./...
 
+BEHAVIOR = cd $(TEST_SRC) && $(LESS_GC) $(GO_TEST) -timeout 3h -count=1 -v -parallel 3 ./released/behavior -run 'TestReleases/$(BEHAVIOR_RUN)' \
+	-args -behavior.tests='$(BEHAVIOR_TESTS)' -behavior.commit='$(BEHAVIOR_COMMIT)'
+
+.PHONY: test-behavior
+test-behavior: ## Run a quick part of the previous release's own tests against this source
+	@$(BEHAVIOR) -behavior=quick
+
+.PHONY: test-behavior-long
+test-behavior-long: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client clients-tools ## Run each release's own black-box tests against this source (BEHAVIOR_RUN=v0.4.0/failover BEHAVIOR_TESTS= BEHAVIOR_COMMIT=)
+	@$(BEHAVIOR) -behavior=all
+
 .PHONY: test-docs
 test-docs: ## Check links, manifests and excerpts of the documentation (part of make test)
 	@cd test/docs && $(GO_TEST) -count=1 ./...

@@ -1,11 +1,14 @@
 package previous_test
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,6 +85,9 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 			t.Fatalf("after %s became %s: %v", r.Name, map[string]string{old: "a router of the previous version", new: "one of this version"}[program], err)
 		}
 		world.Well()
+		for _, r := range l.Replicas {
+			expectResumableStream(ctx, t, l, r.Address)
+		}
 		before := world.Calls()
 		for world.Calls() < before+1000 { // each mixture serves for a while
 			if ctx.Err() != nil {
@@ -99,6 +105,31 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	t.Logf("%d calls through six restarts", report.Calls)
 }
 
+// expectResumableStream checks that an event stream has an id before its first event. A stream that breaks without one
+// misses events.
+func expectResumableStream(ctx context.Context, t *testing.T, l *lab.Lab, address string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/"+load.Realm+"/events/"+historyTopic, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := (&http.Transport{DialContext: l.Dial, DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
+		if strings.HasPrefix(lines.Text(), "id: ") {
+			return
+		}
+	}
+	t.Errorf("the event stream of %s has the status %d and no id", address, response.StatusCode)
+}
+
+const historyTopic = "news"
+
 // documents are an open realm and the procedures of the lanes, with a hold.
 func documents(lanes int) []any {
 	meta := func(kind string) metav1.TypeMeta {
@@ -109,8 +140,9 @@ func documents(lanes int) []any {
 		Spec: v1alpha1.WampRealmSpec{
 			ClusterRef: v1alpha1.ClusterReference{Name: "mixed"}, Realm: load.Realm, Anonymous: &v1alpha1.AnonymousAccess{Role: "all"},
 			Roles: []v1alpha1.Role{{Name: "all", Permissions: []v1alpha1.Permission{{
-				Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister},
+				Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionSubscribe},
 			}}}},
+			HTTP: &v1alpha1.HTTPAccess{}, EventHistory: []v1alpha1.EventHistory{{URI: historyTopic}},
 		},
 	}}
 	for i := range lanes {

@@ -87,7 +87,7 @@ func made(ctx context.Context, repo, what string, build func(src, out string) er
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
 	src, out := filepath.Join(tmp, "src"), filepath.Join(tmp, "out")
-	if err := sources(ctx, repo, src); err != nil {
+	if err := Unpack(ctx, repo, Commit, src); err != nil {
 		return "", err
 	}
 	if err := os.Mkdir(out, 0o755); err != nil {
@@ -123,17 +123,17 @@ func lock(path string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// sources unpacks the commit. A shallow clone does not have it: then it is fetched, alone.
-func sources(ctx context.Context, repo, dir string) error {
-	if run(ctx, repo, "git", "cat-file", "-e", Commit+"^{commit}") != nil {
-		if err := run(ctx, repo, "git", "fetch", "--quiet", "--depth=1", "origin", Commit); err != nil {
-			return fmt.Errorf("this clone does not have the commit %s and cannot fetch it: fetch the history with `git fetch --unshallow`: %w", Commit, err)
+// Unpack writes the files of a commit to a new directory. A shallow clone lacks the commit: then it is fetched, alone.
+func Unpack(ctx context.Context, repo, commit, dir string) error {
+	if run(ctx, repo, "git", "cat-file", "-e", commit+"^{commit}") != nil {
+		if err := run(ctx, repo, "git", "fetch", "--quiet", "--depth=1", "origin", commit); err != nil {
+			return fmt.Errorf("this clone does not have the commit %s and cannot fetch it: fetch the history with `git fetch --unshallow`: %w", commit, err)
 		}
 	}
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	archive, unpack := exec.CommandContext(ctx, "git", "archive", Commit), exec.CommandContext(ctx, "tar", "-x", "-C", dir)
+	archive, unpack := exec.CommandContext(ctx, "git", "archive", commit), exec.CommandContext(ctx, "tar", "-x", "-C", dir)
 	archive.Dir = repo
 	pipe, err := archive.StdoutPipe()
 	if err != nil {
@@ -146,7 +146,7 @@ func sources(ctx context.Context, repo, dir string) error {
 		return err
 	}
 	if err := errors.Join(unpack.Run(), archive.Wait()); err != nil {
-		return fmt.Errorf("git archive %s: %w: %s", Commit, err, said.String())
+		return fmt.Errorf("git archive %s: %w: %s", commit, err, said.String())
 	}
 	return nil
 }

@@ -18,6 +18,8 @@
 // testdata/runs has a file for each release with command lines, their standard output and their exit
 // status. Where a release broke a script of an earlier one, the earlier file has the line.
 //
+// Package behavior runs the tests of each release against this source.
+//
 // The folder is named after the chart's version. Two releases have 0.1.0: v0.1.0 is commit fdbd8fa, and
 // v0.1.0+b61ebd5 is the later one. v0.3.0 is commit 3c1fcba, v0.4.0 is 06eabda1, and v0.5.0 is 7e3660bf.
 //

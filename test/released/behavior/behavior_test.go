@@ -1,0 +1,96 @@
+package behavior
+
+import (
+	"flag"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/test/previous"
+)
+
+var (
+	scope  = flag.String("behavior", "", "quick or all: which tests of the releases to run")
+	only   = flag.String("behavior.tests", "", "run only the tests of the releases that match this expression")
+	commit = flag.String("behavior.commit", "", "test the product of this commit, and not that of the working tree")
+)
+
+// repository is the root of the repository.
+const repository = "../../.."
+
+// release is a commit whose tests are run.
+type release struct{ name, commit string }
+
+// releases are in order. Add one when it becomes the previous release.
+var releases = []release{
+	{"v0.4.0", "06eabda155fd0b57900603b86972d54f5fb45e92"},
+	{"v0.5.0", "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
+}
+
+// suitePatterns match the folders of a release that have black-box tests. The tests of the examples are in interop.
+var suitePatterns = []string{
+	"cmd/wamp", "cmd/wamp-router", "cmd/kubectl-wamp", "test/interop", "test/contract",
+	"router/internal/conformance/*", "router/internal/testing/conformance/*",
+}
+
+// quickSuites need nothing but Go, and end within a minute together.
+var quickSuites = []string{"wamp", "wamp-router", "failover", "goclient"}
+
+func TestPreviousReleaseIsListed(t *testing.T) {
+	last := releases[len(releases)-1]
+	if last.commit != previous.Commit || last.name != "v"+previous.Tag {
+		t.Errorf("the last of the releases is %v, and the previous release is %s at %s", last, previous.Tag, previous.Commit)
+	}
+	for _, r := range releases {
+		readCorrections(t, r)
+	}
+}
+
+func TestReleases(t *testing.T) {
+	chosen := releases
+	switch *scope {
+	case "":
+		t.Skip("make test-behavior runs this test")
+	case "quick":
+		chosen = releases[len(releases)-1:]
+	case "all":
+	default:
+		t.Fatalf("-behavior=%s: write quick or all", *scope)
+	}
+	for _, r := range chosen {
+		t.Run(r.name, func(t *testing.T) { testRelease(t, r) })
+	}
+}
+
+func testRelease(t *testing.T, r release) {
+	tree := newTree(t, r)
+	corrections := readCorrections(t, r)
+	for _, c := range corrections {
+		if !tree.hasTest(t, c) {
+			t.Errorf("%s lists %s %s, which the release does not have", correctionsFile(r), c.suite, c.test)
+		}
+	}
+	for _, dir := range tree.suites {
+		name := path.Base(dir)
+		if *scope == "quick" && !slices.Contains(quickSuites, name) {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := compile(t, filepath.Join(tree.root, dir))
+			for test, output := range s.failures(t, *only, skipped(corrections, name)) {
+				t.Errorf("%s fails. Restore the behavior, or list the test in %s if it demands a wrong result:\n%s",
+					test, correctionsFile(r), strings.TrimSpace(output))
+			}
+		})
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

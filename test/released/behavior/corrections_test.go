@@ -1,0 +1,54 @@
+package behavior
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// correction is a test of a release that demands a wrong result. test may name a subtest.
+type correction struct{ suite, test string }
+
+func correctionsFile(r release) string { return filepath.Join("testdata", r.name+".txt") }
+
+// correctionLine has the suite, the test, and the result that was corrected.
+var correctionLine = regexp.MustCompile(`^(\S+) (Test\S+): \S.*\.$`)
+
+func readCorrections(t *testing.T, r release) (all []correction) {
+	content, err := os.ReadFile(correctionsFile(r))
+	must(t, err)
+	for line := range strings.Lines(string(content)) {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		found := correctionLine.FindStringSubmatch(line)
+		if found == nil {
+			t.Fatalf(`%s: %q does not have the form "SUITE TEST: The wrong result."`, correctionsFile(r), line)
+		}
+		all = append(all, correction{suite: found[1], test: found[2]})
+	}
+	return all
+}
+
+// skipped returns the value of -test.skip for a suite.
+func skipped(corrections []correction, suite string) string {
+	var tests []string
+	for _, c := range corrections {
+		if c.suite == suite {
+			tests = append(tests, c.test)
+		}
+	}
+	return exactly(tests)
+}
+
+// exactly returns an expression for -test.run or -test.skip that matches some tests or subtests.
+func exactly(tests []string) string {
+	var alternatives []string
+	for _, test := range tests {
+		alternatives = append(alternatives, "^"+strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^")+"$")
+	}
+	return strings.Join(alternatives, "|")
+}

@@ -1,0 +1,175 @@
+package behavior
+
+import (
+	"bytes"
+	"encoding/json"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// suite is the compiled tests of one folder.
+type suite struct{ dir, program string }
+
+// compileError matches the test file of the compiled folder that a line of the compiler is about.
+var compileError = regexp.MustCompile(`(?m)^\s*(?:\./)?(\w+_test\.go):\d+:.*`)
+
+// brokenPackage matches the line before the compiler's errors in an imported internal package.
+var brokenPackage = regexp.MustCompile(`(?m)^# (\S+/internal/\S+)$`)
+
+// removeImporters removes the test files that import a package, and returns their number.
+func removeImporters(t *testing.T, dir, broken string) (removed int) {
+	files, err := fs.Glob(os.DirFS(dir), "*_test.go")
+	must(t, err)
+	for _, file := range files {
+		if bytes.Contains(read(t, dir, file), []byte(`"`+broken+`"`)) {
+			must(t, os.Remove(filepath.Join(dir, file)))
+			t.Logf("left out: %s: %s does not compile", file, broken)
+			removed++
+		}
+	}
+	return removed
+}
+
+// compile builds the tests of a folder. It removes the files that do not compile, and then those that needed them.
+func compile(t *testing.T, dir string) *suite {
+	s := &suite{dir: dir, program: filepath.Join(t.TempDir(), "suite.test")}
+	for {
+		out, err := s.command(t, "go", "test", "-c", "-vet=off", "-mod=mod", "-ldflags=-s -w", "-o", s.program).CombinedOutput()
+		if err == nil {
+			break
+		}
+		removed := 0
+		for _, found := range compileError.FindAllStringSubmatch(string(out), -1) {
+			if os.Remove(filepath.Join(dir, found[1])) == nil {
+				t.Logf("left out: %s", strings.TrimSpace(found[0]))
+				removed++
+			}
+		}
+		for _, found := range brokenPackage.FindAllStringSubmatch(string(out), -1) {
+			removed += removeImporters(t, dir, found[1])
+		}
+		if removed == 0 {
+			t.Fatalf("the tests do not compile: %v\n%s", err, out)
+		}
+	}
+	if _, err := os.Stat(s.program); err != nil {
+		t.Fatal("no test file compiles")
+	}
+	return s
+}
+
+func (s *suite) command(t *testing.T, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Dir = s.dir
+	// The tests would take these for the programs to test, and build them from the tree otherwise.
+	cmd.Env = append(cmd.Environ(), "WAMP_ROUTER=", "WAMP=", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
+	return cmd
+}
+
+// wholeSuite stands for a failure outside of any test, such as a leaked goroutine.
+const wholeSuite = "The suite"
+
+// failures runs tests, and returns the output of those that fail twice. The second run is without the others, because
+// a test of a release cannot be mended if it depends on an idle machine.
+func (s *suite) failures(t *testing.T, run, skip string) map[string]string {
+	failed := s.run(t, run, skip)
+	if len(failed) == 0 {
+		return nil
+	}
+	tests := slices.Sorted(maps.Keys(failed))
+	t.Logf("running again: %s", strings.Join(tests, " "))
+	if _, whole := failed[wholeSuite]; !whole {
+		run = exactly(tests)
+	}
+	return s.run(t, run, skip)
+}
+
+func (s *suite) run(t *testing.T, run, skip string) map[string]string {
+	out, err := s.command(t, "go", "tool", "test2json", s.program, "-test.v=test2json", "-test.timeout=1h", "-test.run="+run, "-test.skip="+skip).Output()
+	failed, passed := readResults(t, out)
+	t.Logf("%d tests and subtests passed", passed)
+	if err != nil && len(failed) == 0 {
+		t.Fatalf("running the tests: %v\n%s", err, out)
+	}
+	return failed
+}
+
+// readResults returns the output of the innermost tests that failed in the output of test2json, and how many passed.
+func readResults(t *testing.T, events []byte) (failed map[string]string, passed int) {
+	output := map[string]string{}
+	failed = map[string]string{}
+	suiteFailed := false
+	crashed := false
+	for line := range bytes.Lines(events) {
+		var event struct{ Action, Test, Output string }
+		must(t, json.Unmarshal(line, &event))
+		switch {
+		case event.Action == "output":
+			output[event.Test] += event.Output
+			crashed = crashed || strings.HasPrefix(event.Output, "panic: ") || strings.HasPrefix(event.Output, "fatal error: ")
+		case event.Test == "":
+			suiteFailed = suiteFailed || event.Action == "fail"
+		case event.Action == "pass":
+			passed++
+		case event.Action == "fail":
+			failed[event.Test] = ""
+		}
+	}
+	for _, test := range slices.Collect(maps.Keys(failed)) {
+		for i, c := range test {
+			if c == '/' {
+				delete(failed, test[:i])
+			}
+		}
+	}
+	for test := range failed {
+		failed[test] = tail(output[test])
+	}
+	// A crash keeps other tests from running.
+	if crashed || suiteFailed && len(failed) == 0 {
+		failed[wholeSuite] = tail(output[""]) + panicIn(output)
+	}
+	return failed, passed
+}
+
+// maxOutput is how many bytes are shown of a test's output.
+const maxOutput = 3000
+
+func tail(text string) string { return text[max(0, len(text)-maxOutput):] }
+
+func panicIn(output map[string]string) string {
+	for test, text := range output {
+		if _, trace, ok := strings.Cut(text, "panic: "); ok {
+			return test + " panicked: " + trace[:min(len(trace), maxOutput)]
+		}
+	}
+	return ""
+}
+
+func TestSuiteReportsWhatIsNotListed(t *testing.T) {
+	dir := t.TempDir()
+	const header = "package a\nimport \"testing\"\n"
+	for file, content := range map[string]string{
+		"go.mod": "module a\n",
+		"a_test.go": header + `func TestPasses(t *testing.T) {}
+func TestFails(t *testing.T) {
+	t.Run("listed (a)", func(t *testing.T) { t.Fail() })
+	t.Run("other", func(t *testing.T) { t.Error("the cause") })
+}`,
+		"gone_test.go":      header + "func helper(t *testing.T) { removedFunction() }",
+		"dependent_test.go": header + "func TestDependent(t *testing.T) { helper(t) }",
+	} {
+		write(t, dir, file, []byte(content), 0o644)
+	}
+	failed := compile(t, dir).failures(t, "", skipped([]correction{{"a", "TestFails/listed_(a)"}, {"b", "TestFails"}}, "a"))
+	if len(failed) != 1 || !strings.Contains(failed["TestFails/other"], "the cause") {
+		t.Errorf("got %q", failed)
+	}
+}

@@ -1,6 +1,10 @@
 package session
 
-import "github.com/wamp-operator/wamp-operator/router/wamp"
+import (
+	"maps"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 // Features are what a client announced in HELLO.Details.roles.<role>.features, one bit each,
 // under the role that announced it (WAMP advanced profile, "Feature Announcement"). Those that
@@ -118,6 +122,13 @@ var routerFeatures = map[string]any{
 		"subscription_revocation",
 	)},
 }
+
+// specifiedFeatures are routerFeatures without those that only this router has.
+var specifiedFeatures = func() map[string]any {
+	dealer := maps.Clone(routerFeatures["dealer"].(map[string]any)["features"].(map[string]any))
+	delete(dealer, "service_leave")
+	return map[string]any{"dealer": map[string]any{"features": dealer}, "broker": routerFeatures["broker"]}
+}()
 
 func announced(names ...string) map[string]any {
 	features := make(map[string]any, len(names))

@@ -60,7 +60,16 @@ func (s *Session) sendWelcome() *Refusal {
 	// Before WELCOME, since the client may send a large message right after it. The limit stays until the
 	// client has sent GOODBYE, so that messages in transit are read.
 	s.conn.Joined()
-	err := s.conn.SendVia(s.conn.Via(), &wamp.Message{Type: wamp.Welcome, ID: s.ID, Dict: s.welcome()})
+	details := s.welcome()
+	send := func() error {
+		return s.conn.SendVia(s.conn.Via(), &wamp.Message{Type: wamp.Welcome, ID: s.ID, Dict: wamp.MustDict(s.format, details)})
+	}
+	err := send()
+	// A small device may take only 1 KiB. It can do without the extensions, which are left out until WELCOME fits.
+	for errors.Is(err, transport.ErrTooLarge) && abilities.Withdraw(details) {
+		details["roles"] = specifiedFeatures
+		err = send()
+	}
 	switch {
 	case errors.Is(err, transport.ErrTooLarge):
 		return tooLargeForClient("WELCOME")
@@ -140,7 +149,7 @@ func (s *Session) ChallengeMethod() string {
 }
 
 // welcome returns WELCOME.Details.
-func (s *Session) welcome() wamp.Dict {
+func (s *Session) welcome() map[string]any {
 	details := map[string]any{
 		"agent":      s.cfg.Agent,
 		"realm":      s.Realm,
@@ -165,7 +174,7 @@ func (s *Session) welcome() wamp.Dict {
 	} else if s.Crossbar() {
 		details["authextra"] = map[string]any{}
 	}
-	return wamp.MustDict(s.format, details)
+	return details
 }
 
 // receiveLimit returns the size of the largest message that the client may send, or 0 if that is not known.

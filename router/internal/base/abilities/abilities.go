@@ -53,6 +53,21 @@ func (a Abilities) Announce(details map[string]any) {
 	}
 }
 
+// withdrawalOrder has the keys that Announce adds. A new one goes first, so that a client with a small limit keeps what
+// it got from earlier releases.
+var withdrawalOrder = []string{marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey}
+
+// Withdraw removes one ability from WELCOME.Details. It reports false if none is left.
+func Withdraw(details map[string]any) bool {
+	for _, key := range withdrawalOrder {
+		if _, announced := details[key]; announced {
+			delete(details, key)
+			return true
+		}
+	}
+	return false
+}
+
 // Read returns the abilities in WELCOME.Details.
 func Read(details wamp.Dict) Abilities {
 	heartbeats, _ := details.Bool(heartbeatsKey)

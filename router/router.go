@@ -255,7 +255,7 @@ func (r *Router) clientCAFailed(err error) {
 	r.log.Error("cannot use the new client CA file, the previous authorities stay in use", "error", err)
 }
 
-// documentSource is a fabric that also replaces the files of the documents.
+// documentSource is a fabric that also replaces the files of the documents. The peers file is then read only once.
 type documentSource interface {
 	WatchDocuments(apply func(*config.Documents, error))
 }
@@ -276,7 +276,8 @@ func (r *Router) serve() {
 			}
 		})
 	}
-	if source, ok := r.cfg.Fabric.(documentSource); ok {
+	source, replacesFiles := r.cfg.Fabric.(documentSource)
+	if replacesFiles {
 		source.WatchDocuments(r.apply)
 	} else if r.cfg.Documents != nil || len(r.cfg.Configuration.Documents) == 0 {
 		docs := r.cfg.Documents
@@ -291,7 +292,7 @@ func (r *Router) serve() {
 	if spec := r.cfg.Configuration.Cluster; spec != nil && spec.KeyFile != "" {
 		r.wg.Go(func() { config.WatchKeys(r.ctx, r.log, spec.KeyFile, r.applyKeys) })
 	}
-	if r.cfg.Configuration.Cluster != nil && r.cfg.PeersFile != "" {
+	if r.cfg.Configuration.Cluster != nil && r.cfg.PeersFile != "" && !replacesFiles {
 		r.wg.Go(func() { config.WatchPeers(r.ctx, r.log, r.cfg.PeersFile, r.applyPeers) })
 	}
 	r.wg.Go(r.endJoinWait)

@@ -28,6 +28,8 @@ type Config struct {
 	Documents string
 	// Configure changes the configuration of a replica before each start.
 	Configure func(replica int, c *v1alpha1.RouterConfiguration)
+	// PeersFile is read by each replica at its start. Default none.
+	PeersFile string
 	// Seed decides the delays of the network.
 	Seed uint64
 	// Logger defaults to none, or to stderr if ROUTER_TEST_LOG is set.

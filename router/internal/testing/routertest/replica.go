@@ -60,7 +60,9 @@ func (c *Cluster) start(i int) {
 		c.cfg.Configure(i, configuration)
 	}
 	h := &host{Host: c.Net.Host(c.IP(i)), first: c.parseDocuments()}
-	r, err := router.Start(router.Config{Configuration: configuration, Version: "test", Fabric: h, Logger: c.cfg.Logger.With("replica", name)})
+	r, err := router.Start(router.Config{
+		Configuration: configuration, PeersFile: c.cfg.PeersFile, Version: "test", Fabric: h, Logger: c.cfg.Logger.With("replica", name),
+	})
 	if err != nil {
 		c.t.Fatal(err)
 	}

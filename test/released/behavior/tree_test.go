@@ -26,6 +26,9 @@ var supportPackages = []string{"suite", "routertest", "wamptest", "memnet", "ser
 // renamed has the new folder of each internal package that tests of a release import under another name.
 var renamed = map[string]string{"cmd/internal/place": "cmd/internal/connection", "cmd/internal/report": "cmd/internal/render"}
 
+// readAsText are packages that the product no longer has, and in whose source a test looks for URIs.
+var readAsText = []string{"router/internal/base/handover"}
+
 // npmFolders have the client libraries that make installs in the repository.
 var npmFolders = []string{"clients", "test/contract/oldest", "test/interop/autobahn", "test/interop/autobahn17", "test/interop/wampy"}
 
@@ -58,6 +61,11 @@ func newTree(t *testing.T, r release) *tree {
 	x.suites = slices.Compact(x.suites)
 	for _, suite := range x.suites {
 		x.addSuite(t, suite)
+	}
+	for _, dir := range readAsText {
+		if _, err := os.Stat(filepath.Join(x.release, dir)); err == nil && !slices.Contains(x.packages, dir) {
+			x.copyAll(t, dir)
+		}
 	}
 	x.linkLibraries(t)
 	// Each module needs the checksums of both sources, since it may import what only one of them does.

@@ -3,7 +3,7 @@
 // REGISTERED, INVOCATION, INTERRUPT, RESULT and ERROR. The callee of a call is chosen in
 // router/cluster.
 //
-// This package is importable only for compatibility: its released names keep working, and none are added.
+// This package is importable only for compatibility: its released names keep working.
 //
 // A call uses the [Client] of its caller and that of its callee, and no lock or goroutine that calls
 // share. Clients can rely on this order of messages:

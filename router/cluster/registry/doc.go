@@ -2,7 +2,7 @@
 // replica knows them. Package control writes it. Calls, events and lookups read it without a shared
 // lock. It also decides whether this replica may act as the owner of a slot.
 //
-// This package is importable only for compatibility: its released names keep working, and none are added.
+// This package is importable only for compatibility: its released names keep working.
 //
 // A [CalleeList] never changes: control builds a new one and replaces it atomically. So a call chooses among the
 // callees of one moment, in the order of their stamps, and replicas with the same list choose the same callee. A list

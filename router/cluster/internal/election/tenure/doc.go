@@ -31,7 +31,7 @@
 // # Why P8 holds
 //
 // Take one procedure with strict elections. All tenures and leases with it in their scope overlap, whichever declarations
-// each router has.
+// each router has. While routers are added or removed, control/quorum.go makes any two majorities intersect.
 //
 // One holder: by rule 3, two sessions that get calls at once are both backed by a majority, so some router backs both. By
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.

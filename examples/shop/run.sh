@@ -32,6 +32,10 @@ start() {
 
 go build -o "$data/stock" ./stock
 start routers wamp-router dev --listen "$host:8080" -f wamp.yaml
+until (: <"/dev/tcp/$host/8100") 2>/dev/null; do
+	kill -0 "${pids[0]}"
+	sleep 0.1
+done
 for n in 1 2; do
 	start "stock-$n" "$data/stock"
 	start "orders-$n" "${PYTHON:-python3}" -B orders/orders.py

@@ -12,8 +12,9 @@ CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib p
 OLDEST_PYTHON ?= /usr/bin/python3
 CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20)
 
-PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python
-JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript examples/shop/page
+PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
+	examples/shop/orders test/day/programs/orders.py
+JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs
 
 CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract
 CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'

@@ -48,13 +48,19 @@ func (d *day) call(uri string) *operation {
 	return d.journal.find(ended)[0]
 }
 
-// active waits until an instance runs the job of a service, and returns that instance.
-func (d *day) active(service string) *instance {
+// awaitJob waits until an instance runs the job of a service, and returns its name.
+func (d *day) awaitJob(service string) string {
 	var holder string
 	d.await("the job of "+service+" to run", func() bool {
 		holder = d.journal.jobHolder(service)
 		return holder != ""
 	})
+	return holder
+}
+
+// active returns the process that runs the job of a service, when there is one.
+func (d *day) active(service string) *instance {
+	holder := d.awaitJob(service)
 	return d.instances[slices.IndexFunc(d.instances, func(i *instance) bool { return i.name == holder })]
 }
 
@@ -91,13 +97,23 @@ func (d *day) scaleUp(service string, release Release) {
 	}
 }
 
-// terminate sends SIGTERM to an instance. Its job ends at once, and the successor's begins after the open calls.
+// terminate sends SIGTERM to an instance, and does not wait for it.
 func (d *day) terminate(i *instance) {
 	d.journal.notef("SIGTERM to %s", i.name)
 	if d.journal.jobHolder(i.program) == i.name {
-		d.expectHandover(i.program, finishWithin)
+		d.expectStop(i.program)
 	}
 	i.signal(syscall.SIGTERM)
+}
+
+// expectStop notes the exceptions for SIGTERM at the instance with a job. The job ends at once. A standby begins
+// after the open calls, and another instance of a pool without waiting for them.
+func (d *day) expectStop(service string) {
+	if service == stock {
+		d.expectHandover(service, leaseTakeOver)
+		return
+	}
+	d.expectHandover(service, finishWithin)
 }
 
 // expectHandover notes the exceptions of a planned handover that begins now.
@@ -126,18 +142,12 @@ func (d *day) stop(instances ...*instance) {
 	d.awaitExit(instances...)
 }
 
-// rollOut replaces the instances of a service as a Deployment does: it starts one, waits for its readiness gate, and
-// terminates an old one without waiting for its end. The active instance has the highest deletion cost.
+// rollOut replaces the instances of a service while long work is open.
 func (d *day) rollOut(service string, release Release) {
-	old := d.serving(service)
-	// A release with more procedures may take over before the active instance is terminated.
-	d.expectHandover(service, longestPause)
 	d.stir()
-	for _, i := range old {
-		d.start(service, release)
-		d.terminate(i)
-	}
-	d.awaitExit(old...)
+	d.journal.notef("roll out %s of %s", release.Name, service)
+	d.expectStop(service)
+	d.platform.replace(service, release)
 }
 
 // crash kills an instance. If it had work, the calls that were open then may fail, and later ones wait for its lease.
@@ -145,18 +155,20 @@ func (d *day) crash(i *instance) {
 	d.journal.notef("SIGKILL to %s", i.name)
 	killed := d.journal.now()
 	i.kill()
-	if !d.hasWorked(i) {
-		return
+	f := d.exceptions.addFault(killed, hitsNothing)
+	if d.hasWorked(i) {
+		f.hits = lostWith(i.program)
+		d.exceptions.allowJobPause(i.program, leaseTakeOver)
+		d.exceptions.wait = max(d.exceptions.wait, leaseTakeOver)
 	}
-	d.exceptions.allowJobPause(i.program, leaseTakeOver)
-	d.exceptions.wait = max(d.exceptions.wait, leaseTakeOver)
-	f := d.exceptions.addFault(killed, lostWith(i.program))
 	d.await("the routers to miss "+i.name, func() bool { return d.routers.lookUp(i.name).Instance == "" })
 	f.during.To = d.journal.now()
 }
 
 func (d *day) hasWorked(i *instance) bool {
-	return d.journal.has(func(o *operation) bool { return o.by == i.name && (o.Kind == kindHandler || o.Kind == kindJob) })
+	return d.journal.has(func(o *operation) bool {
+		return o.by == i.name && o.life.From > i.started && (o.Kind == kindHandler || o.Kind == kindJob)
+	})
 }
 
 // restartRouter replaces a router as a rolling update does.
@@ -191,7 +203,7 @@ func (d *day) crashRouter(i int) {
 	must(d.routers.startAll())
 }
 
-// edit changes the manifest. As with ConfigMaps, the routers get it one after the other.
+// edit changes the manifest, and waits until the routers serve it.
 func (d *day) edit(change func(*manifest)) {
 	next := d.manifest.clone()
 	change(next)
@@ -200,21 +212,8 @@ func (d *day) edit(change func(*manifest)) {
 	after, err := next.documents()
 	must(err)
 	d.manifest = next
-	if bytes.Equal(before, after) {
-		return
-	}
-	var hashes [routerCount]string
-	for _, i := range d.random.Perm(routerCount) {
-		d.journal.notef("edit the manifest of %s", routerName(i))
-		hashes[i] = d.routers.documentsHash(i)
-		must(d.routers.writeDocuments(i, after))
-		d.sleep(d.upTo(time.Second))
-	}
-	for i, old := range hashes {
-		d.await(routerName(i)+" to serve the edited manifest", func() bool {
-			hash := d.routers.documentsHash(i)
-			return hash != "" && hash != old
-		})
+	if !bytes.Equal(before, after) {
+		d.platform.serve(next)
 	}
 }
 

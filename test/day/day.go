@@ -33,6 +33,8 @@ type Options struct {
 	Scenarios []string
 	// Timed also judges the times of take-overs and stops, which needs a machine that is not overloaded.
 	Timed bool
+	// Reports also compares what clients see with `wamp status`, `wamp events` and the page. It needs routers of 0.6.0 or later.
+	Reports bool
 	// Dir is an empty folder for the files and logs of all processes. journal.log has all records and actions.
 	Dir string
 	// Report gets the row of each step when the step has ended.
@@ -43,8 +45,10 @@ type Options struct {
 type day struct {
 	Options
 	ctx     context.Context
-	journal *Journal
-	routers *routers
+	journal *journal
+	// platform is a value of processes or pods. routers is nil with pods.
+	platform platform
+	routers  *routers
 	// instances are all processes of the shop so far, in the order of their start.
 	instances []*instance
 	// original is the manifest with which each scenario begins and ends. manifest is the one that routers serve.
@@ -56,6 +60,7 @@ type day struct {
 	row    *Row
 	// judged is the time until which the records have been judged.
 	judged time.Duration
+	tally  tally
 }
 
 // abort is the value of a panic that ends a scenario, as t.Fatal ends a test.
@@ -82,24 +87,49 @@ func attempt(f func()) (err error) {
 	return nil
 }
 
+// platform runs routers and services. Its methods abort if they fail.
+type platform interface {
+	// startRouters returns when the routers serve the original manifest.
+	startRouters()
+	// startServices returns when each service has all its instances of the first release.
+	startServices()
+	// connection returns the variables with which a program on this machine connects.
+	connection(program string) []string
+	// serve returns when all routers serve a manifest that differs from their last one.
+	serve(m *manifest)
+	// replace replaces all instances of a service, and returns when the old ones have ended.
+	replace(service string, release Release)
+	// stall begins the rollout of a release whose readiness gate stays closed, and undoes it after a time.
+	stall(service string, release Release, duration time.Duration)
+	// reset restores the state with which a scenario begins, after one has been aborted.
+	reset()
+}
+
 // Run runs a day, and ends all its processes. It returns an error if it could not run all scenarios. What the judge
 // has found is in the rows.
 func Run(ctx context.Context, o Options) error {
+	d := &day{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
+	d.platform = processes{d}
+	defer d.routers.killAll()
+	return d.run(ctx)
+}
+
+func (d *day) run(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	log, err := os.Create(filepath.Join(o.Dir, "journal.log"))
+	log, err := os.Create(filepath.Join(d.Dir, "journal.log"))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	original, err := loadManifest(o.Programs.Repo, o.Settings)
+	d.original, err = loadManifest(d.Programs.Repo, d.Settings)
 	if err != nil {
 		return err
 	}
-	d := &day{Options: o, ctx: ctx, journal: NewJournal(log), original: original, manifest: original, row: &Row{}}
-	d.routers = &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}
-	defer d.routers.killAll()
+	d.ctx = ctx
+	d.manifest = d.original
+	d.journal = newJournal(log)
 	defer func() {
 		for _, i := range d.instances {
 			i.kill()
@@ -121,25 +151,18 @@ func (d *day) plan() []scenario {
 
 // open starts the routers and the shop. The fronts subscribe before any event is published.
 func (d *day) open() {
-	must(d.routers.configure(d.original))
-	must(d.routers.startAll())
+	d.platform.startRouters()
 	for range replicas {
 		d.launch(front, firstRelease)
 	}
 	d.await("the fronts to subscribe", func() bool {
 		return len(d.journal.find(func(o *operation) bool { return o.Kind == kindReady })) == replicas
 	})
-	d.startServices()
+	d.platform.startServices()
 	for _, i := range d.serving(front) {
 		d.tell(i, "open")
 	}
 	d.judged = d.settle()
-}
-
-func (d *day) startServices() {
-	for _, service := range services {
-		d.scaleUp(service, firstRelease)
-	}
 }
 
 func (d *day) runScenario(s scenario) {
@@ -148,23 +171,12 @@ func (d *day) runScenario(s scenario) {
 	d.random = rand.New(rand.NewPCG(d.Seed, name.Sum64()))
 	if attempt(func() { s.run(d) }) != nil {
 		must(d.ctx.Err())
-		d.reset()
+		d.journal.notef("reset")
+		d.platform.reset()
+		d.judged = d.settle()
+		d.exceptions = exceptions{}
+		d.retally()
 	}
-}
-
-// reset restores the state with which a scenario begins, after one has been aborted. Nothing is judged meanwhile.
-func (d *day) reset() {
-	d.journal.notef("reset")
-	for _, i := range d.instances {
-		if i.program != front {
-			i.kill()
-		}
-	}
-	must(d.routers.startAll())
-	d.restoreManifest()
-	d.startServices()
-	d.judged = d.settle()
-	d.exceptions = exceptions{}
 }
 
 // step performs an action, waits for its consequences, and reports its row. If the action aborts, so does step.
@@ -190,6 +202,9 @@ func (d *day) step(name string, action func()) {
 	}
 	d.checkInstances()
 	v.judge()
+	if err == nil {
+		d.compareReports(v)
+	}
 	d.judged = v.step.To
 	d.journal.notef("verdict %+v", *d.row)
 	d.Report(*d.row)
@@ -200,7 +215,7 @@ func (d *day) step(name string, action func()) {
 // It returns the time.
 func (d *day) settle() time.Duration {
 	for _, service := range services {
-		d.active(service)
+		d.awaitJob(service)
 	}
 	since := d.journal.now()
 	for _, uri := range []string{uriPrice, uriPlace} {
@@ -211,7 +226,7 @@ func (d *day) settle() time.Duration {
 	})
 	// A handover that has waited for a long call goes on now.
 	for _, service := range services {
-		d.active(service)
+		d.awaitJob(service)
 	}
 	return d.journal.now()
 }

@@ -2,7 +2,7 @@
 // its clients see. `make day` starts it.
 //
 // The programs in programs/ wrap the shop's own code. They turn it into other releases, and print a record of each
-// call, handler, job and event, which the [Journal] collects. The steps (steps.go) act as Kubernetes and an
+// call, handler, job and event, which the journal collects. The steps (steps.go) act as Kubernetes and an
 // administrator would, and note each exception that their action causes. The judge (verdict.go) allows nothing else:
 // a planned step fails no call, loses no event, and leaves the job running.
 //

@@ -85,17 +85,51 @@ func (e *exceptions) addFault(now time.Duration, hits func(*operation) bool) *fa
 	return f
 }
 
+// troubled reports whether something was broken or absent at some moment of a span.
+func (e *exceptions) troubled(span judge.Span) bool {
+	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(span) }) ||
+		slices.ContainsFunc(e.absences, func(a *absence) bool { return a.during.Overlaps(span) })
+}
+
+const errTimeout = "wamp.error.timeout"
+
 var namesDeadline = regexp.MustCompile(`finishWithin|drainTimeout`)
 
-// excuse reports whether a request was allowed to fail. failures are all failed requests of the day.
-func (e *exceptions) excuse(failed *operation, failures []*operation) bool {
-	hit := slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) })
-	outlasted := failed.URI == uriWatch && e.deadline != 0 && failed.life.To >= e.deadline && namesDeadline.MatchString(failed.Text)
-	if hit || outlasted || e.isAbsent(failed) && failed.NotExecuted {
+// excuse reports whether a request was allowed to fail. operations are those of the whole day.
+func (e *exceptions) excuse(failed *operation, operations []*operation) bool {
+	switch {
+	case slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) }):
 		return true
+	case failed.URI == uriWatch && e.deadline != 0 && failed.life.To >= e.deadline && namesDeadline.MatchString(failed.Text):
+		return true
+	case e.isAbsent(failed):
+		return failed.NotExecuted || cameBackTooLate(failed, operations) || e.lacksNestedCall(failed, operations)
 	}
-	// An order has been executed in part if one of its nested calls finds no instance. That call is judged itself.
-	return slices.ContainsFunc(failures, func(nested *operation) bool { return isNested(nested, failed) && e.isAbsent(nested) })
+	return e.lacksNestedCall(failed, operations)
+}
+
+// cameBackTooLate reports whether a call has waited for its procedure until just before its timeout. It was delivered
+// then, so it cannot say that it was not executed.
+func cameBackTooLate(call *operation, operations []*operation) bool {
+	var first *operation
+	for _, o := range operations {
+		late := o.life.From > call.life.From+slack && o.life.From < call.life.To+slack
+		if o.Kind == kindHandler && o.URI == call.URI && late && (first == nil || o.life.From < first.life.From) {
+			first = o
+		}
+	}
+	return call.Error == errTimeout && first != nil && first.life.From > call.life.From+call.duration()/2
+}
+
+// lacksNestedCall reports whether an order was executed in part, because a nested call found no instance in time.
+// The nested call is judged itself.
+func (e *exceptions) lacksNestedCall(outer *operation, operations []*operation) bool {
+	return slices.ContainsFunc(operations, func(o *operation) bool {
+		if o.Kind != kindCall || !isNested(o, outer) || !e.isAbsent(o) {
+			return false
+		}
+		return !o.succeeded() || outer.Error == errTimeout && o.duration() > outer.duration()/2
+	})
 }
 
 func (e *exceptions) isAbsent(call *operation) bool {
@@ -111,6 +145,9 @@ func isNested(inner, outer *operation) bool {
 	depth := slices.Index(orderCalls, outer.URI)
 	return depth >= 0 && slices.Index(orderCalls, inner.URI) > depth && inner.Subject == outer.Subject
 }
+
+// hitsNothing is for a fault that fails no request. The reports may still name that fault.
+func hitsNothing(*operation) bool { return false }
 
 // dependsOn returns whether a request needs an answer of a service.
 func dependsOn(service string) func(*operation) bool {

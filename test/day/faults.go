@@ -10,14 +10,16 @@ func crashingRelease(d *day) {
 	d.step("a release crashes after each start", func() {
 		tookOver := 0
 		for range 3 {
-			broken := d.start(orders, Release{Name: "crash", Add: []string{uriCancel}})
+			broken := d.launchAs("orders-crash", orders, Release{Add: []string{uriCancel}})
+			d.awaitRegistered(broken)
 			d.sleep(2 * time.Second)
 			d.crash(broken)
 			if d.hasWorked(broken) {
 				tookOver++
 			}
-			d.active(orders)
+			d.awaitJob(orders)
 		}
+		d.expectProblem("orders-crash", "crash")
 		if tookOver > 1 {
 			d.row.violatef("the release took the service in %d of 3 starts", tookOver)
 		}
@@ -38,15 +40,16 @@ func hangingRelease(d *day) {
 		f := d.exceptions.addFault(d.journal.now(), dependsOn(orders))
 		d.withoutJob(orders)
 		d.tell(broken, "hang")
+		d.awaitFailure(uriRecent)
+		d.expectProblem(orders, "timed out")
 		if timeout := d.manifest.Services[orders].Timeout; d.manifest.Services[orders].OutlierDetection != nil {
 			d.awaitSuccessor(broken)
 			took := d.journal.now() - f.during.From
 			if d.Timed && took > timeout.Duration+leaseTakeOver+slack {
 				d.row.violatef("the standby took over after %.1f s, and the timeout is %v", took.Seconds(), timeout.Duration)
 			}
-		} else {
-			d.sleep(observation) // without outlierDetection, routers never replace the instance
 		}
+		// Without outlierDetection, routers never replace the instance.
 		d.journal.notef("SIGKILL to %s", broken.name)
 		broken.kill()
 		d.awaitSuccessor(broken)
@@ -59,8 +62,10 @@ func failingPoolJob(d *day) {
 	d.step("the job fails in one instance of the pool", func() {
 		broken := d.active(stock)
 		d.exceptions.allowJobPause(stock, leaseTakeOver)
+		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
 		d.tell(broken, "fail-job")
 		d.awaitSuccessor(broken)
+		f.during.To = d.journal.now()
 		d.start(stock, firstRelease)
 		d.stop(broken)
 	})
@@ -73,6 +78,7 @@ func killInstances(d *day) {
 			d.stir()
 			d.crash(killed)
 			d.awaitSuccessor(killed)
+			d.expectFailure(service, killed.name)
 			d.scaleUp(service, firstRelease)
 		})
 	}
@@ -84,6 +90,8 @@ func killRouter(d *day) {
 		d.awaitRegistered(victim)
 		d.stir()
 		names := []string{routerName(0), routerName(1), routerName(2)}
-		d.crashRouter(max(0, slices.Index(names, d.routers.lookUp(victim.name).Replica)))
+		killed := max(0, slices.Index(names, d.routers.lookUp(victim.name).Replica))
+		d.crashRouter(killed)
+		d.expectFailure(names[killed])
 	})
 }

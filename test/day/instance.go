@@ -17,6 +17,7 @@ type instance struct {
 	name    string
 	program string
 	release Release
+	started time.Duration
 	cmd     *exec.Cmd
 	stdin   io.Writer
 	// exited is closed when the process has ended, and the journal has all its records.
@@ -27,12 +28,17 @@ type instance struct {
 
 // launch starts an instance of a program, and does not wait for it.
 func (d *day) launch(program string, release Release) *instance {
-	name := fmt.Sprintf("%s-%s-%d", program, release.Name, len(d.instances)+1)
+	return d.launchAs(fmt.Sprintf("%s-%s-%d", program, release.Name, len(d.instances)+1), program, release)
+}
+
+// launchAs starts an instance with a given name. A container that restarts keeps the name of its pod.
+func (d *day) launchAs(name, program string, release Release) *instance {
+	started := d.journal.now()
 	d.journal.notef("start %s", name)
 	command := d.Programs.command(program)
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Env = slices.Concat(d.env(program), release.Env(), []string{"INSTANCE=" + name, "LEDGER=" + filepath.Join(d.Dir, "ledger.db")})
-	log, err := os.Create(filepath.Join(d.Dir, name+".log"))
+	cmd.Env = slices.Concat(d.env(program), release.Env(), []string{"INSTANCE=" + name, d.ledger()})
+	log, err := os.OpenFile(filepath.Join(d.Dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(err)
 	defer log.Close()
 	cmd.Stderr = log
@@ -42,11 +48,11 @@ func (d *day) launch(program string, release Release) *instance {
 	must(err)
 	must(cmd.Start())
 
-	i := &instance{name: name, program: program, release: release, cmd: cmd, stdin: stdin, exited: make(chan struct{})}
+	i := &instance{name: name, program: program, release: release, started: started, cmd: cmd, stdin: stdin, exited: make(chan struct{})}
 	d.instances = append(d.instances, i)
 	go func() {
 		defer close(i.exited)
-		d.journal.Read(name, stdout)
+		d.journal.read(name, stdout)
 		_ = cmd.Wait() // the status is in ProcessState
 		d.journal.notef("%s has ended: %v", name, cmd.ProcessState)
 	}()
@@ -56,7 +62,7 @@ func (d *day) launch(program string, release Release) *instance {
 // env returns the environment of a program. No setting of the developer's shell reaches it.
 func (d *day) env(program string) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
-	return slices.Concat(inherited, d.Programs.env(), d.routers.env(program), []string{"NO_PROXY=*", "no_proxy=*"})
+	return slices.Concat(inherited, d.Programs.env(), d.platform.connection(program), []string{"NO_PROXY=*", "no_proxy=*"})
 }
 
 func (i *instance) running() bool {
@@ -110,3 +116,6 @@ func (d *day) checkInstances() {
 		}
 	}
 }
+
+// ledger returns the variable that names the database of orders.
+func (d *day) ledger() string { return "LEDGER=" + filepath.Join(d.Dir, "ledger.db") }

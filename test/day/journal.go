@@ -87,8 +87,8 @@ func (o *operation) String() string {
 	return fmt.Sprintf("%s %s by %s from %.3f s to %.3f s", o.Kind, o.URI, o.by, o.life.From.Seconds(), o.life.To.Seconds())
 }
 
-// Journal collects the records of all programs. Its methods may be called from any goroutine.
-type Journal struct {
+// journal collects the records of all programs. Its methods may be called from any goroutine.
+type journal struct {
 	// epoch is the time 0 of all spans. It has no monotonic reading, because the programs report the wall clock.
 	epoch time.Time
 
@@ -99,23 +99,23 @@ type Journal struct {
 	open       map[string]*operation
 }
 
-// NewJournal returns an empty journal, which also writes its records to log.
-func NewJournal(log io.Writer) *Journal {
-	return &Journal{epoch: time.Now().Round(0), log: log, open: map[string]*operation{}}
+// newJournal returns an empty journal, which also writes its records to log.
+func newJournal(log io.Writer) *journal {
+	return &journal{epoch: time.Now().Round(0), log: log, open: map[string]*operation{}}
 }
 
-func (j *Journal) now() time.Duration { return time.Since(j.epoch) }
+func (j *journal) now() time.Duration { return time.Since(j.epoch) }
 
 // notef writes what the day does between the records.
-func (j *Journal) notef(format string, args ...any) {
+func (j *journal) notef(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	fmt.Fprintf(j.log, "%9.3f ==== %s %s\n", j.now().Seconds(), time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
-// Read adds the output of an instance until it ends, and then abandons the instance's open operations.
+// read adds the output of an instance until it ends, and then abandons the instance's open operations.
 // A line that is no record goes only to the log.
-func (j *Journal) Read(instance string, output io.Reader) {
+func (j *journal) read(instance string, output io.Reader) {
 	lines := bufio.NewReader(output)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -140,7 +140,7 @@ func (j *Journal) Read(instance string, output io.Reader) {
 	}
 }
 
-func (j *Journal) add(instance string, r record, line []byte) {
+func (j *journal) add(instance string, r record, line []byte) {
 	at := time.UnixMicro(r.At).Sub(j.epoch)
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -162,7 +162,7 @@ func (j *Journal) add(instance string, r record, line []byte) {
 }
 
 // find returns copies of the operations for which match is true.
-func (j *Journal) find(match func(*operation) bool) []*operation {
+func (j *journal) find(match func(*operation) bool) []*operation {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var found []*operation
@@ -175,10 +175,10 @@ func (j *Journal) find(match func(*operation) bool) []*operation {
 	return found
 }
 
-func (j *Journal) has(match func(*operation) bool) bool { return len(j.find(match)) > 0 }
+func (j *journal) has(match func(*operation) bool) bool { return len(j.find(match)) > 0 }
 
 // jobHolder returns the instance that runs the job of a service, or "".
-func (j *Journal) jobHolder(service string) string {
+func (j *journal) jobHolder(service string) string {
 	for _, job := range j.find(func(o *operation) bool { return o.Kind == kindJob && o.open() && o.service() == service }) {
 		return job.by
 	}

@@ -53,9 +53,12 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 	production.Realm.ClusterRef = m.Realm.ClusterRef
 	production.Realm.EventHistory = m.Realm.EventHistory
 	m.Realm = production.Realm
-	// Unlike the greeter's, the shop's services call, and its callers publish.
-	m.shopPermission(orders).Allow = append(m.shopPermission(orders).Allow, "call")
-	m.shopPermission(front).Allow = append(m.shopPermission(front).Allow, "publish")
+	// The shop's services call, and its callers publish.
+	for program, action := range map[string]v1alpha1.Action{orders: "call", front: "publish"} {
+		if permission := m.shopPermission(program); !slices.Contains(permission.Allow, action) {
+			permission.Allow = append(permission.Allow, action)
+		}
+	}
 	for name, own := range m.Services {
 		merged := production.Services["greeter"].DeepCopy()
 		merged.ClusterRef = own.ClusterRef
@@ -141,7 +144,7 @@ func (m *manifest) declares(uri string) bool {
 	return false
 }
 
-// documents returns the file for the routers. They read only a part of a WampCluster.
+// documents returns the resources as YAML. The WampCluster has only the part that routers read.
 func (m *manifest) documents() ([]byte, error) {
 	resource := func(kind, name string, spec any) map[string]any {
 		return map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "metadata": map[string]string{"name": name}, "spec": spec}

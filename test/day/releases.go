@@ -47,7 +47,7 @@ func replaceRecent(d *day, name, rollback string, release Release) {
 	})
 	d.step(rollback, func() {
 		d.rollOut(orders, firstRelease)
-		d.active(orders)
+		d.awaitJob(orders)
 		dropped.during.To = d.journal.now()
 		d.restoreManifest()
 	})
@@ -56,9 +56,7 @@ func replaceRecent(d *day, name, rollback string, release Release) {
 // unreadyRelease drops a procedure that is not optional. Its readiness gate stays closed, so the rollout stalls.
 func unreadyRelease(d *day) {
 	d.step("an unready release drops one and adds two", func() {
-		unready := d.start(orders, Release{Name: "unready", Add: []string{uriCancel, uriRefund}, Drop: []string{uriRecent}})
-		d.sleep(observation)
-		d.stop(unready)
+		d.platform.stall(orders, Release{Name: "unready", Add: []string{uriCancel, uriRefund}, Drop: []string{uriRecent}}, observation)
 	})
 }
 

@@ -37,6 +37,10 @@ var scenarios = []scenario{
 	{"pool-job", failingPoolJob},
 	{"kill", killInstances},
 	{"kill-router", killRouter},
+	{"denied", deniedCalls},
+	{"exceptions", failingHandlers},
+	{"job", failingJob},
+	{"mistakes", clientMistakes},
 }
 
 // Scenarios returns the names of all scenarios.
@@ -149,7 +153,9 @@ func scaleToZero(d *day) {
 			d.withoutJob(service)
 			vacancy := d.exceptions.addAbsence("com.shop."+service+".", d.journal.now())
 			d.stop(d.serving(service)...)
+			d.expectProblem(service)
 			d.sleep(observation)
+			d.expectFailure(service)
 			d.start(service, firstRelease)
 			d.active(service)
 			vacancy.during.To = d.journal.now()

@@ -63,7 +63,6 @@ func (v *verdict) requests() []*operation {
 }
 
 func (v *verdict) checkRequests() {
-	failures := v.all(func(o *operation) bool { return o.isRequest() && !o.succeeded() })
 	unexcused := map[string][]*operation{}
 	for _, request := range v.requests() {
 		v.row.Calls++
@@ -72,7 +71,7 @@ func (v *verdict) checkRequests() {
 			continue
 		}
 		v.row.Failed++
-		if v.exceptions.excuse(request, failures) {
+		if v.exceptions.excuse(request, v.operations) {
 			v.row.Excused++
 			continue
 		}
@@ -170,8 +169,10 @@ func (v *verdict) checkEvents() {
 		refused[delivery{topic: publication.URI, subject: publication.Subject}] = true
 	}
 	for _, event := range v.all(func(o *operation) bool { return o.Kind == kindEvent && v.inStep(o.life.To) }) {
-		if n := arrived[delivery{event.by, event.URI, event.Subject}]; n > 1 {
+		key := delivery{event.by, event.URI, event.Subject}
+		if n := arrived[key]; n > 1 {
 			v.row.violatef("%s got the event %s %s %d times", event.by, event.URI, event.Subject, n)
+			delete(arrived, key)
 		}
 		if refused[delivery{topic: event.URI, subject: event.Subject}] {
 			v.row.violatef("%s got the event %s %s, which is reported as not published", event.by, event.URI, event.Subject)

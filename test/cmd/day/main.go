@@ -28,6 +28,7 @@ var (
 		"With compare, each mixture runs, and only has to fail no more calls than the previous release")
 	parallel = flag.Int("parallel", 8, "the number of days at once")
 	timed    = flag.Bool("timed", true, "also judge how long take-overs and stops take")
+	reports  = flag.Bool("reports", true, "also compare with wamp status, wamp events and the page; never with -previous")
 	keep     = flag.Bool("keep", false, "keep the logs of days that pass")
 )
 
@@ -70,7 +71,8 @@ func runAll(ctx context.Context) error {
 			for _, s := range allSettings {
 				runs = append(runs, &run{mixture: m, options: day.Options{
 					Programs: programs, Settings: day.Settings(s), Seed: seed, Scenarios: scenarios, Timed: *timed,
-					Dir: filepath.Join(dir, fmt.Sprintf("%d-%s-%s", seed, s, m.name)),
+					Reports: *reports && *old == "",
+					Dir:     filepath.Join(dir, fmt.Sprintf("%d-%s-%s", seed, s, m.name)),
 				}})
 			}
 		}

@@ -1,0 +1,97 @@
+package day
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"strings"
+	"sync"
+)
+
+// page is the data that `wamp ui` sends to a browser.
+type page struct {
+	// close ends the command. It must be called once.
+	close func()
+
+	mu     sync.Mutex
+	latest pageData
+}
+
+// pageData is a message of the page's event stream. Each part that it has replaces the earlier one.
+type pageData struct {
+	Cluster *struct{ Problems, Notices []problem }
+	History *struct{ Incidents []incident }
+}
+
+// openPage starts `wamp ui`, and follows its stream.
+func (d *day) openPage() (*page, error) {
+	ctx, cancel := context.WithCancel(d.ctx)
+	cmd := exec.CommandContext(ctx, d.Programs.Wamp, "ui", "--browser=false")
+	cmd.Env = d.env("wamp")
+	var reading sync.WaitGroup
+	p := &page{close: func() {
+		cancel()
+		reading.Wait()
+		_ = cmd.Wait() // it was killed
+	}}
+	stream, err := connectPage(ctx, cmd)
+	if err != nil {
+		p.close()
+		return nil, fmt.Errorf("opening the page of wamp ui: %w", err)
+	}
+	reading.Go(func() {
+		defer func() { _ = stream.Body.Close() }()
+		p.follow(bufio.NewReader(stream.Body))
+	})
+	return p, nil
+}
+
+func connectPage(ctx context.Context, cmd *exec.Cmd) (*http.Response, error) {
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	address, err := bufio.NewReader(stdout).ReadString('\n')
+	if err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSpace(address)+"events", nil)
+	if err != nil {
+		return nil, err
+	}
+	return adminClient.Transport.RoundTrip(request)
+}
+
+func (p *page) follow(stream *bufio.Reader) {
+	for {
+		line, err := stream.ReadBytes('\n')
+		if err != nil {
+			return
+		}
+		var message pageData
+		if json.Unmarshal(bytes.TrimPrefix(line, []byte("data: ")), &message) != nil {
+			continue // a blank line or a heartbeat
+		}
+		p.mu.Lock()
+		if message.Cluster != nil {
+			p.latest.Cluster = message.Cluster
+		}
+		if message.History != nil {
+			p.latest.History = message.History
+		}
+		p.mu.Unlock()
+	}
+}
+
+func (p *page) data() pageData {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.latest
+}

@@ -1,0 +1,239 @@
+package day
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// namedWithin is how soon the reports have to agree with what clients have seen.
+	namedWithin = 15 * time.Second
+	// countedLate is how long after its end a call can still be added to an incident.
+	countedLate = 20 * time.Second
+)
+
+// problem is an entry of `wamp status` or of the page, which has a Title instead of Reason and Summary.
+type problem struct {
+	Reason, Summary, Title, Text string
+	// Last is the time of the latest failure. A problem that consists of failures stays for some minutes after it.
+	Last time.Time
+}
+
+func (p problem) String() string {
+	return strings.Join([]string{p.Reason, p.Summary, p.Title, p.Text}, " ")
+}
+
+// incident is a line of `wamp events` or of the page.
+type incident struct {
+	Began, Ended      time.Time
+	Severity, Summary string
+	Callers           struct{ Failed int }
+}
+
+// reports are what an administrator is told at one moment.
+type reports struct {
+	// checkFails reports that `wamp status --check` exits with an error.
+	checkFails bool
+	status     struct {
+		Problems, Notices []problem
+		Findings          []string
+	}
+	events struct{ Items []incident }
+	page   pageData
+}
+
+// tally is a moment at which the routers and the clients had counted the same calls.
+type tally struct {
+	at time.Duration
+	// failed is the sum of the failed calls of all incidents.
+	failed int
+}
+
+func (d *day) readReports(p *page) (*reports, error) {
+	r := &reports{page: p.data()}
+	status, err := d.wamp("status", "--check", "-o", "json")
+	r.checkFails = err != nil
+	if invalid := json.Unmarshal([]byte(status), &r.status); invalid != nil {
+		return nil, errors.Join(err, invalid)
+	}
+	events, err := d.wamp("events", "-o", "json")
+	if err != nil {
+		return nil, err
+	}
+	if r.page.Cluster == nil || r.page.History == nil {
+		return nil, errors.New("the page has not loaded")
+	}
+	return r, json.Unmarshal([]byte(events), &r.events)
+}
+
+// expectReports adds a violation unless check accepts the reports in time. It returns the last reports, or nil.
+func (d *day) expectReports(check func(*reports) error) *reports {
+	if !d.Reports {
+		return nil
+	}
+	limit := patience
+	if d.Timed {
+		limit = namedWithin
+	}
+	deadline := time.Now().Add(limit)
+	p, err := d.openPage()
+	if err != nil {
+		d.row.violatef("%v", err)
+		return nil
+	}
+	defer p.close()
+	for {
+		late := time.Now().After(deadline)
+		r, err := d.readReports(p)
+		if err == nil {
+			err = check(r)
+		}
+		if err == nil {
+			return r
+		}
+		if late {
+			d.row.violatef("after %v, %v", limit, err)
+			d.journal.notef("the reports are %+v", r)
+			return r
+		}
+		d.sleep(time.Second)
+	}
+}
+
+// expectProblem expects that `status --check` fails, and that status and page have a problem with all the words.
+func (d *day) expectProblem(words ...string) {
+	d.expectReports(func(r *reports) error {
+		if !r.checkFails {
+			return fmt.Errorf("status --check passes, and should name %q", words)
+		}
+		return errors.Join(names("status", r.status.Problems, words), names("the page", r.page.Cluster.Problems, words))
+	})
+}
+
+// expectNotice expects that status and page have a notice with all the words.
+func (d *day) expectNotice(words ...string) {
+	d.expectReports(func(r *reports) error {
+		return errors.Join(names("status", r.status.Notices, words), names("the page", r.page.Cluster.Notices, words))
+	})
+}
+
+// expectFailure expects that events and page have a failure in the current step, with all the words.
+func (d *day) expectFailure(words ...string) {
+	began := d.journal.epoch.Add(d.judged)
+	failures := func(all []incident) []problem {
+		var found []problem
+		for _, i := range all {
+			if i.Severity == "failure" && i.Ended.After(began) {
+				found = append(found, problem{Summary: i.Summary})
+			}
+		}
+		return found
+	}
+	d.expectReports(func(r *reports) error {
+		return errors.Join(names("events", failures(r.events.Items), words), names("the page's events", failures(r.page.History.Incidents), words))
+	})
+}
+
+func names(source string, problems []problem, words []string) error {
+	for _, p := range problems {
+		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(p.String(), word) }) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s does not name %q, only %q", source, words, problems)
+}
+
+// compareReports compares the reports after a step with what the clients have seen.
+func (d *day) compareReports(v *verdict) {
+	lostRouter := slices.ContainsFunc(d.exceptions.faults, func(f *fault) bool { return f.router && f.during.Overlaps(v.step) })
+	r := d.expectReports(func(r *reports) error {
+		err := r.checkPage()
+		if v.row.Failed == 0 && !d.exceptions.troubled(v.step) {
+			err = errors.Join(err, r.checkNoAlarmSince(d.journal.epoch.Add(v.step.From)))
+		}
+		if !lostRouter {
+			err = errors.Join(err, d.checkCount(r, v))
+		}
+		return err
+	})
+	// While a procedure is absent, its calls keep failing, and the routers' count is always behind.
+	absent := slices.ContainsFunc(d.exceptions.absences, func(a *absence) bool { return a.during.To > v.step.To })
+	if r != nil && !absent {
+		d.tally = tally{at: v.step.To, failed: failedCalls(r.events.Items)}
+	}
+}
+
+// retally forgets the calls so far, after a time in which nothing was judged.
+func (d *day) retally() {
+	if d.Reports {
+		d.sleep(countedLate)
+		if r := d.expectReports(func(*reports) error { return nil }); r != nil {
+			d.tally = tally{at: d.judged, failed: failedCalls(r.events.Items)}
+		}
+	}
+}
+
+func failedCalls(incidents []incident) int {
+	sum := 0
+	for _, i := range incidents {
+		sum += i.Callers.Failed
+	}
+	return sum
+}
+
+// checkPage checks that the page agrees with the commands.
+func (r *reports) checkPage() error {
+	if shown := r.page.Cluster.Problems; r.checkFails != (len(shown) > 0) {
+		return fmt.Errorf("status --check fails: %t, with %q and %q; the page has %q", r.checkFails, r.status.Problems, r.status.Findings, shown)
+	}
+	if page, events := len(r.page.History.Incidents), len(r.events.Items); page != events {
+		return fmt.Errorf("the page has %d incidents, and events has %d", page, events)
+	}
+	return nil
+}
+
+// checkNoAlarmSince checks that nothing after a time is reported as a failure. Problems may remain of earlier failures.
+func (r *reports) checkNoAlarmSince(began time.Time) error {
+	if r.checkFails && len(r.status.Problems) == 0 {
+		return fmt.Errorf("status --check fails after a clean step: %q", r.status.Findings)
+	}
+	for _, p := range r.status.Problems {
+		if p.Last.IsZero() || p.Last.After(began) {
+			return fmt.Errorf("status has a problem after a clean step: %v", p)
+		}
+	}
+	for _, i := range r.events.Items {
+		if i.Severity == "failure" && i.Began.After(began) {
+			return fmt.Errorf("events has a failure in a clean step: %s", i.Summary)
+		}
+	}
+	return nil
+}
+
+// checkCount checks that the incidents have each call that failed since the last tally, and no call that did not.
+func (d *day) checkCount(r *reports, v *verdict) error {
+	least, most := 0, 0
+	for _, call := range d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream }) {
+		end := call.life.To
+		failed := call.Error != ""
+		// A mistyped URI and a single large result are no incidents.
+		required := failed && call.URI != uriMistyped && call.URI != uriDump
+		// Routers also count a call whose caller has left, and an attempt that the package has repeated.
+		possible := failed || call.Abandoned || call.Idempotent && d.exceptions.troubled(call.life)
+		switch {
+		case required && end > d.tally.at && end <= v.step.To:
+			least++
+			most++
+		case required && end > v.step.To, !required && possible && end > d.tally.at-countedLate:
+			most++
+		}
+	}
+	if counted := failedCalls(r.events.Items) - d.tally.failed; counted < least || counted > most {
+		return fmt.Errorf("events counts %d failed calls, and the clients allow for %d to %d", counted, least, most)
+	}
+	return nil
+}

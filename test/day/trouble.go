@@ -1,0 +1,96 @@
+package day
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// These scenarios have trouble that disconnects nothing. The reports have to name it.
+
+const uriMistyped = ordersPrefix + "recnet"
+
+// awaitFailure waits until a call of a procedure has failed in the current step.
+func (d *day) awaitFailure(uri string) {
+	d.await("a call of "+uri+" to fail", func() bool {
+		return d.journal.has(func(o *operation) bool { return o.URI == uri && o.Error != "" && o.life.To > d.judged })
+	})
+}
+
+func deniedCalls(d *day) {
+	d.step("an edit takes a permission away", func() {
+		f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool {
+			return o.URI == uriRecent && o.Error == "wamp.error.not_authorized"
+		})
+		d.edit(func(m *manifest) {
+			role := m.role(front)
+			// The exact URI overrides the prefix. With default settings, orders has the same role.
+			role.Permissions = append(role.Permissions, v1alpha1.Permission{URI: uriRecent, Allow: []v1alpha1.Action{"register"}})
+		})
+		d.awaitFailure(uriRecent)
+		d.expectProblem("denied", uriRecent)
+		d.expectFailure("denied")
+		d.restoreManifest()
+		f.during.To = d.journal.now()
+	})
+}
+
+func failingHandlers(d *day) {
+	d.step("each handler raises an exception", func() {
+		broken := d.active(orders)
+		f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool { return dependsOn(orders)(o) && strings.Contains(o.Text, "runtime_error") })
+		d.tell(broken, "fail-calls")
+		d.awaitFailure(uriRecent)
+		d.expectProblem("runtime_error", uriRecent)
+		d.expectFailure("runtime_error")
+		d.stop(broken)
+		f.during.To = d.journal.now()
+		d.scaleUp(orders, firstRelease)
+	})
+}
+
+func failingJob(d *day) {
+	d.step("the job fails at each start", func() {
+		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
+		d.withoutJob(orders)
+		for _, i := range d.serving(orders) {
+			d.tell(i, "fail-job")
+		}
+		d.await("the job to fail", func() bool {
+			return d.journal.has(func(o *operation) bool { return o.Kind == kindJob && o.Error != "" && o.life.To > f.during.From })
+		})
+		d.expectProblem(orders, "job")
+		d.rollOut(orders, firstRelease)
+		f.during.To = d.journal.now()
+	})
+}
+
+// clientMistakes must be named, and raise no alarm. Only the production settings have log-ins.
+func clientMistakes(d *day) {
+	d.step("a mistyped URI, a wrong password", func() {
+		began := time.Now()
+		mistyped := d.exceptions.addAbsence(uriMistyped, d.journal.now())
+		d.call(uriMistyped)
+		mistyped.during.To = d.journal.now()
+		d.expectNotice(uriMistyped, uriRecent)
+		if d.Settings == Production {
+			d.logInWrongly()
+			d.expectNotice("log-in", principals[front])
+		}
+		d.expectReports(func(r *reports) error { return r.checkNoAlarmSince(began) })
+	})
+}
+
+func (d *day) logInWrongly() {
+	file := filepath.Join(d.Dir, "wrong-ticket")
+	must(os.WriteFile(file, []byte("yesterday's ticket"), 0o600))
+	cmd := exec.CommandContext(d.ctx, d.Programs.Wamp, "call", uriRecent)
+	cmd.Env = append(d.env(front), "WAMP_TICKET_FILE="+file)
+	if cmd.Run() == nil {
+		d.row.violatef("a log-in with a wrong ticket has succeeded")
+	}
+}

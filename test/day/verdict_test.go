@@ -1,0 +1,190 @@
+package day
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+)
+
+func seconds(from, to float64) judge.Span {
+	return judge.Span{From: time.Duration(from * float64(time.Second)), To: time.Duration(to * float64(time.Second))}
+}
+
+// story is a step from 0 to 100 s, in which both jobs run and one front has subscribed.
+type story struct {
+	verdict
+	ordersJob *operation
+}
+
+func newStory() *story {
+	s := &story{verdict: verdict{row: &Row{}, step: seconds(0, 100), exceptions: &exceptions{}, timed: true}}
+	s.exceptions.beginStep()
+	s.add("front-1", seconds(0, 0), record{Kind: kindReady})
+	s.add("stock-1", seconds(0, 200), record{Kind: kindJob, Term: 1})
+	s.ordersJob = s.add("orders-1", seconds(0, 200), record{Kind: kindJob, Term: 1})
+	return s
+}
+
+func (s *story) add(by string, life judge.Span, r record) *operation {
+	o := &operation{record: r, by: by, life: life}
+	s.operations = append(s.operations, o)
+	return o
+}
+
+func (s *story) fail(uri string, life judge.Span, how outcome) *operation {
+	how.Error = "wamp.error.canceled"
+	return s.add("front-1", life, record{Kind: kindCall, ID: uri, URI: uri, Subject: "order", outcome: how})
+}
+
+func (s *story) execute(uri string, life judge.Span) {
+	s.add("orders-1", life, record{Kind: kindHandler, URI: uri, Call: uri, Term: 1})
+}
+
+func (s *story) publish(deliveries int) *operation {
+	for range deliveries {
+		s.add("front-1", seconds(11, 11), record{Kind: kindEvent, URI: "news", Subject: "a"})
+	}
+	return s.add("orders-1", seconds(10, 11), record{Kind: kindPublication, URI: "news", Subject: "a"})
+}
+
+func (s *story) moveJob(gap judge.Span) {
+	s.ordersJob.life.To = gap.From
+	s.add("orders-2", judge.Since(gap.To), record{Kind: kindJob, Term: 2})
+}
+
+func (s *story) vacate(prefix string) { s.exceptions.addAbsence(prefix, 0).during = seconds(10, 20) }
+
+func (s *story) kill() *fault {
+	f := s.exceptions.addFault(0, lostWith(orders))
+	f.during = seconds(10, 11)
+	return f
+}
+
+var notExecuted = outcome{NotExecuted: true}
+
+func TestVerdict(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		tell func(*story)
+		// want is part of the only violation, or empty if the step passes.
+		want string
+	}{
+		{"an event arrives once", func(s *story) { s.publish(1) }, ""},
+		{"an event is lost", func(s *story) { s.publish(0) }, "events are lost"},
+		{"an event arrives twice", func(s *story) { s.publish(2) }, "2 times"},
+		{"an event is lost with a router in silence", func(s *story) {
+			s.kill().router = true
+			s.publish(0)
+		}, "events are lost"},
+		{"an event is lost with a router, with a notice", func(s *story) {
+			s.kill().router = true
+			s.publish(0)
+			s.add("front-1", seconds(20, 20), record{Kind: kindGap})
+		}, ""},
+		{"a call fails", func(s *story) { s.fail(uriRecent, seconds(10, 11), notExecuted) }, "1 failed"},
+		{"a call finds no instance", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(10, 20), notExecuted)
+		}, ""},
+		{"a call finds no instance, and may have run", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(10, 20), outcome{})
+		}, "1 failed"},
+		{"a call is delivered just before its timeout", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(10, 20), outcome{}).Error = errTimeout
+			s.execute(uriRecent, seconds(19.9, 20))
+		}, ""},
+		{"a call is delivered early, and times out", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(10, 20), outcome{}).Error = errTimeout
+			s.execute(uriRecent, seconds(12, 20))
+		}, "1 failed"},
+		{"a call fails after the instance is back", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(21, 22), notExecuted)
+		}, "1 failed"},
+		{"a call that was not executed has run", func(s *story) {
+			s.vacate(ordersPrefix)
+			s.fail(uriRecent, seconds(10, 20), notExecuted)
+			s.execute(uriRecent, seconds(10, 11))
+		}, "a handler got it"},
+		{"a nested call finds no instance", func(s *story) {
+			s.vacate(stockPrefix)
+			s.fail(uriPlace, seconds(10, 20), outcome{})
+			s.fail(uriReserve, seconds(10, 20), notExecuted)
+		}, ""},
+		{"a call runs twice", func(s *story) {
+			s.add("front-1", seconds(10, 13), record{Kind: kindCall, ID: uriPlace, URI: uriPlace})
+			s.execute(uriPlace, seconds(10, 11))
+			s.execute(uriPlace, seconds(12, 13))
+		}, "executed 2 times"},
+		{"a call is lost with its instance", func(s *story) {
+			s.kill()
+			s.fail(uriPlace, seconds(9, 11), outcome{})
+		}, ""},
+		{"an idempotent call is lost with its instance", func(s *story) {
+			s.kill()
+			s.fail(uriRecent, seconds(9, 11), outcome{}).Idempotent = true
+		}, "1 failed"},
+		{"a take-over is slow", func(s *story) {
+			s.exceptions.wait = leaseTakeOver
+			s.add("front-1", seconds(10, 19), record{Kind: kindCall, URI: uriPlace})
+		}, "waited 9.0 s"},
+		{"a stream outlasts finishWithin", func(s *story) {
+			s.exceptions.allowDeadline(10 * time.Second)
+			s.fail(uriWatch, seconds(0, 30), outcome{Text: "finishWithin has passed"})
+		}, ""},
+		{"a stream is ended early", func(s *story) {
+			s.exceptions.allowDeadline(10 * time.Second)
+			s.fail(uriWatch, seconds(0, 15), outcome{Text: "finishWithin has passed"})
+		}, "1 failed"},
+		{"a stream is ended without a reason", func(s *story) {
+			s.exceptions.allowDeadline(10 * time.Second)
+			s.fail(uriWatch, seconds(0, 30), outcome{})
+		}, "1 failed"},
+		{"a download is short", func(s *story) {
+			s.add("front-1", seconds(10, 11), record{Kind: kindStream, URI: uriCatalog, outcome: outcome{Parts: 3}})
+		}, "3 of 64 parts"},
+		{"a job moves without a cause", func(s *story) { s.moveJob(seconds(10, 10.1)) }, "nothing in this step"},
+		{"a job rests too long", func(s *story) {
+			s.exceptions.allowJobPause(orders, longestPause)
+			s.moveJob(seconds(10, 30))
+		}, "ran nowhere for 20.0 s"},
+		{"a term changes under a call", func(s *story) {
+			s.exceptions.allowJobPause(orders, longestPause)
+			s.execute(uriReport, seconds(5, 20))
+			s.moveJob(seconds(10, 11))
+		}, "P8 (open call)"},
+		{"two jobs run", func(s *story) { s.moveJob(seconds(11, 10)) }, "P8 (two leases)"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newStory()
+			c.tell(s)
+			s.judge()
+			got := s.row.Violations
+			if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
+				t.Errorf("violations: %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestRegressions(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		before, now Row
+		want        int
+	}{
+		{"the first failed call", Row{}, Row{Failed: 1}, 1},
+		{"an outage meets another call", Row{Failed: 40}, Row{Failed: 41}, 0},
+		{"an outage is twice as long", Row{Failed: 40, Excused: 40}, Row{Failed: 80, Excused: 80}, 1},
+		{"a step is missing", Row{Step: "a"}, Row{Step: "b"}, 1},
+	} {
+		if got := Regressions([]Row{c.before}, []Row{c.now}); len(got) != c.want {
+			t.Errorf("%s: %q, want %d", c.name, got, c.want)
+		}
+	}
+}

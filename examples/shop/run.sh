@@ -19,7 +19,7 @@ stop() {
 	rm -r "$data"
 }
 trap stop EXIT
-trap exit INT TERM
+trap 'exit 0' INT TERM
 
 # start runs a command as the instance $1, and puts that name before each line of its output.
 start() {
